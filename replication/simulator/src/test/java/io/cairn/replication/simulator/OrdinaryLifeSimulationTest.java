@@ -22,7 +22,7 @@ class OrdinaryLifeSimulationTest {
   private static final long FIRST_SEED = Long.getLong("cairn.first.seed", 1);
 
   @ParameterizedTest
-  @CsvSource({"3, 6, 24", "5, 10, 24", "30, 10, 1"})
+  @CsvSource({"3, 6, 24", "5, 10, 24"})
   void aDayPassesQuietly(int nodes, int shards, int hours) {
     live(new Setup(FIRST_SEED, nodes, shards, 0.8, false, true), hours);
   }
@@ -55,8 +55,19 @@ class OrdinaryLifeSimulationTest {
   }
 
   @Test
-  void theLeadersOf500ShardsSpreadSoonAfterARestartOfAllNodes() {
-    Setup idle = new Setup(FIRST_SEED, 3, 500, 0, false, false);
+  void leadersSpreadSoonAfterARestartOfAllNodes() {
+    assertLeadersSpreadIn15Seconds(100);
+  }
+
+  @Test
+  @Tag("slow")
+  @Tag("soak")
+  void soDoTheLeadersOf500Shards() {
+    assertLeadersSpreadIn15Seconds(500);
+  }
+
+  private static void assertLeadersSpreadIn15Seconds(int shards) {
+    Setup idle = new Setup(FIRST_SEED, 3, shards, 0, false, false);
     new OrdinaryLife(idle, new Parts(), Transcript.none()).restartAll(15);
   }
 

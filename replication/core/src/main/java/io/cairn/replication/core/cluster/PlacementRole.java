@@ -3,12 +3,14 @@ package io.cairn.replication.core.cluster;
 import io.cairn.replication.core.Timeouts;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ClusterSetting;
+import io.cairn.replication.core.metadata.FeatureLevel;
 import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.replication.core.metadata.LogEnd;
 import io.cairn.replication.core.metadata.MergeChange;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ReplicaChange;
+import io.cairn.replication.core.metadata.ShardBatch;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.metadata.SplitChange;
 import io.cairn.replication.core.placement.LeaderGathering;
@@ -215,9 +217,27 @@ final class PlacementRole {
     if (aim == LeaderGathering.Aim.GATHER) {
       transferred.clear(); // they must be free to leave if the node turns out to be too small
     }
-    unanswered = plan.changes().size();
+    List<MetadataChange> proposals = batched(plan.changes(), metadata);
+    unanswered = proposals.size();
     newest = plan;
-    return plan.changes();
+    return proposals;
+  }
+
+  /** Joins transfers, because every node must handle each version of the metadata. */
+  private static List<MetadataChange> batched(
+      List<MetadataChange> changes, ClusterMetadata metadata) {
+    return changes.size() > 1
+            && metadata.level() >= FeatureLevel.SHARD_BATCH
+            && changes.stream().allMatch(IsrChange.Transfer.class::isInstance)
+        ? List.of(new ShardBatch(changes.stream().map(ShardBatch.Part.class::cast).toList()))
+        : changes;
+  }
+
+  /** One outdated transfer makes the quorum refuse a batch. The others may be planned again. */
+  void onRefused(MetadataChange change) {
+    if (change instanceof ShardBatch batch) {
+      batch.parts().forEach(part -> transferred.remove(part.shard()));
+    }
   }
 
   /** Called when a proposal was answered, or has failed without an answer. */

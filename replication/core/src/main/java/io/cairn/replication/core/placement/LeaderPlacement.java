@@ -2,6 +2,7 @@ package io.cairn.replication.core.placement;
 
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.FeatureLevel;
 import io.cairn.replication.core.metadata.IsrChange.Transfer;
 import io.cairn.replication.core.metadata.IsrMember;
 import io.cairn.replication.core.metadata.MetadataChange;
@@ -26,6 +27,12 @@ final class LeaderPlacement {
    * shard begin a new log file.
    */
   private static final int MAX_TRANSFERS = 8;
+
+  /**
+   * The same for transfers that share one change of the metadata. After a restart of all nodes, one
+   * may lead hundreds of shards too many.
+   */
+  private static final int MAX_BATCHED_TRANSFERS = 256;
 
   /**
    * The minimum load assumed for a shard, in operations per second, so that quiet shards are spread
@@ -126,11 +133,12 @@ final class LeaderPlacement {
    * same number. The busiest shards move first.
    */
   private void spread() {
+    int most = metadata.level() >= FeatureLevel.SHARD_BATCH ? MAX_BATCHED_TRANSFERS : MAX_TRANSFERS;
     Map<Integer, Long> led = ledLoad();
     for (ShardMetadata shard : busiestFirst()) {
       long load = load(shard);
       Integer target = relieverOrNull(shard, load, led);
-      if (target != null && changes.size() < MAX_TRANSFERS) {
+      if (target != null && changes.size() < most) {
         changes.add(new Transfer(shard.shard(), shard.epoch(), target));
         led.merge(shard.leader(), -load, Long::sum);
         led.merge(target, load, Long::sum);

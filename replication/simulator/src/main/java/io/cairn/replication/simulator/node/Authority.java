@@ -136,7 +136,7 @@ public final class Authority {
           }
         };
     timer.accept(ANSWER_MICROS, () -> once.accept(null));
-    return once::accept;
+    return once;
   }
 
   // Messages from nodes
