@@ -119,13 +119,9 @@ public final class ClusterMember {
     controller.onSignOfLife(from);
   }
 
-  /**
-   * Takes a node's report about its links. That of a second process with the same id is ignored.
-   */
   public void onLinks(ProcessId from, LinkReport report) {
-    NodeMetadata node = metadata.nodes().get(from.nodeId());
-    if (node == null || !node.alive() || node.process().equals(from)) {
-      controller.standAside().view().onReport(from.nodeId(), report);
+    if (links != null) {
+      links.onReport(from, report, metadata);
     }
   }
 

@@ -8,6 +8,7 @@ import io.cairn.replication.core.link.StallMeter;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.IsrChange.AlterIsr;
 import io.cairn.replication.core.metadata.NodeMetadata;
+import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.QuorumView;
 import io.cairn.replication.core.metadata.StandAside;
 import java.util.List;
@@ -37,6 +38,9 @@ final class Links {
   private final ClusterHost host;
   private final LinkHost network;
   private final StallMeter stallMeter = new StallMeter();
+
+  /** By node, the registered process, if the last report has come from another one. */
+  private final Map<Integer, ProcessId> superseded = new TreeMap<>();
 
   private LinkReport sent = new LinkReport(List.of(), 0);
   private long sentBytesPerSecond;
@@ -80,6 +84,19 @@ final class Links {
     if (nodeId == hearsay.controllerOrNone()) {
       hearsControllerUntil = now + Timeouts.controllerHeardTicks(standAside.timeoutTicks());
     }
+  }
+
+  /** Takes another node's report. That of a second process beside a living one is ignored. */
+  void onReport(ProcessId from, LinkReport report, ClusterMetadata metadata) {
+    NodeMetadata node = metadata.nodes().get(from.nodeId());
+    if (node == null || node.process().equals(from)) {
+      superseded.remove(from.nodeId());
+    } else if (node.alive()) {
+      return;
+    } else {
+      superseded.put(from.nodeId(), node.process());
+    }
+    standAside.view().onReport(from.nodeId(), report);
   }
 
   /** See {@link StandAside#keepMajorityOrNull}. */
@@ -236,10 +253,13 @@ final class Links {
     return closed;
   }
 
+  /** A process that has ended looks cut off. Its successor may report before it has registered. */
   private boolean runs(NodeMetadata node) {
     return node.nodeId() == self
         ? node.process().equals(setup.self())
-        : standAside.isKnownToRun(node.nodeId()) && !network.isReplaced(node.process());
+        : standAside.isKnownToRun(node.nodeId())
+            && !network.isReplaced(node.process())
+            && !node.process().equals(superseded.get(node.nodeId()));
   }
 
   private static String figures(LinkReport report) {
