@@ -16,6 +16,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.IntToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +40,13 @@ final class LeaderPlacement {
    * evenly.
    */
   private static final long MIN_LOAD = 1_000;
+
+  /**
+   * A difference of up to a node's measured load divided by this may be noise. Without that margin,
+   * the fluctuations of busy shards would send a quieter one back and forth. A move that also evens
+   * out the number of leaders needs no margin, because the way back does.
+   */
+  private static final int NOISE_DIVISOR = 8;
 
   private final ClusterMetadata metadata;
   private final Placement.Facts facts;
@@ -135,13 +143,29 @@ final class LeaderPlacement {
   private void spread() {
     int most = metadata.level() >= FeatureLevel.SHARD_BATCH ? MAX_BATCHED_TRANSFERS : MAX_TRANSFERS;
     Map<Integer, Long> led = ledLoad();
+    Map<Integer, Long> noise = new TreeMap<>();
+    Map<Integer, Integer> counts = new TreeMap<>();
+    for (ShardMetadata shard : metadata.shards().values()) {
+      noise.merge(shard.leader(), (load(shard) - MIN_LOAD) / NOISE_DIVISOR, Long::sum);
+      counts.merge(shard.leader(), 1, Integer::sum);
+    }
     for (ShardMetadata shard : busiestFirst()) {
       long load = load(shard);
-      Integer target = relieverOrNull(shard, load, led);
+      int count = counts.getOrDefault(shard.leader(), 0);
+      long margin = noise.getOrDefault(shard.leader(), 0L);
+      Integer target =
+          relieverOrNull(
+              shard,
+              nodeId ->
+                  Placement.WORTH * load
+                      + (count > counts.getOrDefault(nodeId, 0) + 1 ? 0 : margin),
+              led);
       if (target != null && changes.size() < most) {
         changes.add(new Transfer(shard.shard(), shard.epoch(), target));
         led.merge(shard.leader(), -load, Long::sum);
         led.merge(target, load, Long::sum);
+        counts.merge(shard.leader(), -1, Integer::sum);
+        counts.merge(target, 1, Integer::sum);
       }
     }
   }
@@ -154,10 +178,11 @@ final class LeaderPlacement {
 
   /**
    * Returns the node, among the shard's in-sync replicas, with the least load from the shards it
-   * leads. A shard that is not quiet prefers machines with processor time to spare. Null if moving
-   * this load gains too little anywhere.
+   * leads. A shard that is not quiet prefers machines with processor time to spare. Null if no node
+   * has so much less load than the leader's.
    */
-  private @Nullable Integer relieverOrNull(ShardMetadata shard, long load, Map<Integer, Long> led) {
+  private @Nullable Integer relieverOrNull(
+      ShardMetadata shard, IntToDoubleFunction leastDifference, Map<Integer, Long> led) {
     Long own = led.get(shard.leader());
     if (own == null || facts.restless().contains(shard.shard())) {
       return null;
@@ -166,7 +191,8 @@ final class LeaderPlacement {
         .filter(member -> mayLead(shard, member))
         .map(IsrMember::nodeId)
         .filter(nodeId -> !facts.full().contains(nodeId))
-        .filter(nodeId -> own - led.getOrDefault(nodeId, 0L) > Placement.WORTH * load)
+        .filter(
+            nodeId -> own - led.getOrDefault(nodeId, 0L) > leastDifference.applyAsDouble(nodeId))
         .min(
             Comparator.comparing(
                     (Integer nodeId) -> load(shard) > MIN_LOAD && facts.busy().contains(nodeId))
@@ -188,7 +214,7 @@ final class LeaderPlacement {
       Integer target =
           middle == null || shard.pending() != null
               ? null
-              : relieverOrNull(shard, load(shard) / 2, led);
+              : relieverOrNull(shard, nodeId -> Placement.WORTH * load(shard) / 2, led);
       if (middle == null || target == null || facts.busy().contains(target)) {
         continue;
       }
