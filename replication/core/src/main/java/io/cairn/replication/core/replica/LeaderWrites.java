@@ -382,7 +382,7 @@ final class LeaderWrites {
       return space == LogSpace.EXHAUSTED ? WriteResult.Refusal.DISK_FULL : null;
     }
     if (proposal.guard() != null && !proposal.guard().writes()) {
-      return hasMemoryFor(proposal.memoryBytes()) ? null : WriteResult.Refusal.OVERLOADED;
+      return hasMemoryFor(proposal) ? null : WriteResult.Refusal.OVERLOADED;
     }
     if (identified
         && (proposal.seenOffset() < log.retryWindow.startOffset()
@@ -397,7 +397,7 @@ final class LeaderWrites {
       return WriteResult.Refusal.DISK_FULL;
     }
     int ranges = proposal.rangeDeletes();
-    return (ranges > 0 && !mayDeleteRanges(ranges)) || !hasMemoryFor(proposal.memoryBytes())
+    return (ranges > 0 && !mayDeleteRanges(ranges)) || !hasMemoryFor(proposal)
         ? WriteResult.Refusal.OVERLOADED
         : null;
   }
@@ -408,8 +408,15 @@ final class LeaderWrites {
     return pending == 0 || pending + ranges <= options.maxPendingRanges();
   }
 
-  private boolean hasMemoryFor(long bytes) {
-    return account.mayAccept(heapBytes(), bytes);
+  /**
+   * A transaction that holds locks may use the followers' room on an idle shard, because its own
+   * prepared parts may be what fills the node's budget.
+   */
+  private boolean hasMemoryFor(Proposal proposal) {
+    long ownBytes = heapBytes();
+    Guard guard = proposal.guard();
+    return account.mayAccept(ownBytes, proposal.memoryBytes())
+        || (ownBytes == 0 && guard != null && guard.holdsLocks() && account.mayFollow(0, false));
   }
 
   long heapBytes() {
@@ -433,7 +440,7 @@ final class LeaderWrites {
         ? offset < confirmableEndOffset()
         : mayConfirm && offset < status.durableEndOffset()) {
       waiting.confirm(proposal, offset, true, effects);
-    } else if (hasMemoryFor(proposal.memoryBytes())) {
+    } else if (hasMemoryFor(proposal)) {
       waiting.addRetry(offset, proposal);
     } else {
       refuse(proposal, WriteResult.Refusal.OVERLOADED, effects);
