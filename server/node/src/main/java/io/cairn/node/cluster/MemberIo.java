@@ -90,13 +90,7 @@ final class MemberIo implements ClusterHost {
 
   @Override
   public Usage usage() {
-    var measured = around.upkeep().usage();
-    return new Usage(
-        measured.disk(),
-        measured.busy(),
-        measured.saturated(),
-        measured.shards(),
-        measured.copied());
+    return around.upkeep().usage();
   }
 
   @Override

@@ -3,7 +3,7 @@ package io.cairn.node.cluster;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
 import io.cairn.node.upkeep.Upkeep;
-import io.cairn.node.upkeep.Usage;
+import io.cairn.replication.core.cluster.Usage;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ClusterSetting;
 import io.cairn.replication.core.metadata.MetadataChange;

@@ -7,6 +7,7 @@ import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.node.thread.Ticker;
+import io.cairn.replication.core.cluster.Usage;
 import io.cairn.storage.KeyValueStore;
 import java.util.ArrayList;
 import java.util.EnumSet;

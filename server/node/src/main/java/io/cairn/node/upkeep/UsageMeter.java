@@ -4,6 +4,7 @@ import com.sun.management.OperatingSystemMXBean;
 import io.cairn.node.shard.Engines;
 import io.cairn.node.shard.ReplicaFeedSource;
 import io.cairn.node.shard.Shard;
+import io.cairn.replication.core.cluster.Usage;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.placement.Placement.ShardUsage;
