@@ -26,7 +26,7 @@ import org.junit.platform.launcher.core.LauncherFactory;
  *
  * <p>A test is left out if its class is named after an internal class, or if it fails to link with
  * one. A test that needs an internal class only to set up a node runs for as long as it links.
- * Internal is every class of Cairn that {@code server/interfaces} does not record.
+ * Internal is every class of Cairn that {@code server/reliability/interfaces} does not record.
  */
 final class ReleasedTests implements TestExecutionListener {
 
@@ -55,7 +55,7 @@ final class ReleasedTests implements TestExecutionListener {
   public static void main(String[] args) throws IOException {
     PrintStream console = System.out;
     PrintStream output = new PrintStream(args[4]);
-    Path interfaces = Path.of(args[0], "server/interfaces");
+    Path interfaces = Path.of(args[0], "server/reliability/interfaces");
     String module = args[3];
     ReleasedTests tests = new ReleasedTests(interfaces);
     Map<String, String> listed = listed(interfaces.resolve(args[1]), module);

@@ -12,7 +12,7 @@
   <description>The parent of Cairn's node, client and command line</description>
 
   <modules>
-    <module>test-defaults</module>
+    <module>reliability/test-defaults</module>
     <module>bom</module>
     <module>api</module>
     <module>spring-boot-starter</module>

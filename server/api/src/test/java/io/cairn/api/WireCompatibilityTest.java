@@ -62,7 +62,7 @@ class WireCompatibilityTest {
   @Test
   void nothingReleasedIsGone() throws IOException {
     List<String> present = WireFormat.describe(FILES);
-    try (Stream<Path> releases = Files.list(Path.of("../interfaces"))) {
+    try (Stream<Path> releases = Files.list(Path.of("../reliability/interfaces"))) {
       assertThat(releases)
           .isNotEmpty()
           .allSatisfy(

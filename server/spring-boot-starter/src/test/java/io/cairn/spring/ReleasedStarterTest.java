@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** No public class, method or property of a released starter is gone. */
 class ReleasedStarterTest {
   static List<Path> recordings() throws IOException {
-    try (Stream<Path> files = Files.walk(Path.of("../interfaces"))) {
+    try (Stream<Path> files = Files.walk(Path.of("../reliability/interfaces"))) {
       return files.filter(file -> file.endsWith("spring.txt")).toList();
     }
   }

@@ -5,6 +5,7 @@
     <groupId>io.cairn</groupId>
     <artifactId>cairn-server</artifactId>
     <version>0.6.0</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>cairn-test-defaults</artifactId>
   <name>Cairn test defaults</name>

@@ -11,7 +11,7 @@
   <name>Cairn in Spring Boot</name>
 
   <modules>
-    <module>../..</module>
+    <module>../../..</module>
     <module>boot-4.2</module>
     <module>boot-4.1</module>
     <module>boot-3.5</module>
