@@ -360,12 +360,20 @@ public final class Placement {
   /** Makes the move that best balances the data, or reports that the target's disk is too full. */
   private void spread() {
     DataBalance balance = new DataBalance(metadata, layout);
-    Move best = balance.bestMoveOrNull(movable(true), TARGET_FULL);
+    // The new half of a split would count as tiny until its leader has reported its size.
+    List<ShardMetadata> weighed =
+        movable(true).stream()
+            .filter(
+                shard ->
+                    facts.shards.containsKey(shard.shard())
+                        || !facts.restless.contains(shard.shard()))
+            .toList();
+    Move best = balance.bestMoveOrNull(weighed, TARGET_FULL);
     if (best != null) {
       add(best.shard(), best.to(), best.from());
       return;
     }
-    Move blocked = balance.bestMoveOrNull(movable(true), Double.POSITIVE_INFINITY);
+    Move blocked = balance.bestMoveOrNull(weighed, Double.POSITIVE_INFINITY);
     if (blocked != null
         && layout.fill(blocked.to()) <= FULL) { // relieve() has reported a fuller one
       obstacles.add(

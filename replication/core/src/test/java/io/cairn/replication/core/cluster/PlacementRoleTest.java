@@ -80,6 +80,25 @@ class PlacementRoleTest {
     assertThat(secondsUntilALeaderMoves()).isEqualTo(10);
   }
 
+  /** It would count as tiny, move to even out a small difference, and move back once measured. */
+  @Test
+  void theNewHalfOfASplitIsNotMovedBeforeItsSizeIsKnown() {
+    UUID spare = new UUID(0, 4);
+    apply(new NodeChange.Register(4, spare, 1, List.of(), metadata.version(), Release.UNKNOWN));
+    apply(new NodeChange.Ready(4, spare, 1, List.of()));
+    report(4, Map.of());
+    Placement.ShardUsage large = new Placement.ShardUsage(1L << 30, 0, null, 0, false);
+    for (int node = 1; node <= 3; node++) {
+      report(node, Map.of(node - 1, large, node + 2, large));
+    }
+    create(6, 1);
+
+    assertThat(role.tick(SECOND_TICKS, metadata))
+        .singleElement()
+        .isInstanceOfSatisfying(
+            ReplicaChange.AddReplica.class, move -> assertThat(move.shard()).isNotEqualTo(6));
+  }
+
   @Test
   void leadersGatherUnderLoadAndStayThroughPauses() {
     assertThat(movesIn(60, 6_000)).isEqualTo(4);
