@@ -18,7 +18,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Nothing that a release has offered is gone. If a test here fails, bring the old form back and
- * deprecate it. The files in {@code server/reliability/interfaces} are recorded once, and never edited.
+ * deprecate it. The files in {@code server/reliability/interfaces} are recorded once, and never
+ * edited.
  */
 class ReleasedInterfacesTest {
   private static final Path RELEASES = Path.of("../reliability/interfaces");

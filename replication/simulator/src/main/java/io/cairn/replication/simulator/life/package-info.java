@@ -1,4 +1,4 @@
-/** Weeks in the life of a cluster. Start reading at {@code OrdinaryLife}. */
+/** Internal: weeks in the life of a cluster. Start reading at {@code OrdinaryLife}. */
 @NullMarked
 package io.cairn.replication.simulator.life;
 
