@@ -377,11 +377,13 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
     }
   }
 
-  /** Ends an attempt that can be repeated, so that the next one takes the detour to this node. */
-  void leaveSilentPath(Node node) {
+  /**
+   * Ends an attempt that can be repeated, so that the next one takes a detour that is open by now.
+   */
+  void leaveSilentPath() {
     Exchange current = exchange;
     if (current != null
-        && route.isMeantFor(node)
+        && route.missesDetour()
         && !isPatient
         && rpc.retryRule() != RetryRule.WRITE_ONCE
         && attempts < client.options().maxAttempts()) {

@@ -76,9 +76,9 @@ final class Detours {
     return outage != null && outage.isCutOff;
   }
 
-  /** Adds the nodes that this client does not reach to the set. */
-  void addCutOff(Set<Node> nodes) {
-    outages.keySet().stream().filter(this::isCutOff).forEach(nodes::add);
+  /** Adds the nodes that have not answered since a call failed at them. */
+  void addLost(Set<Node> nodes) {
+    nodes.addAll(outages.keySet());
   }
 
   /** Returns the node to call: this one, or another that forwards to it. */
@@ -168,11 +168,8 @@ final class Detours {
       node.onLost();
       node.pulse().check();
       long nowNanos = client.timer().nanoTime();
-      boolean wasCutOff = isCutOff;
       isCutOff = nowNanos - lostNanos >= SILENCE_NANOS;
-      if (isCutOff && !wasCutOff && !client.wayTo(node).equals(node)) {
-        client.waiting().onDetour(node);
-      }
+      client.waiting().takeDetours();
       client.timer().schedule(this::probe, Math.max(0, sentNanos + SILENCE_NANOS - nowNanos));
     }
   }

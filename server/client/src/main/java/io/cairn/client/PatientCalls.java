@@ -81,7 +81,7 @@ final class PatientCalls {
     if (!slow.isEmpty()) {
       slow.forEach(Node::onSlow);
       slow.removeIf(node -> node.pulse().isBeating() && !node.pulse().isDeadEnd());
-      client.detours().addCutOff(slow);
+      client.detours().addLost(slow);
       client.nodes().leave(client.nodes().preferred(), slow);
       client.cluster().refresh();
     }
@@ -92,8 +92,12 @@ final class PatientCalls {
     if (waitedNanos >= SLOW_NANOS / 2) {
       attempt.pulse.check();
     }
-    if (!attempt.call.isPatient()
-        || Math.min(waitedNanos, attempt.pulse.silenceNanos()) < 2 * SLOW_NANOS) {
+    if (!attempt.call.isPatient()) {
+      attempt.call.leaveSilentPath();
+      return;
+    }
+    if (Math.min(waitedNanos, attempt.pulse.silenceNanos()) < 2 * SLOW_NANOS
+        && !client.detours().isCutOff(attempt.node)) {
       return;
     }
     Node origin = attempt.node.origin();

@@ -43,6 +43,7 @@ final class Route {
   /** The node that the attempt is meant for. On a detour it is sent to another. */
   private volatile @Nullable Node meant;
 
+  private volatile boolean isDirect;
   private @Nullable Node failed;
   private boolean awaitsLeader;
   private int soughtShard = NONE;
@@ -99,8 +100,10 @@ final class Route {
     return Key.of(map().placeOf(keys.get(0)));
   }
 
-  boolean isMeantFor(Node node) {
-    return node.equals(meant);
+  /** True if the attempt under way went straight to a node to which there is a detour by now. */
+  boolean missesDetour() {
+    Node node = meant;
+    return node != null && isDirect && !client.wayTo(node).equals(node);
   }
 
   boolean isToLeader() {
@@ -112,8 +115,10 @@ final class Route {
     awaitsLeader = false;
     soughtShard = NONE;
     Node node = meantOrNull();
+    Node way = node == null || keys.isEmpty() ? node : client.wayTo(node);
     meant = node;
-    return node == null || keys.isEmpty() ? node : client.wayTo(node);
+    isDirect = Objects.equals(way, node);
+    return way;
   }
 
   private @Nullable Node meantOrNull() {

@@ -87,6 +87,7 @@ final class WaitingCalls {
   void onMap(ShardMap map) {
     Node asked = client.nodes().preferred();
     atSilentLeaders.forEach(call -> call.leaveFormerLeader(map));
+    takeDetours();
     Set<Node> failed = new HashSet<>();
     patient.onMap(map, failed);
     boolean anyAwaits = !atSilentLeaders.isEmpty() || !failed.isEmpty();
@@ -103,7 +104,7 @@ final class WaitingCalls {
       }
     }
     if (anyAwaits) {
-      client.detours().addCutOff(failed);
+      client.detours().addLost(failed);
       client.nodes().leave(asked, failed);
       client.cluster().refresh();
     }
@@ -117,9 +118,9 @@ final class WaitingCalls {
     atSilentLeaders.remove(call);
   }
 
-  /** The calls that wait at this silent leader now have another way to it. */
-  void onDetour(Node leader) {
-    atSilentLeaders.forEach(call -> call.leaveSilentPath(leader));
+  /** Moves the calls at silent leaders to detours. One needs both an outage and a current map. */
+  void takeDetours() {
+    atSilentLeaders.forEach(Call::leaveSilentPath);
   }
 
   /** Makes the next attempt of all calls now. */

@@ -7,11 +7,14 @@ import static org.awaitility.Awaitility.await;
 
 import io.cairn.api.Failure;
 import io.cairn.api.Forwarding;
+import io.grpc.Context;
+import io.grpc.Deadline;
 import io.grpc.Metadata;
 import io.grpc.Server;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -20,6 +23,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -34,6 +39,11 @@ class DetourTest {
   private final List<Server> servers = new ArrayList<>();
   private final AtomicInteger forwardedCalls = new AtomicInteger();
   private final AtomicInteger directPuts = new AtomicInteger();
+  private final AtomicInteger putsToTimeOut = new AtomicInteger();
+
+  /** The probes of a leader that already counts as cut off. They have the request timeout. */
+  private final AtomicInteger laterProbes = new AtomicInteger();
+
   private volatile boolean dropsCalls;
   private FakeCluster cluster;
 
@@ -143,6 +153,25 @@ class DetourTest {
     assertThat(forwardedCalls).hasValue(0);
   }
 
+  /** A node that is cut from the controller learns only after a while that it stands aside. */
+  @Test
+  void aWaitingAttemptTakesADetourThatOpensLater() {
+    setController(0);
+    dropsCalls = true;
+    putsToTimeOut.set(7); // each doubles the time of the next, which then outlasts the deadline
+    Duration minute = Duration.ofMinutes(1);
+    try (CairnClient client =
+        client().pipelining(false).requestTimeout(minute).deadline(minute).build()) {
+      CompletableFuture<Long> put = client.async().put(bytes("a"), bytes("b"));
+      await().atMost(minute).until(() -> putsToTimeOut.get() < 0 && laterProbes.get() > 0);
+      setController(1);
+
+      put.join();
+    }
+
+    assertThat(cluster.nodes.get(LEADER).applied).isOne();
+  }
+
   private CairnClientBuilder client() {
     return CairnClient.builder().endpoints(cluster.nodes.get(0).address);
   }
@@ -157,10 +186,17 @@ class DetourTest {
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
         ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+      boolean isPut = "Put".equals(call.getMethodDescriptor().getBareMethodName());
       if (dropsCalls) {
+        Deadline deadline = Context.current().getDeadline();
+        if (isPut && putsToTimeOut.getAndDecrement() > 0) {
+          call.close(Status.DEADLINE_EXCEEDED, new Metadata());
+        } else if (!isPut && deadline != null && deadline.timeRemaining(TimeUnit.SECONDS) > 30) {
+          laterProbes.incrementAndGet();
+        }
         return new ServerCall.Listener<>() {};
       }
-      if ("Put".equals(call.getMethodDescriptor().getBareMethodName())) {
+      if (isPut) {
         directPuts.incrementAndGet();
       }
       return next.startCall(call, headers);
