@@ -98,7 +98,7 @@
 # 4KiB to 64MiB
 #limits.max-message: 4MiB
 
-# Memory for the requests and responses in flight, across all clients. Further requests are rejected with OVERLOADED. A small heap lowers this limit.
+# Memory for the requests and responses in flight, across all clients. Further requests are rejected with OVERLOADED. Results that slow readers have not read may take as much again. A small heap lowers this limit.
 # 1MiB to 16GiB
 #limits.max-in-flight: 64MiB
 

@@ -220,7 +220,8 @@ public final class Settings {
           MIB,
           16 * GIB,
           "Memory for the requests and responses in flight, across all clients. Further"
-              + " requests are rejected with OVERLOADED. A small heap lowers this limit.");
+              + " requests are rejected with OVERLOADED. Results that slow readers have not read"
+              + " may take as much again. A small heap lowers this limit.");
   public static final Setting MAX_UNAPPLIED =
       size(
           "limits.max-unapplied",
