@@ -219,7 +219,6 @@ public final class ControllerRole {
     }
     if (elapsedTicks > 0) {
       for (MetadataChange change : detector.tick(elapsedTicks)) {
-
         host.propose(change, result -> {});
       }
       if (!isAlone) {
@@ -231,19 +230,16 @@ public final class ControllerRole {
 
   /** Advances the time of placement alone, and proposes its changes. Only on the controller. */
   public void place(int elapsedTicks) {
-    placement
-        .tick(elapsedTicks, metadata)
-        .forEach(change -> host.propose(change, result -> onPlaced(change, result)));
+    placement.tick(elapsedTicks, metadata).forEach(change -> host.propose(change, this::onPlaced));
   }
 
   /**
    * Handles the answer to a placement change. It may be refused because another change came first,
    * which the next plan takes into account.
    */
-  private void onPlaced(MetadataChange change, @Nullable ChangeResult result) {
+  private void onPlaced(@Nullable ChangeResult result) {
     placement.onAnswer();
     if (result instanceof ChangeResult.Refused refused) {
-      placement.onRefused(change);
       host.info("No replica or leader is moved: " + refused.sentence());
     }
   }

@@ -34,6 +34,11 @@ final class PlacementRole {
    */
   private record Led(int leader, long epoch, long sinceTick, boolean isChosen) {}
 
+  /**
+   * @param choices the nodes that could lead the shard when the transfer was planned
+   */
+  private record Transferred(int target, long atTick, List<Integer> choices) {}
+
   private final Timeouts timeouts;
   private final boolean gathersLeaders;
   private final Consumer<String> log;
@@ -60,8 +65,8 @@ final class PlacementRole {
   /** Shards in which a lost node is being replaced. */
   private final Set<Integer> repaired = new TreeSet<>();
 
-  /** When the leader of each shard was last moved by this role. */
-  private final Map<Integer, Long> transferred = new TreeMap<>();
+  /** By shard, the transfer that keeps its leader from being moved for balance again. */
+  private final Map<Integer, Transferred> transferred = new TreeMap<>();
 
   /** By shard, the leader that this role has proposed for the next epoch. */
   private final Map<Integer, Integer> planned = new TreeMap<>();
@@ -209,7 +214,7 @@ final class PlacementRole {
                 longerThan(
                     ClusterSetting.REPAIR_AFTER, Timeouts.REPAIR_AFTER_TICKS, awaySince, metadata),
                 repaired,
-                restless(),
+                restless(metadata),
                 mergeable(metadata),
                 aim,
                 chosen()));
@@ -231,13 +236,6 @@ final class PlacementRole {
             && changes.stream().allMatch(IsrChange.Transfer.class::isInstance)
         ? List.of(new ShardBatch(changes.stream().map(ShardBatch.Part.class::cast).toList()))
         : changes;
-  }
-
-  /** One outdated transfer makes the quorum refuse a batch. The others may be planned again. */
-  void onRefused(MetadataChange change) {
-    if (change instanceof ShardBatch batch) {
-      batch.parts().forEach(part -> transferred.remove(part.shard()));
-    }
   }
 
   /** Called when a proposal was answered, or has failed without an answer. */
@@ -332,7 +330,7 @@ final class PlacementRole {
     return chosen.keySet();
   }
 
-  private Set<Integer> restless() {
+  private Set<Integer> restless(ClusterMetadata metadata) {
     Set<Integer> restless = new TreeSet<>();
     leaders.forEach(
         (shard, led) -> {
@@ -340,9 +338,24 @@ final class PlacementRole {
             restless.add(shard);
           }
         });
-    transferred.values().removeIf(at -> now - at >= timeouts.balancedTicks());
+    transferred.entrySet().removeIf(entry -> !holds(entry.getKey(), entry.getValue(), metadata));
     restless.addAll(transferred.keySet());
     return restless;
+  }
+
+  /**
+   * A transfer holds for some time, unless it had no effect, or another node can lead now. A node
+   * that starts late would otherwise have to wait for its share.
+   */
+  private boolean holds(int shard, Transferred transfer, ClusterMetadata metadata) {
+    return now - transfer.atTick < timeouts.balancedTicks()
+        && leaderOf(metadata, shard) == transfer.target
+        && transfer.choices.containsAll(choices(shard, metadata));
+  }
+
+  private List<Integer> choices(int number, ClusterMetadata metadata) {
+    ShardMetadata shard = Objects.requireNonNull(metadata.shards().get(number));
+    return Placement.possibleLeaders(metadata, shard).filter(id -> !full.contains(id)).toList();
   }
 
   private void tell(MetadataChange change, ClusterMetadata metadata) {
@@ -358,7 +371,9 @@ final class PlacementRole {
     } else if (change instanceof ReplicaChange.RemoveReplica remove) {
       log("Shard %s: node %s is to lose its replica", remove.shard(), remove.removing());
     } else if (change instanceof IsrChange.Transfer transfer) {
-      transferred.put(transfer.shard(), now);
+      transferred.put(
+          transfer.shard(),
+          new Transferred(transfer.target(), now, choices(transfer.shard(), metadata)));
       planned.put(transfer.shard(), transfer.target());
       log(
           "Shard %s: node %s is to lead instead of node %s",

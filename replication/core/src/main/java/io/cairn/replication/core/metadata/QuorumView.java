@@ -3,7 +3,7 @@ package io.cairn.replication.core.metadata;
 import java.util.List;
 import java.util.Set;
 
-/** What one node knows of the metadata quorum, and its part in the quorum's elections. */
+/** One node's view of the metadata quorum, with the calls by which it influences elections. */
 public interface QuorumView {
 
   /** Returns the newest metadata that this node knows. */

@@ -5,8 +5,8 @@ import io.cairn.replication.core.metadata.ChangeResult.Refusal;
 import java.util.List;
 
 /**
- * An operator's changes of several shards, as one version of the metadata. All are applied, or
- * none. Only for clusters of level {@link FeatureLevel#SHARD_BATCH}.
+ * Changes of several shards, as one version of the metadata. All are applied, or none. Only for
+ * clusters of level {@link FeatureLevel#SHARD_BATCH}.
  */
 public record ShardBatch(List<Part> parts) implements MetadataChange {
 

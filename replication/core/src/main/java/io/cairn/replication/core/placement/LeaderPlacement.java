@@ -1,10 +1,8 @@
 package io.cairn.replication.core.placement;
 
-import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.FeatureLevel;
 import io.cairn.replication.core.metadata.IsrChange.Transfer;
-import io.cairn.replication.core.metadata.IsrMember;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ShardMetadata;
@@ -17,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.IntToDoubleFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,9 +73,7 @@ final class LeaderPlacement {
       return;
     }
     Map<Integer, Long> led = ledLoad();
-    shard.isr().stream()
-        .filter(member -> mayLead(shard, member))
-        .map(IsrMember::nodeId)
+    successors(shard)
         .min(
             Comparator.<Integer, Boolean>comparing(facts.full()::contains)
                 .thenComparing(nodeId -> led.getOrDefault(nodeId, 0L)))
@@ -91,13 +88,8 @@ final class LeaderPlacement {
                         + ", and no other replica that may lead is in sync."));
   }
 
-  private boolean mayLead(ShardMetadata shard, IsrMember member) {
-    return member.nodeId() != shard.leader()
-        && metadata.isElectable(member)
-        && metadata.isChecked(shard, member)
-        && !Invariant.checkPresent(metadata.nodes().get(member.nodeId()), "a known node")
-            .place()
-            .leaving();
+  private Stream<Integer> successors(ShardMetadata shard) {
+    return Placement.possibleLeaders(metadata, shard).filter(nodeId -> nodeId != shard.leader());
   }
 
   void place() {
@@ -128,10 +120,7 @@ final class LeaderPlacement {
                 shard.hasLeader()
                     && !facts.restless().contains(shard.shard())
                     && !facts.chosen().contains(shard.shard()))
-        .filter(
-            shard ->
-                shard.isr().stream()
-                    .anyMatch(member -> member.nodeId() == target && mayLead(shard, member)))
+        .filter(shard -> successors(shard).anyMatch(nodeId -> nodeId == target))
         .findFirst()
         .ifPresent(shard -> changes.add(new Transfer(shard.shard(), shard.epoch(), target)));
   }
@@ -187,9 +176,7 @@ final class LeaderPlacement {
     if (own == null || facts.restless().contains(shard.shard())) {
       return null;
     }
-    return shard.isr().stream()
-        .filter(member -> mayLead(shard, member))
-        .map(IsrMember::nodeId)
+    return successors(shard)
         .filter(nodeId -> !facts.full().contains(nodeId))
         .filter(
             nodeId -> own - led.getOrDefault(nodeId, 0L) > leastDifference.applyAsDouble(nodeId))

@@ -1,7 +1,9 @@
 package io.cairn.replication.core.placement;
 
+import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ClusterSetting;
+import io.cairn.replication.core.metadata.IsrMember;
 import io.cairn.replication.core.metadata.MergeChange.PlanMerge;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.NodeMetadata;
@@ -21,6 +23,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -185,6 +188,18 @@ public final class Placement {
         List.copyOf(placement.changes),
         List.copyOf(placement.obstacles),
         Collections.unmodifiableMap(placement.stuck));
+  }
+
+  /** Returns the nodes that may lead the shard: running, in sync, and not being drained. */
+  public static Stream<Integer> possibleLeaders(ClusterMetadata metadata, ShardMetadata shard) {
+    return shard.isr().stream()
+        .filter(member -> metadata.isElectable(member) && metadata.isChecked(shard, member))
+        .map(IsrMember::nodeId)
+        .filter(
+            id ->
+                !Invariant.checkPresent(metadata.nodes().get(id), "a known node")
+                    .place()
+                    .leaving());
   }
 
   private void decide() {

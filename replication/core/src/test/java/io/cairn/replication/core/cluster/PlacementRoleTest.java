@@ -230,19 +230,34 @@ class PlacementRoleTest {
   }
 
   @Test
-  void transfersShareOneChangeAndArePlannedAgainIfItIsRefused() {
+  void transfersShareOneChangeAndArePlannedAgainIfItHasNoEffect() {
     movesIn(60, 6_000);
     apply(new FeatureLevel.Raise(FeatureLevel.SHARD_BATCH, true));
     role = new PlacementRole(Timeouts.of(SECOND_TICKS), false, line -> {});
     assertThat(movesIn(10, 0)).isZero();
 
-    List<MetadataChange> refused = role.tick(SECOND_TICKS, metadata);
-    assertThat(refused).singleElement().isInstanceOf(ShardBatch.class);
+    assertThat(role.tick(SECOND_TICKS, metadata)).singleElement().isInstanceOf(ShardBatch.class);
     role.onAnswer();
-    role.onRefused(refused.get(0));
 
     assertThat(movesIn(1, 0)).isOne();
     assertThat(leaders()).hasSize(3);
+  }
+
+  @Test
+  void aMovedLeaderStaysUnlessAnotherNodeHasBecomeAbleToLead() {
+    movesIn(60, 6_000);
+    role = new PlacementRole(Timeouts.of(SECOND_TICKS), false, line -> {});
+    aside = 3;
+    assertThat(movesIn(30, 0)).isEqualTo(3);
+    aside = 0;
+    assertThat(movesIn(1, 0)).isEqualTo(2);
+
+    Placement.ShardUsage busy = new Placement.ShardUsage(0, 50_000, null, 0, false);
+    report(3, metadata.shards().keySet().stream().collect(Collectors.toMap(n -> n, n -> busy)));
+    for (int second = 0; second < 100; second++) {
+      assertThat(role.tick(SECOND_TICKS, metadata)).isEmpty();
+    }
+    assertThat(secondsUntilALeaderMoves()).isEqualTo(19);
   }
 
   @Test
