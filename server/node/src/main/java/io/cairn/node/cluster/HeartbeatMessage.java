@@ -54,6 +54,7 @@ record HeartbeatMessage(
                 wire.getBusy(),
                 wire.hasSaturated() ? wire.getSaturated() : wire.getBusy(),
                 wire.getLogEndsList().stream()
+                    .filter(end -> !usage(end).equals(Placement.ShardUsage.UNKNOWN))
                     .collect(
                         Collectors.toMap(
                             io.cairn.peer.v1.LogEnd::getShard, HeartbeatMessage::usage)),

@@ -20,12 +20,13 @@ class HeartbeatTest {
 
   @Test
   void aHeartbeatComesAsItWasSent() {
+    LogEnd unmeasured = new LogEnd(2, 7, 4, 90);
     Heartbeat heartbeat =
         new Heartbeat(
             true,
             false,
             true,
-            List.of(new LogEnd(0, 7, 3, 90), new LogEnd(1, 7, 0, 0)),
+            List.of(new LogEnd(0, 7, 3, 90), new LogEnd(1, 7, 0, 0), unmeasured),
             12,
             List.of(Key.EMPTY, Key.of(new byte[] {'m'})),
             List.of(new ProcessId(2, new UUID(5, 6), 4)),
