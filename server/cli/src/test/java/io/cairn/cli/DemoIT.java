@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
@@ -49,7 +48,7 @@ class DemoIT {
   void anInterruptedDemoLeavesNothing() throws Exception {
     Process demo = demo();
     try {
-      await().atMost(Duration.ofSeconds(60)).until(() -> !nodes(demo).isEmpty());
+      await().until(() -> !nodes(demo).isEmpty());
       List<ProcessHandle> nodes = nodes(demo);
       demo.destroy();
       assertThat(demo.waitFor(60, TimeUnit.SECONDS)).isTrue();

@@ -82,7 +82,6 @@ class BusyStreamTest {
 
     await() // the last put waits for longer than the second that a first attempt has
         .pollInterval(Duration.ofMillis(25))
-        .atMost(Duration.ofSeconds(60))
         .until(
             () -> {
               Runnable next = held.poll();
@@ -107,9 +106,7 @@ class BusyStreamTest {
       node.faults.add(node.silence());
       CompletableFuture<?> stuck = other.async().get(bytes("key"));
 
-      await()
-          .atMost(Duration.ofSeconds(60))
-          .until(() -> other.exists(bytes("first")) && stuck.isDone());
+      await().until(() -> other.exists(bytes("first")) && stuck.isDone());
 
       stuck.join();
     }

@@ -81,7 +81,6 @@ class DetourTest {
 
       dropsCalls = false;
       await()
-          .atMost(Duration.ofSeconds(60))
           .until(
               () -> {
                 store.client().put(bytes("large"), new byte[NodeStream.MAX_REQUEST_BYTES]);

@@ -307,7 +307,6 @@ class ChangeFeedTest {
       // The three unread feeds may get stuck only after that watch has ended. So further watches
       // are opened, which need memory.
       await()
-          .atMost(Duration.ofSeconds(60))
           .until(
               () -> {
                 if (TestNodes.metric(node, "cairn_feeds_open") < 3) {

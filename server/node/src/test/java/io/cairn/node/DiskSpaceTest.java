@@ -10,7 +10,6 @@ import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.ShardStatus;
 import io.cairn.v1.SplitShard;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +22,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A full disk passes, and the status shows the present state of the disk. */
 class DiskSpaceTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   @TempDir Path directory;
   private final AtomicReference<@Nullable FailingEngines> engines = new AtomicReference<>();
@@ -55,7 +53,7 @@ class DiskSpaceTest {
         DistributedKVStore.over(client).delete("key/" + i);
       }
 
-      await().atMost(PATIENCE).until(() -> client.status().getShards(0).getStoreBytes() < full / 4);
+      await().until(() -> client.status().getShards(0).getStoreBytes() < full / 4);
       assertThat(DistributedKVStore.over(client).keys()).containsExactly("key/0");
     }
   }
@@ -71,11 +69,11 @@ class DiskSpaceTest {
       engines().plantNoInodes(true);
       engines().plantSpace(LogSpace.AVAILABLE);
       assertThat(node.problems()).noneMatch(problem -> problem.contains("disk-reserve"));
-      await().atMost(PATIENCE).until(() -> !node.findProblems().own().isEmpty());
+      await().until(() -> !node.findProblems().own().isEmpty());
       assertThat(node.findProblems().own()).singleElement().asString().contains("no inodes");
 
       engines().plantNoInodes(false);
-      await().atMost(PATIENCE).until(() -> node.findProblems().own().isEmpty());
+      await().until(() -> node.findProblems().own().isEmpty());
     }
   }
 
@@ -102,7 +100,6 @@ class DiskSpaceTest {
 
   private static void awaitKeys(CairnClient client, Long... keys) {
     await()
-        .atMost(PATIENCE)
         .untilAsserted(
             () ->
                 assertThat(client.status().getShardsList())

@@ -77,7 +77,6 @@ class ScrubTest {
     flip(table);
     try (CairnNode node = start("168h")) {
       await()
-          .atMost(PATIENCE)
           .untilAsserted(
               () -> assertThat(node.problems()).noneMatch(each -> each.contains("damaged")));
     }
@@ -119,7 +118,6 @@ class ScrubTest {
 
   private static void awaitDamage(CairnNode node, Path file) {
     await()
-        .atMost(PATIENCE)
         .untilAsserted(
             () -> assertThat(node.problems()).anyMatch(each -> each.contains(file.toString())));
   }

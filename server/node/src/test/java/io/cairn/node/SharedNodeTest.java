@@ -72,7 +72,7 @@ abstract class SharedNodeTest {
   }
 
   static ConditionFactory await() {
-    return Awaitility.await().pollInterval(Duration.ofMillis(5)).atMost(Duration.ofMinutes(1));
+    return Awaitility.await().pollInterval(Duration.ofMillis(5));
   }
 
   /** Waits until this many are in the queue of the lock "job". */

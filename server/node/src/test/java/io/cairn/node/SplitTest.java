@@ -21,7 +21,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Splits on a standalone node whose stores or clocks misbehave. */
 @Timeout(120)
 class SplitTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   @TempDir Path directory;
 
@@ -40,7 +39,7 @@ class SplitTest {
     node.metadataQuorum()
         .propose(new SplitChange.PlanSplit(shard, Key.of(at.getBytes(UTF_8))))
         .join();
-    await().atMost(PATIENCE).until(() -> node.metadataQuorum().current().shards().size() > before);
+    await().until(() -> node.metadataQuorum().current().shards().size() > before);
   }
 
   @Test
@@ -52,7 +51,7 @@ class SplitTest {
         store.put("g", "1");
         engines().holdNextCopy(free);
         split(node, 0, "f");
-        await().atMost(PATIENCE).until(engines()::hasBegunHeldCopy);
+        await().until(engines()::hasBegunHeldCopy);
 
         split(node, 1, "t");
         store.put("n", "2");
@@ -74,7 +73,7 @@ class SplitTest {
       engines().setWallClockAhead(Duration.ofHours(2));
       split(node, 0, "m");
       store.put("y", "short", expireAfter(Duration.ofMillis(1)));
-      await().atMost(PATIENCE).until(() -> !store.exists("y"));
+      await().until(() -> !store.exists("y"));
       assertThat(store.get("z")).isEqualTo("held");
     }
   }

@@ -56,7 +56,7 @@ class StoppedReplicaTest {
       client.put(KEY, KEY);
       engines.values().forEach(FailingEngines::damageLogs);
       var unused = client.async().put(KEY, KEY);
-      await().atMost(PATIENCE).until(() -> cluster.node(1).failureOrNull() != null);
+      await().until(() -> cluster.node(1).failureOrNull() != null);
       assertThat(cluster.node(1).failureOrNull()).contains("Writing the log of shard 0 failed");
       cluster.stop(1);
       cluster.start(1, Map.of());
@@ -96,7 +96,6 @@ class StoppedReplicaTest {
   /** Waits until all three nodes run, and have the write in a store that works. */
   private void awaitApplied(TestCluster cluster, long version) {
     await()
-        .atMost(PATIENCE)
         .untilAsserted(
             () -> {
               for (int id : engines.keySet()) {

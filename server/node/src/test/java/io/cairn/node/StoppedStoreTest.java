@@ -12,7 +12,6 @@ import io.cairn.v1.ShardStatus;
 import io.cairn.v1.StatusRequest;
 import io.grpc.ManagedChannel;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
@@ -25,7 +24,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** A store that an error has stopped is reopened, and the node says so meanwhile. */
 @Timeout(120)
 class StoppedStoreTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   @TempDir Path directory;
 
@@ -64,7 +62,7 @@ class StoppedStoreTest {
       engines().failReopenings(true);
       engines().failApplies(Category.FAILED, 1);
       kv.put(put("k", "v"));
-      await().atMost(PATIENCE).until(() -> engines().reopenings() >= 2);
+      await().until(() -> engines().reopenings() >= 2);
 
       assertThat(node.problems()).anyMatch(each -> each.contains("store of shard 0 has stopped"));
       assertThat(
@@ -91,7 +89,7 @@ class StoppedStoreTest {
       engines().failReopenings(true);
       engines().failApplies(Category.FAILED, 1);
       KvGrpc.newBlockingStub(channel).put(put("k", "v"));
-      await().atMost(PATIENCE).until(() -> engines().reopenings() > 0);
+      await().until(() -> engines().reopenings() > 0);
       TestNodes.close(channel);
     }
     try (CairnNode node = TestNodes.start(directory)) {
@@ -104,7 +102,6 @@ class StoppedStoreTest {
   private static void awaitApplied(CairnNode node) {
     ReplicaStatus status = node.shards().get(0).status();
     await()
-        .atMost(PATIENCE)
         .until(
             () -> node.failureOrNull() != null || status.appliedOffset() == status.logEndOffset());
     assertThat(node.failureOrNull()).isNull();

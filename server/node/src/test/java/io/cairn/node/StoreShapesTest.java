@@ -256,7 +256,7 @@ class StoreShapesTest {
       store.put("user/4x/a", "2", expireAfter(HOUR));
       store.put("user/4x/a", "2");
       store.delete("user/4x/a");
-      await().atMost(Duration.ofMinutes(1)).until(() -> seen.contains("DELETE null"));
+      await().until(() -> seen.contains("DELETE null"));
       assertThat(seen)
           .containsExactly("PUT 2", "RANGE_DELETE null", "PUT 2", "PUT 2", "DELETE null");
     } finally {

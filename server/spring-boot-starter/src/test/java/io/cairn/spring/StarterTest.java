@@ -177,7 +177,7 @@ class StarterTest {
     cache("lasting/x").put("y", 2);
     cache("brief").put("x", 3);
     assertThat(ttlMillis("cache/lasting/x")).isZero();
-    await().atMost(Duration.ofMinutes(1)).until(() -> cache("brief").get("x") == null);
+    await().until(() -> cache("brief").get("x") == null);
     assertThat(requireNonNull(cache("lasting").putIfAbsent("x", 4)).get()).isEqualTo(1);
     cache("lasting").clear();
     assertThat(cache("lasting").putIfAbsent("x", 4)).isNull();
@@ -206,9 +206,7 @@ class StarterTest {
   @Test
   void aLateHolderLeavesTheNextOneAlone() {
     SimpleLock late = lock(member, "late", Duration.ofMillis(1), Duration.ZERO).orElseThrow();
-    await()
-        .atMost(Duration.ofMinutes(1))
-        .until(() -> lock(caller, "late", HOUR, Duration.ZERO).isPresent());
+    await().until(() -> lock(caller, "late", HOUR, Duration.ZERO).isPresent());
     late.unlock();
     assertThat(lock(member, "late", HOUR, Duration.ZERO)).isEmpty();
   }
@@ -233,9 +231,7 @@ class StarterTest {
   void aCallbackOfTheClientMayUnlock() {
     SimpleLock held = lock(caller, "async", HOUR, Duration.ZERO).orElseThrow();
     caller.getBean(CairnClient.class).async().status().thenRun(held::unlock).join();
-    await()
-        .atMost(Duration.ofMinutes(1))
-        .until(() -> lock(member, "async", HOUR, Duration.ZERO).isPresent());
+    await().until(() -> lock(member, "async", HOUR, Duration.ZERO).isPresent());
   }
 
   @Test
@@ -351,9 +347,7 @@ class StarterTest {
   @Test
   void healthFollowsTheStore() {
     HealthIndicator health = caller.getBean("cairnHealthIndicator", HealthIndicator.class);
-    await()
-        .atMost(Duration.ofMinutes(1))
-        .until(() -> requireNonNull(health.health()).getStatus().equals(Status.UP));
+    await().until(() -> requireNonNull(health.health()).getStatus().equals(Status.UP));
 
     CairnClient closed =
         CairnClient.connect("127.0.0.1:" + member.getBean(CairnMember.class).port());

@@ -13,7 +13,6 @@ import io.cairn.node.releases.Recording;
 import io.cairn.replication.core.TestPorts;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -25,7 +24,6 @@ final class Site implements AutoCloseable {
   static final int MEMBERS = Integer.getInteger("cairn.year.members", 1);
 
   private static final String SPLIT_KEY = "b/5";
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   private final Path folder;
 
@@ -67,17 +65,11 @@ final class Site implements AutoCloseable {
   void restart() {
     stop();
     start();
-    await()
-        .atMost(PATIENCE)
-        .ignoreExceptionsMatching(TestCalls::isTransient)
-        .untilAsserted(this::data);
+    await().ignoreExceptionsMatching(TestCalls::isTransient).untilAsserted(this::data);
   }
 
   void awaitData(Map<String, String> expected) {
-    await()
-        .atMost(PATIENCE)
-        .ignoreExceptionsMatching(TestCalls::isTransient)
-        .until(this::data, expected::equals);
+    await().ignoreExceptionsMatching(TestCalls::isTransient).until(this::data, expected::equals);
   }
 
   /** Returns those of the entries that the first shard would have. */

@@ -10,7 +10,6 @@ import io.cairn.replication.core.AtOnce;
 import io.cairn.replication.core.TestPorts;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -52,9 +51,7 @@ final class TestMembers implements AutoCloseable {
     for (int nodeId = 1; nodeId <= SIZE; nodeId++) {
       start(nodeId);
     }
-    await()
-        .atMost(Duration.ofSeconds(60))
-        .until(() -> shell().run("cluster", "status").exitCode() == ExitCode.OK);
+    await().until(() -> shell().run("cluster", "status").exitCode() == ExitCode.OK);
   }
 
   /** Starts one of the three members (1 to 3) or one of the two other nodes (4 and 5). */

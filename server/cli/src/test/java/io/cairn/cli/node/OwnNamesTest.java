@@ -8,7 +8,6 @@ import io.cairn.replication.core.TestPorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -16,7 +15,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("cluster")
 class OwnNamesTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   @Test
   void aMemberWaitsUntilItsNameResolves(@TempDir Path folder) throws Exception {
@@ -54,7 +52,7 @@ class OwnNamesTest {
   }
 
   private static void awaitLine(Process node, Path log, String text) {
-    await().atMost(PATIENCE).until(() -> !node.isAlive() || Files.readString(log).contains(text));
+    await().until(() -> !node.isAlive() || Files.readString(log).contains(text));
     assertThat(log).content().contains(text);
   }
 }

@@ -58,10 +58,9 @@ class ReleasedInterfacesTest {
   void metricsAndJsonFields(@TempDir Path directory) throws Exception {
     try (Outputs outputs =
         new Outputs(directory, TestPorts.take(Outputs.PORTS), ReleasedInterfacesTest::run)) {
-      await().atMost(Duration.ofSeconds(60)).until(() -> !outputs.run("cluster status").isEmpty());
+      await().until(() -> !outputs.run("cluster status").isEmpty());
       // On a slow machine a node may be out of sync for a moment, and its fields are missing then.
       await()
-          .atMost(Duration.ofSeconds(60))
           .pollDelay(Duration.ZERO)
           .pollInterval(Duration.ofSeconds(2))
           .untilAsserted(() -> assertKept("outputs.txt", outputs.read()::contains));

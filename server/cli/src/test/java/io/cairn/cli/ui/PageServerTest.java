@@ -17,7 +17,6 @@ import java.net.Socket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -192,7 +191,6 @@ class PageServerTest {
   @Test
   void theLoadOfAShardIsReported() {
     await()
-        .atMost(Duration.ofMinutes(1))
         .until(
             () -> {
               for (int i = 0; i < 50; i++) {

@@ -319,7 +319,6 @@ class RightsTest {
     CairnClient orders = client("orders");
     for (int size : new int[] {4_000, 1 << 20}) { // on the pipelined stream, and as a single call
       await()
-          .atMost(PATIENCE)
           .until(
               () -> {
                 int before = log.size();
@@ -360,9 +359,9 @@ class RightsTest {
     scan.next();
 
     Files.writeString(file, "users: [");
-    await().atMost(PATIENCE).until(() -> node.problems().toString().contains("not valid YAML"));
+    await().until(() -> node.problems().toString().contains("not valid YAML"));
     Files.writeString(file, "users:\n  anonymous:\n    roles: admin");
-    await().atMost(PATIENCE).until(() -> node.problems().toString().contains("may be cut short"));
+    await().until(() -> node.problems().toString().contains("may be cut short"));
     assertThat(temp.exists(bytes("lost/small"))).isTrue();
 
     writeUsers("[kept/]");
@@ -373,7 +372,6 @@ class RightsTest {
     temp.put(bytes("kept/1"), bytes("x"));
     assertThat(kept.nextChange().getKey().toStringUtf8()).isEqualTo("kept/1");
     await()
-        .atMost(PATIENCE)
         .untilAsserted(
             () -> {
               assertThat(node.problems()).noneMatch(problem -> problem.contains("access file"));

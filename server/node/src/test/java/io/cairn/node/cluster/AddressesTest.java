@@ -8,7 +8,6 @@ import io.cairn.replication.core.metadata.ChangeSetting;
 import io.cairn.replication.core.metadata.ClusterSetting;
 import io.cairn.replication.core.metadata.ReplicaChange;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -23,7 +22,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Execution(ExecutionMode.CONCURRENT)
 @Timeout(180)
 class AddressesTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   @TempDir Path directory;
 
@@ -106,9 +104,7 @@ class AddressesTest {
       assertThat(cluster.node(7).cluster().problems()).isEmpty();
       // Node 7 still learns of new metadata, and the others still hear from it.
       cluster.propose(new ChangeSetting(ClusterSetting.MIN_INSYNC_REPLICAS, 3));
-      await()
-          .atMost(PATIENCE)
-          .until(() -> cluster.node(7).metadataQuorum().current().minInsyncReplicas(7) == 3);
+      await().until(() -> cluster.node(7).metadataQuorum().current().minInsyncReplicas(7) == 3);
       TestCalls.put(cluster, "after", "all");
 
       cluster.stop(7);
@@ -120,7 +116,6 @@ class AddressesTest {
 
   private static void awaitAllTakenIn(TestCluster cluster, int size) {
     await()
-        .atMost(PATIENCE)
         .until(
             () -> {
               for (int nodeId = 1; nodeId <= size; nodeId++) {

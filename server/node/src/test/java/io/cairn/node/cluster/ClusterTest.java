@@ -50,7 +50,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Execution(ExecutionMode.CONCURRENT)
 @Timeout(180)
 class ClusterTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   @TempDir Path directory;
 
@@ -68,9 +67,8 @@ class ClusterTest {
       }
       int leader = cluster.leader();
       cluster.stop(leader);
-      await().atMost(PATIENCE).until(() -> cluster.leader() != leader && cluster.leader() != 0);
+      await().until(() -> cluster.leader() != leader && cluster.leader() != 0);
       await()
-          .atMost(PATIENCE)
           .ignoreExceptionsMatching(TestCalls::isTransient)
           .until(
               () ->
@@ -81,7 +79,6 @@ class ClusterTest {
       cluster.start(leader);
       cluster.awaitInSync(3);
       await()
-          .atMost(PATIENCE)
           .until(
               () ->
                   TestCalls.get(cluster.node(leader), "key99", Consistency.CONSISTENCY_EVENTUAL)
@@ -101,7 +98,6 @@ class ClusterTest {
       cluster.node(deaf).metadataQuorum().close();
       cluster.propose(new IsrChange.Transfer(0, cluster.epoch(), deaf));
       await()
-          .atMost(PATIENCE)
           .ignoreExceptionsMatching(TestCalls::isTransient)
           .until(
               () ->
@@ -120,13 +116,10 @@ class ClusterTest {
       if (cluster.leader() != 3) {
         cluster.propose(new IsrChange.Transfer(0, cluster.epoch(), 3));
       }
-      await()
-          .atMost(PATIENCE)
-          .until(() -> followers(scrape(cluster.node(3))).equals(Set.of("1", "2")));
+      await().until(() -> followers(scrape(cluster.node(3))).equals(Set.of("1", "2")));
       cluster.stop(1);
       TestCalls.put(cluster, "key", "value");
       await()
-          .atMost(PATIENCE)
           .untilAsserted(
               () ->
                   assertThat(scrape(cluster.node(3)))
@@ -173,7 +166,7 @@ class ClusterTest {
         TestCalls.put(cluster, "large" + i, large + i);
       }
       CairnNode leader = cluster.node(cluster.leader());
-      await().atMost(PATIENCE).until(() -> cluster.shard(leader).log().startOffset() > 20);
+      await().until(() -> cluster.shard(leader).log().startOffset() > 20);
       cluster.start(away);
       cluster.awaitInSync(3);
       assertThat(TestCalls.get(cluster.node(away), "large7", Consistency.CONSISTENCY_EVENTUAL))
@@ -205,12 +198,11 @@ class ClusterTest {
 
       cluster.start(old);
       await()
-          .atMost(PATIENCE)
           .until(
               () ->
                   TestCalls.get(cluster.node(next), "lost", Consistency.CONSISTENCY_STRONG)
                       .equals("found"));
-      await().atMost(PATIENCE).until(() -> cluster.cutOff(old).size() == 4);
+      await().until(() -> cluster.cutOff(old).size() == 4);
       assertThat(cluster.cutOff(old).get(2)).contains("\"outcome\":\"PLACED\"");
       assertThat(cluster.cutOff(old).get(3)).contains("\"outcome\":\"SUPERSEDED\"");
       assertThat(TestCalls.get(cluster.node(next), "beaten", Consistency.CONSISTENCY_STRONG))
@@ -263,12 +255,10 @@ class ClusterTest {
           fourth.metadataQuorum().propose(new ReplicaChange.AddReplica(0, 4, replaced)).join();
       assertThat(result).isInstanceOf(ChangeResult.Applied.class);
       await()
-          .atMost(PATIENCE)
           .untilAsserted(
               () -> assertThat(cluster.replicas()).contains(4).doesNotContain(replaced).hasSize(3));
       // The node may be the last to learn that it is a replica.
       await()
-          .atMost(PATIENCE)
           .ignoreExceptionsMatching(TestCalls::isTransient)
           .untilAsserted(
               () ->
@@ -300,7 +290,7 @@ class ClusterTest {
 
   private static void awaitLease(TestCluster cluster, int leader) {
     ReplicaStatus status = cluster.shard(cluster.node(leader)).status();
-    await().atMost(PATIENCE).until(() -> status.hasLease(System::nanoTime));
+    await().until(() -> status.hasLease(System::nanoTime));
   }
 
   @Test
@@ -316,7 +306,7 @@ class ClusterTest {
             .propose(new IsrChange.Transfer(0, cluster.epoch(), controller))
             .get();
       }
-      await().atMost(PATIENCE).until(() -> cluster.leader() == controller);
+      await().until(() -> cluster.leader() == controller);
       CairnNode other = cluster.node(controller % 3 + 1);
       CairnNode leaving = cluster.node(controller);
       Thread stopping = new Thread(leaving::close);
@@ -355,7 +345,6 @@ class ClusterTest {
       Thread stopping = new Thread(leaving::close);
       stopping.start();
       await()
-          .atMost(PATIENCE)
           .until(
               () ->
                   Objects.requireNonNull(other.metadataQuorum().current().shards().get(0)).leader(),
@@ -375,7 +364,6 @@ class ClusterTest {
       cluster.awaitInSync(3);
       AtomicInteger lost = new AtomicInteger(NodeMetadata.NONE);
       await()
-          .atMost(PATIENCE)
           .until(
               () -> {
                 // The quorum may choose another controller by itself, so the test reports the
@@ -416,7 +404,7 @@ class ClusterTest {
       cluster.start(2);
       cluster.start(3);
       cluster.awaitInSync(3);
-      await().atMost(PATIENCE).until(() -> cluster.leader() > 1);
+      await().until(() -> cluster.leader() > 1);
       long epoch = cluster.epoch();
       try (DistributedKVStore store =
           DistributedKVStore.connect("127.0.0.1:" + full.ports().client())) {

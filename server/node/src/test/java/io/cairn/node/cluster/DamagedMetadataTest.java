@@ -12,7 +12,6 @@ import io.cairn.v1.Consistency;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -25,7 +24,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("cluster")
 @Timeout(180)
 class DamagedMetadataTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   @TempDir Path directory;
 
@@ -86,15 +84,12 @@ class DamagedMetadataTest {
 
       cluster.start(1);
       CairnNode replaced = cluster.start(3);
-      await()
-          .atMost(PATIENCE)
-          .until(() -> replaced.problems().toString().contains("run on another data directory"));
+      await().until(() -> replaced.problems().toString().contains("run on another data directory"));
       assertThat(cluster.quorum(3)).isEmpty();
 
       cluster.start(2);
       awaitHealed(cluster, 3);
       await()
-          .atMost(PATIENCE)
           .ignoreExceptionsMatching(TestCalls::isTransient)
           .until(
               () ->
@@ -109,15 +104,12 @@ class DamagedMetadataTest {
     String disk = cluster.node(3).identity().storeUuid().toString();
     for (int nodeId : List.of(1, 3)) {
       Path file = cluster.dataDirectory(nodeId).resolve("newest-starts");
-      await()
-          .atMost(PATIENCE)
-          .until(() -> Files.exists(file) && Files.readString(file).contains(disk));
+      await().until(() -> Files.exists(file) && Files.readString(file).contains(disk));
     }
   }
 
   private static void awaitHealed(TestCluster cluster, int nodeId) throws IOException {
     await()
-        .atMost(PATIENCE)
         .until(
             () -> cluster.node(nodeId).problems().isEmpty() && cluster.quorum(nodeId).size() == 3);
     cluster.awaitInSync(3);
@@ -155,7 +147,7 @@ class DamagedMetadataTest {
     Path file = directory.resolve("metadata");
     try (CairnNode node = CairnNode.start(config)) {
       Files.delete(file);
-      await().atMost(PATIENCE).until(() -> Files.exists(file));
+      await().until(() -> Files.exists(file));
       assertThat(node.cluster().checkMetadata()).isEmpty();
     }
     Files.delete(file);

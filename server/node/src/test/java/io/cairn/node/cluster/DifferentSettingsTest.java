@@ -89,7 +89,6 @@ class DifferentSettingsTest {
    */
   private static void awaitValue(CairnNode node, String key, String value) {
     await()
-        .atMost(PATIENCE)
         .ignoreExceptionsMatching(TestCalls::isTransient)
         .until(() -> TestCalls.get(node, key, Consistency.CONSISTENCY_EVENTUAL).equals(value));
   }

@@ -15,7 +15,6 @@ import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.metadata.SplitChange;
 import io.cairn.replication.core.record.Key;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -47,7 +46,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Execution(ExecutionMode.CONCURRENT)
 @Timeout(180)
 class DivisionTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final int KEYS = 60;
 
   @TempDir Path directory;
@@ -73,7 +71,6 @@ class DivisionTest {
             .orElseThrow();
     cluster.propose(new SplitChange.PlanSplit(shard, key));
     await()
-        .atMost(PATIENCE)
         .until(
             () ->
                 cluster.metadata().shards().values().stream()
@@ -119,7 +116,7 @@ class DivisionTest {
         Set<String> copied = ConcurrentHashMap.newKeySet();
         for (String at : List.of("k30", "k15", "k45", "k20")) {
           int next = turns.get() + 2 * KEYS;
-          await().atMost(PATIENCE).until(() -> turns.get() >= next);
+          await().until(() -> turns.get() >= next);
           divide(cluster, at);
           watches.add(
               client.watch(
@@ -133,7 +130,7 @@ class DivisionTest {
         assertThat(cluster.metadata().shards()).hasSize(5);
         Map<String, String> expected = new TreeMap<>();
         store.keys().forEach(key -> expected.put(key, String.valueOf(store.get(key))));
-        await().atMost(PATIENCE).untilAsserted(() -> assertThat(copy).isEqualTo(expected));
+        await().untilAsserted(() -> assertThat(copy).isEqualTo(expected));
         // Each key's values count upwards, so a gap or a repetition in the feed would be seen.
         seen.forEach(
             (key, values) ->
@@ -144,7 +141,7 @@ class DivisionTest {
             expected.keySet().stream()
                 .filter(key -> key.startsWith("k1"))
                 .collect(Collectors.toSet());
-        await().atMost(PATIENCE).untilAsserted(() -> assertThat(copied).isEqualTo(ofPrefix));
+        await().untilAsserted(() -> assertThat(copied).isEqualTo(ofPrefix));
         watches.forEach(Watch::close);
       } finally {
         writers.shutdownNow();
@@ -195,7 +192,7 @@ class DivisionTest {
         store.put("a", "1");
         store.put("z", "1");
         try (Watch first = client.watch(WatchOptions.all().snapshotFirst(), take)) {
-          await().atMost(PATIENCE).until(() -> copy.size() == 2);
+          await().until(() -> copy.size() == 2);
           assertThat(first.ended()).isNotDone();
         }
         divide(cluster, "m");
@@ -203,7 +200,7 @@ class DivisionTest {
         store.put("z", "2");
         try (Watch second =
             client.watch(WatchOptions.all().from(Objects.requireNonNull(cursor.get())), take)) {
-          await().atMost(PATIENCE).until(() -> copy.equals(Map.of("a", "2", "z", "2")));
+          await().until(() -> copy.equals(Map.of("a", "2", "z", "2")));
           assertThat(second.ended()).isNotDone();
         }
       }

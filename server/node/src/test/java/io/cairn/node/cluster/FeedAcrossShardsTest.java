@@ -65,7 +65,7 @@ class FeedAcrossShardsTest {
       cluster.startNew(2);
       cluster.awaitAlive(2, true);
       cluster.propose(new ReplicaChange.AddReplica(2, 2, 1));
-      await().atMost(PATIENCE).until(() -> shard(cluster, 2).replicas().equals(List.of(2)));
+      await().until(() -> shard(cluster, 2).replicas().equals(List.of(2)));
       put(client, "z4");
 
       assertTrimmed(client, keys.from(cursor));
@@ -90,8 +90,8 @@ class FeedAcrossShardsTest {
           int nodeId = id;
           ReplicaStatus status = cluster.shard(cluster.node(id)).status();
           long end = put(writer, "a");
-          await().atMost(PATIENCE).until(() -> status.appliedOffset() > end);
-          await().atMost(PATIENCE).until(() -> status.feedRefusalOrNull(nodeId) == null);
+          await().until(() -> status.appliedOffset() > end);
+          await().until(() -> status.feedRefusalOrNull(nodeId) == null);
         }
         try (Changes changes = stale.watch(WatchOptions.all())) {
           List<String> written = List.of("z1", "a1", "z2", "a2", "z3", "a3");
@@ -193,7 +193,7 @@ class FeedAcrossShardsTest {
   private static void split(TestCluster cluster, int shard, String at) {
     int number = cluster.metadata().nextNumber();
     cluster.propose(new SplitChange.PlanSplit(shard, Key.of(bytes(at))));
-    await().atMost(PATIENCE).until(() -> cluster.metadata().shards().containsKey(number));
+    await().until(() -> cluster.metadata().shards().containsKey(number));
   }
 
   /** Writes a key of the neighbour first, because its log must be the longer one. */
@@ -205,7 +205,7 @@ class FeedAcrossShardsTest {
     }
     MergePlan plan = MergePlan.of(shard(cluster, shard), shard(cluster, into), committed);
     cluster.propose(new MergeChange.PlanMerge(shard, plan));
-    await().atMost(PATIENCE).until(() -> cluster.metadata().isMerged(shard));
+    await().until(() -> cluster.metadata().isMerged(shard));
   }
 
   private static byte[] cursorAfterPut(CairnClient client, WatchOptions keys, String key) {

@@ -10,7 +10,6 @@ import io.cairn.client.ConsistencyLevel;
 import io.cairn.client.Watch;
 import io.cairn.client.WatchOptions;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -59,7 +58,7 @@ class FeedFailoverTest {
         }
         int all = written;
         for (List<Long> seen : List.of(strong, eventual)) {
-          await().atMost(Duration.ofSeconds(60)).until(() -> seen.size() >= all);
+          await().until(() -> seen.size() >= all);
           assertThat(seen)
               .containsExactlyInAnyOrderElementsOf(
                   IntStream.range(0, all).mapToObj(Long::valueOf).toList());

@@ -28,7 +28,6 @@ import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -47,7 +46,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(200)
 @SuppressWarnings("NullAway.Init")
 class ForwardedRightsTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   private record Request(MethodDescriptor<?, ?> method, String text) {}
 
@@ -121,7 +119,6 @@ class ForwardedRightsTest {
           "m/",
           Code.UNAUTHENTICATED);
       await()
-          .atMost(PATIENCE)
           .until(() -> cluster.node(nodeId).problems().toString().contains("Node 3 has no access"));
     }
   }
@@ -184,7 +181,7 @@ class ForwardedRightsTest {
       }
     }
     cluster.propose(new ReplicaChange.RemoveReplica(1, 3));
-    await().atMost(PATIENCE).until(() -> cluster.node(3).shards().size() == 1);
+    await().until(() -> cluster.node(3).shards().size() == 1);
   }
 
   private String accessFile(String tokenOfAdmin) throws IOException {

@@ -125,12 +125,12 @@ class ForwardingTest {
     for (int shard = 0; shard < 4; shard++) {
       lead(shard, shard % 3 + 1);
     }
-    await().atMost(PATIENCE).until(() -> empty.shards().isEmpty());
+    await().until(() -> empty.shards().isEmpty());
   }
 
   @AfterEach
   void noCallKeepsItsBytes() {
-    await().atMost(PATIENCE).until(() -> TestNodes.inFlightBytes(cluster.node(EMPTY)) == 0);
+    await().until(() -> TestNodes.inFlightBytes(cluster.node(EMPTY)) == 0);
   }
 
   @AfterAll
@@ -236,7 +236,6 @@ class ForwardingTest {
         kv(EMPTY)
             .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(Forwarding.headers(false)));
     await()
-        .atMost(PATIENCE)
         .untilAsserted(
             () -> {
               Metadata trailers =
@@ -276,16 +275,12 @@ class ForwardingTest {
               .setPut(put(key, "v").setWriteId(id.setSequence(key.charAt(0))));
       await()
           .pollDelay(Duration.ZERO)
-          .atMost(PATIENCE)
           .until(() -> pipelined(leaderOf(KEYS.indexOf(key)), put).hasPut());
     }
     id.setClientId(149_963).setAttempt(2); // its first attempt has timed out
     PipelineOperation.Builder again =
         PipelineOperation.newBuilder().setPut(put("a", "v").setWriteId(id));
-    await()
-        .pollDelay(Duration.ZERO)
-        .atMost(PATIENCE)
-        .until(() -> pipelined(leaderOf(0), again).hasPut());
+    await().pollDelay(Duration.ZERO).until(() -> pipelined(leaderOf(0), again).hasPut());
     assertThat(
             pipelined(1, PipelineOperation.newBuilder().setMultiGet(multiGet(KEYS)))
                 .getMultiGet()
@@ -403,7 +398,6 @@ class ForwardingTest {
         step.run();
         long total = counted.values().stream().mapToLong(AtomicLong::get).sum();
         await()
-            .atMost(PATIENCE)
             .until(
                 () ->
                     counters.stream().anyMatch(Future::isDone)
@@ -436,7 +430,6 @@ class ForwardingTest {
     cluster.stop(3);
     cluster.propose(new ChangeSetting(ClusterSetting.MIN_INSYNC_REPLICAS, 3));
     await()
-        .atMost(PATIENCE)
         .untilAsserted(
             () -> {
               FailureStatus status =
@@ -508,7 +501,6 @@ class ForwardingTest {
   private void change(ChangeRequest.Builder change, BooleanSupplier isDone) {
     await()
         .pollDelay(Duration.ZERO)
-        .atMost(PATIENCE)
         .ignoreExceptionsInstanceOf(CairnException.class)
         .until(
             () -> {

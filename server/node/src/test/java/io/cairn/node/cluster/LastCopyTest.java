@@ -14,7 +14,6 @@ import io.cairn.replication.core.replica.ReplicaStatus;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -29,7 +28,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("cluster")
 @Timeout(180)
 class LastCopyTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final String LATE = "confirmed by two nodes";
 
   @TempDir Path directory;
@@ -77,7 +75,6 @@ class LastCopyTest {
     Path older = copyNode1AndWriteOn(() -> {});
     long end = cluster.shard(cluster.node(2)).status().logEndOffset();
     await()
-        .atMost(PATIENCE)
         .until(
             () ->
                 new CommitMarks(cluster.dataDirectory(2), List.of(0), 1).of(0).endOffset() >= end);
@@ -131,7 +128,7 @@ class LastCopyTest {
     damageStore(2);
     moveFrom(2);
     cluster.start(2);
-    await().atMost(PATIENCE).until(() -> DurableFiles.list(shards(2)).isEmpty());
+    await().until(() -> DurableFiles.list(shards(2)).isEmpty());
     awaitNoProblem(2);
   }
 
@@ -146,7 +143,6 @@ class LastCopyTest {
 
   private void makeLeader(int node) {
     await()
-        .atMost(PATIENCE)
         .ignoreExceptionsInstanceOf(AssertionError.class)
         .until(
             () -> {
@@ -188,7 +184,7 @@ class LastCopyTest {
     putBack(olderOf1, 1);
     cluster.start(1);
     cluster.start(3);
-    await().atMost(PATIENCE).until(() -> leads(1) || leads(3));
+    await().until(() -> leads(1) || leads(3));
     for (int i = 0; i < 20; i++) {
       TestCalls.put(cluster, "newer" + i, "in another epoch");
     }
@@ -209,7 +205,6 @@ class LastCopyTest {
     Path quorum = cluster.dataDirectory(2).resolve("metadata-quorum");
     cluster.start(2);
     await()
-        .atMost(PATIENCE)
         .untilAsserted(
             () ->
                 assertThat(String.valueOf(cluster.node(2).failureOrNull()))
@@ -225,7 +220,7 @@ class LastCopyTest {
     if (cluster.replicas().contains(node)) {
       cluster.propose(new ReplicaChange.AddReplica(0, 4, node));
     }
-    await().atMost(PATIENCE).until(() -> !cluster.replicas().contains(node));
+    await().until(() -> !cluster.replicas().contains(node));
   }
 
   private void damageStore(int node) throws IOException {
@@ -239,7 +234,6 @@ class LastCopyTest {
   private Path awaitSetAside() throws IOException {
     Path folder = shards(2).resolve("0.set-aside-1");
     await()
-        .atMost(PATIENCE)
         .untilAsserted(
             () ->
                 assertThat(cluster.node(2).problems())
@@ -254,9 +248,7 @@ class LastCopyTest {
   }
 
   private void awaitNoProblem(int node) {
-    await()
-        .atMost(PATIENCE)
-        .untilAsserted(() -> assertThat(cluster.node(node).problems()).isEmpty());
+    await().untilAsserted(() -> assertThat(cluster.node(node).problems()).isEmpty());
   }
 
   private Path shards(int node) {

@@ -51,7 +51,7 @@ class ManyMovesTest {
                 .setTransfer(TransferLeadership.newBuilder().setTo(3))
                 .build());
 
-        await().atMost(PATIENCE).until(() -> seen.contains((long) KEYS.size()));
+        await().until(() -> seen.contains((long) KEYS.size()));
         assertThat(seen).isSubsetOf(before, (long) KEYS.size());
         KEYS.forEach(key -> assertThat(client.exists(bytes(key))).as(key).isTrue());
       }

@@ -70,7 +70,7 @@ class MergeTest {
   private static void divide(TestCluster cluster, int shard, String at) {
     int before = cluster.metadata().shards().size();
     cluster.propose(new SplitChange.PlanSplit(shard, Key.of(at.getBytes(UTF_8))));
-    await().atMost(PATIENCE).until(() -> cluster.metadata().shards().size() > before);
+    await().until(() -> cluster.metadata().shards().size() > before);
   }
 
   private static void mergeSoon(TestCluster cluster) {
@@ -79,7 +79,6 @@ class MergeTest {
 
   private static void awaitShards(TestCluster cluster, Integer... numbers) {
     await()
-        .atMost(PATIENCE)
         .untilAsserted(
             () -> assertThat(cluster.metadata().shards().keySet()).containsExactly(numbers));
   }
@@ -121,7 +120,6 @@ class MergeTest {
           end.set(true);
           int last = busy.get();
           await()
-              .atMost(PATIENCE)
               .untilAsserted(
                   () -> {
                     assertThat(seen).contains("a=" + last);
@@ -137,7 +135,7 @@ class MergeTest {
       }
       for (int id = 1; id <= 3; id++) {
         Path shards = cluster.dataDirectory(id).resolve("shards");
-        await().atMost(PATIENCE).until(() -> Files.notExists(shards.resolve("1")));
+        await().until(() -> Files.notExists(shards.resolve("1")));
       }
       cluster.stop(2);
       cluster.start(2);
@@ -257,10 +255,10 @@ class MergeTest {
         byte[] early;
         try (Watch first = client.watch(WatchOptions.all(), take)) {
           store.put("z", "1");
-          await().atMost(PATIENCE).until(() -> seen.contains("z=1 "));
+          await().until(() -> seen.contains("z=1 "));
           early = Objects.requireNonNull(newest.get());
           store.delete("z");
-          await().atMost(PATIENCE).until(() -> seen.contains("z= "));
+          await().until(() -> seen.contains("z= "));
           assertThat(first.ended()).isNotDone();
         }
         byte[] late = Objects.requireNonNull(newest.get());
@@ -270,7 +268,7 @@ class MergeTest {
         store.put("z", "2");
         seen.clear();
         try (Watch second = client.watch(WatchOptions.all().from(late), take)) {
-          await().atMost(PATIENCE).until(() -> String.join("", seen).endsWith("z=2 "));
+          await().until(() -> String.join("", seen).endsWith("z=2 "));
           assertThat(String.join("", seen)).startsWith("a=0 a=1 ");
           assertThat(second.ended()).isNotDone();
         }
@@ -319,7 +317,6 @@ class MergeTest {
     List<ChangeBatch> batches = new CopyOnWriteArrayList<>();
     try (Watch watch = client.watch(options, batches::add)) {
       await()
-          .atMost(PATIENCE)
           .until(
               () ->
                   watch.ended().isDone() || batches.stream().anyMatch(batch -> !batch.isCopying()));

@@ -33,7 +33,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(300)
 class NoteExchangeTest {
   private static final BackupsRequest READ = BackupsRequest.getDefaultInstance();
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
 
   @TempDir Path directory;
 
@@ -49,9 +48,7 @@ class NoteExchangeTest {
       }
       cluster.startAll();
       cluster.awaitInSync(3);
-      await()
-          .atMost(PATIENCE)
-          .until(() -> cluster.node(3).backupStatus().getUnfinishedRestoresCount() == 1);
+      await().until(() -> cluster.node(3).backupStatus().getUnfinishedRestoresCount() == 1);
 
       cluster.stop(3);
       askUntilAnswered(
@@ -96,7 +93,7 @@ class NoteExchangeTest {
       cluster.startAll();
       cluster.awaitInSync(3);
       askUntilAnswered(cluster.node(1), begin(1));
-      await().atMost(PATIENCE).until(() -> writes(cluster.node(2), 1, "a", "x"));
+      await().until(() -> writes(cluster.node(2), 1, "a", "x"));
 
       cluster.stop(3);
       assertThat(askUntilAnswered(cluster.node(1), begin(2)).getRevocationMillis()).isPositive();
@@ -105,7 +102,7 @@ class NoteExchangeTest {
       for (List<String> keys : List.of(List.of("a"), List.of("x"), List.of("a", "x"))) {
         String[] written = keys.toArray(String[]::new);
         assertThat(writes(cluster.node(3), 1, written)).isFalse();
-        await().atMost(PATIENCE).until(() -> writes(cluster.node(3), 2, written));
+        await().until(() -> writes(cluster.node(3), 2, written));
       }
     }
   }
@@ -126,7 +123,6 @@ class NoteExchangeTest {
     try {
       return await()
           .pollDelay(Duration.ZERO)
-          .atMost(PATIENCE)
           .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
           .until(() -> !KvGrpc.newBlockingStub(channel).txn(txn.build()).getNotMet(), any -> true);
     } finally {
@@ -136,7 +132,6 @@ class NoteExchangeTest {
 
   private static BackupStatus askUntilAnswered(CairnNode node, BackupsRequest request) {
     return await()
-        .atMost(PATIENCE)
         .ignoreExceptionsMatching(
             thrown ->
                 TestCalls.isTransient(thrown)

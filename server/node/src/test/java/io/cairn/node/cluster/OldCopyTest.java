@@ -9,7 +9,6 @@ import io.cairn.v1.Consistency;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -23,14 +22,11 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Execution(ExecutionMode.CONCURRENT)
 @Timeout(180)
 class OldCopyTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   @TempDir Path directory;
 
   private static void awaitFailure(CairnNode node, String reason) {
-    await()
-        .atMost(PATIENCE)
-        .untilAsserted(() -> assertThat(String.valueOf(node.failureOrNull())).contains(reason));
+    await().untilAsserted(() -> assertThat(String.valueOf(node.failureOrNull())).contains(reason));
   }
 
   /**
@@ -66,7 +62,6 @@ class OldCopyTest {
       cluster.start(3);
       cluster.awaitInSync(3);
       await()
-          .atMost(PATIENCE)
           .ignoreExceptionsMatching(TestCalls::isTransient)
           .until(
               () ->

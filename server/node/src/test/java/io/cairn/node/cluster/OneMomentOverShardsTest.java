@@ -83,7 +83,7 @@ class OneMomentOverShardsTest {
 
         CloseableIterator<KeyValue> slow = begin(client);
         cluster.propose(new SplitChange.PlanSplit(2, Key.of("t".getBytes(UTF_8))));
-        await().atMost(PATIENCE).until(() -> cluster.metadata().shards().size() == 5);
+        await().until(() -> cluster.metadata().shards().size() == 5);
         lead(cluster, 1, 3);
         awaitProgress();
         requireSum(balances(slow)); // it has outlived the split and the new leader
@@ -109,7 +109,6 @@ class OneMomentOverShardsTest {
 
   private static void lead(TestCluster cluster, int shard, int node) {
     await()
-        .atMost(PATIENCE)
         .pollDelay(Duration.ZERO)
         .untilAsserted(
             () -> {
@@ -127,7 +126,7 @@ class OneMomentOverShardsTest {
         new MergeChange.PlanMerge(
             shards.get(4).shard(),
             ShardKeys.MergePlan.of(shards.get(4), shards.get(3), committed)));
-    await().atMost(PATIENCE).until(() -> cluster.metadata().shards().size() == 4);
+    await().until(() -> cluster.metadata().shards().size() == 4);
   }
 
   private static CloseableIterator<KeyValue> begin(CairnClient client) {
@@ -188,7 +187,7 @@ class OneMomentOverShardsTest {
     loops.values().forEach(done -> done.set(0));
     loops.forEach(
         (loop, done) -> {
-          await().atMost(PATIENCE).until(() -> done.get() >= 5 || loop.isDone());
+          await().until(() -> done.get() >= 5 || loop.isDone());
           assertThat(loop).isNotDone();
         });
   }

@@ -28,7 +28,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Execution(ExecutionMode.CONCURRENT)
 @Timeout(180)
 class QuorumMembershipTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   @TempDir Path directory;
 
@@ -76,7 +75,7 @@ class QuorumMembershipTest {
             "cluster.members",
             cluster.membersWith(nodeId, "127.0.0.1:" + ports.get(0) + "/" + ports.get(1)));
     try (CairnNode second = CairnNode.start(cluster.config(nodeId, elsewhere))) {
-      await().atMost(PATIENCE).until(() -> second.failureOrNull() != null);
+      await().until(() -> second.failureOrNull() != null);
       assertThat(second.failureOrNull())
           .contains("node-id " + nodeId + " is taken", cluster.peerAddress(nodeId));
     }
@@ -93,7 +92,7 @@ class QuorumMembershipTest {
       Files.delete(cluster.dataDirectory(lost).resolve("metadata-quorum/promises"));
       cluster.start(lost);
       cluster.awaitInSync(3);
-      await().atMost(PATIENCE).until(() -> cluster.founding(lost).joined());
+      await().until(() -> cluster.founding(lost).joined());
       cluster.stop(lost % 3 + 1);
       cluster.awaitInSync(2);
     }
@@ -108,7 +107,6 @@ class QuorumMembershipTest {
       cluster.start(2);
       cluster.start(3);
       await()
-          .atMost(PATIENCE)
           .until(
               () ->
                   cluster.metadata().nodes().size() == 3
@@ -116,7 +114,6 @@ class QuorumMembershipTest {
                           .allMatch(NodeMetadata::alive));
       cluster.stop(1);
       await()
-          .atMost(PATIENCE)
           .until(() -> List.of(2, 3).contains(cluster.node(2).metadataQuorum().controllerOrNone()));
       cluster.start(1);
       cluster.awaitInSync(1);
@@ -132,14 +129,13 @@ class QuorumMembershipTest {
       cluster.awaitInSync(1);
       cluster.start(2);
       cluster.start(3);
-      await().atMost(PATIENCE).until(() -> cluster.quorum(1).equals(List.of(1, 2, 3)));
+      await().until(() -> cluster.quorum(1).equals(List.of(1, 2, 3)));
       cluster.awaitAlive(1, true);
 
       cluster.makeController(2);
 
       await()
           .during(Duration.ofMillis(1_500))
-          .atMost(PATIENCE)
           .until(() -> Objects.requireNonNull(cluster.metadata().nodes().get(1)).alive());
     }
   }
@@ -172,7 +168,7 @@ class QuorumMembershipTest {
       cluster.awaitAlive(4, true);
       int lost = cluster.leader() % 3 + 1;
       cluster.propose(new ReplicaChange.AddReplica(0, 4, lost));
-      await().atMost(PATIENCE).until(() -> !cluster.replicas().contains(lost));
+      await().until(() -> !cluster.replicas().contains(lost));
       cluster.stop(lost);
       cluster.awaitAlive(lost, false);
       List<Integer> left = new ArrayList<>(List.of(1, 2, 3));
@@ -183,11 +179,11 @@ class QuorumMembershipTest {
 
       cluster.propose(new NodeChange.Remove(lost));
 
-      await().atMost(PATIENCE).until(() -> cluster.quorum(first).equals(left));
-      await().atMost(PATIENCE).until(() -> cluster.node(first).cluster().problems().isEmpty());
+      await().until(() -> cluster.quorum(first).equals(left));
+      await().until(() -> cluster.node(first).cluster().problems().isEmpty());
       cluster.stop(4);
       cluster.start(4, "cluster.members", cluster.members(first, second, 4));
-      await().atMost(PATIENCE).until(() -> cluster.quorum(first).equals(List.of(first, second, 4)));
+      await().until(() -> cluster.quorum(first).equals(List.of(first, second, 4)));
       cluster.awaitInSync(3);
       // Needs a majority of the quorum: the new member and one of the others.
       cluster.stop(second);
@@ -197,7 +193,7 @@ class QuorumMembershipTest {
       // The restarted node knows only the founders, and asks the controller to rejoin the quorum.
       cluster.makeController(first);
       cluster.start(lost, "cluster.members", founders);
-      await().atMost(PATIENCE).until(() -> cluster.quorum(first).contains(lost));
+      await().until(() -> cluster.quorum(first).contains(lost));
       cluster.awaitAlive(lost, true);
       assertThat(cluster.founding(lost).joined()).isTrue();
       assertThat(cluster.metadata().forgotten()).isEmpty();

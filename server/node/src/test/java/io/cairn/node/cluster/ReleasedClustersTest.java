@@ -10,7 +10,6 @@ import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.metadata.QuorumFiles;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -41,7 +40,6 @@ class ReleasedClustersTest {
               .map(nodeId -> cluster.start(nodeId, "cluster.members", cluster.members(1, 2, 4)))
               .toList();
       await()
-          .atMost(Duration.ofSeconds(60))
           .failFast(() -> nodes.forEach(node -> assertThat(node.failureOrNull()).isNull()))
           .untilAsserted(
               () -> {

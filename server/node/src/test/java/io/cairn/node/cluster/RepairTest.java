@@ -95,7 +95,6 @@ class RepairTest {
   /** Lets a repaired replica lead. Its log begins after the keys, so it must send its store. */
   private int leadWithoutALog() {
     await()
-        .atMost(PATIENCE)
         .ignoreExceptionsInstanceOf(AssertionError.class)
         .until(
             () -> {
@@ -139,7 +138,6 @@ class RepairTest {
     List<byte[]> all = IntStream.range(0, KEYS).mapToObj(RepairTest::otherKey).toList();
     try (CairnClient client = client(1, 2, 3)) {
       await()
-          .atMost(PATIENCE)
           .ignoreExceptionsInstanceOf(CairnException.class)
           .untilAsserted(
               () -> {
@@ -159,7 +157,6 @@ class RepairTest {
 
   private void awaitRepairs(int node) {
     await()
-        .atMost(PATIENCE)
         .untilAsserted(
             () -> {
               for (int each = 1; each <= 3; each++) {
@@ -191,9 +188,9 @@ class RepairTest {
   }
 
   private void flushStore(int node, int number) {
-    await().atMost(PATIENCE).until(() -> cluster.node(node).shards().size() == 2);
+    await().until(() -> cluster.node(node).shards().size() == 2);
     KeyValueStore store = cluster.node(node).shards().get(number).store();
-    await().atMost(PATIENCE).until(() -> store.appliedOffset() > KEYS);
+    await().until(() -> store.appliedOffset() > KEYS);
     store.flush();
   }
 

@@ -12,7 +12,6 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Tag;
@@ -27,7 +26,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Execution(ExecutionMode.CONCURRENT)
 @Timeout(300)
 class RestartTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final Map<String, String> WITH_PROBES = Map.of("metrics-listen", "127.0.0.1:0");
 
   @TempDir Path directory;
@@ -102,25 +100,23 @@ class RestartTest {
       cluster.start(2);
       cluster.start(3);
       cluster.awaitInSync(3);
-      await()
-          .atMost(PATIENCE)
-          .until(() -> cluster.node(1).cluster().waitedForBecause(true).isEmpty());
-      await().atMost(PATIENCE).until(() -> statusOf(servez) == 200);
+      await().until(() -> cluster.node(1).cluster().waitedForBecause(true).isEmpty());
+      await().until(() -> statusOf(servez) == 200);
 
       cluster.stop(3);
       cluster.stop(2);
-      await().atMost(PATIENCE).until(() -> statusOf(servez) == 503);
+      await().until(() -> statusOf(servez) == 503);
       assertThat(cluster.node(1).cluster().waitedForBecause(true)).isNotEmpty();
       cluster.wipe(2);
       ClusterNode empty = cluster.start(2).cluster();
-      await().atMost(PATIENCE).until(() -> empty.unreachable().containsValue(3));
-      await().atMost(PATIENCE).until(() -> !empty.waitedForBecause(false).isEmpty());
+      await().until(() -> empty.unreachable().containsValue(3));
+      await().until(() -> !empty.waitedForBecause(false).isEmpty());
     }
   }
 
   private static void awaitReady(CairnNode node) {
     URI uri = URI.create("http://127.0.0.1:" + node.ports().metrics() + "/readyz");
-    await().atMost(PATIENCE).until(() -> statusOf(uri) == 200);
+    await().until(() -> statusOf(uri) == 200);
   }
 
   private static int statusOf(URI uri) throws IOException, InterruptedException {

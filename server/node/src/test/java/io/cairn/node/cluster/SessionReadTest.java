@@ -55,7 +55,7 @@ class SessionReadTest {
     }
     cluster.awaitInSync(3);
     cluster.propose(new SplitChange.PlanSplit(0, Key.of(bytes("p"))));
-    await().atMost(Duration.ofMinutes(1)).until(() -> cluster.metadata().shards().size() == 2);
+    await().until(() -> cluster.metadata().shards().size() == 2);
   }
 
   private static void start(int nodeId) {

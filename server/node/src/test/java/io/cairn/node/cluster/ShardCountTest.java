@@ -21,7 +21,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Execution(ExecutionMode.CONCURRENT)
 @Timeout(180)
 class ShardCountTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final int SHARDS = 4;
   private static final int KEYS = 40;
 
@@ -85,7 +84,6 @@ class ShardCountTest {
       String value = "value-" + i;
       await()
           .pollDelay(Duration.ZERO)
-          .atMost(PATIENCE)
           .ignoreExceptionsMatching(TestCalls::isTransient)
           .until(() -> TestCalls.get(node, key, Consistency.CONSISTENCY_EVENTUAL).equals(value));
     }

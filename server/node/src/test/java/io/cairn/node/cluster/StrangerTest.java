@@ -10,7 +10,6 @@ import io.cairn.replication.core.metadata.NodeMetadata;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -26,7 +25,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Execution(ExecutionMode.CONCURRENT)
 @Timeout(300)
 class StrangerTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   @TempDir Path directory;
 
@@ -44,7 +42,7 @@ class StrangerTest {
 
       startWithoutAnId(cluster);
       String forClients = cluster.node(1).identity().clusterId();
-      await().atMost(PATIENCE).until(() -> ids(cluster).size() == 1 && !ids(cluster).contains(""));
+      await().until(() -> ids(cluster).size() == 1 && !ids(cluster).contains(""));
       assertThat(ids(cluster)).isNotEqualTo(foreign);
       assertThat(cluster.node(1).identity().clusterId()).isEqualTo(forClients);
       TestCalls.put(cluster, "key", "ours");
@@ -53,18 +51,15 @@ class StrangerTest {
       CairnNode first = cluster.start(1);
       try (CairnNode stranger =
           CairnNode.start(cluster.config(3, Map.of("data-dir", foreignDisk.toString())))) {
-        await()
-            .atMost(PATIENCE)
-            .until(() -> first.problems().toString().contains("belongs to another cluster"));
+        await().until(() -> first.problems().toString().contains("belongs to another cluster"));
         CairnNode second = cluster.start(2);
         cluster.awaitAlive(3, false);
         cluster.awaitInSync(2);
-        await().atMost(PATIENCE).until(() -> stranger.misplacedOrNull() != null);
+        await().until(() -> stranger.misplacedOrNull() != null);
         assertThat(stranger.metadataQuorum().controllerOrNone()).isEqualTo(NodeMetadata.NONE);
         try (DistributedKVStore store =
             DistributedKVStore.connect(endpoint(stranger) + "," + endpoint(second))) {
           await()
-              .atMost(PATIENCE)
               .ignoreExceptionsMatching(TestCalls::isTransient)
               .until(() -> "ours".equals(store.get("key")));
         }

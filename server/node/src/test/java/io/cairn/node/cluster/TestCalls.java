@@ -29,7 +29,6 @@ import java.util.function.Function;
  * delay of {@code await}.
  */
 public final class TestCalls {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   /** The failures of a sound cluster that starts, changes its leaders or is short of time. */
   private static final Set<Failure> TRANSIENT =
@@ -63,7 +62,6 @@ public final class TestCalls {
   static void put(CairnNode node, String key, String value) {
     await()
         .pollDelay(Duration.ZERO)
-        .atMost(PATIENCE)
         .ignoreExceptionsMatching(TestCalls::isTransient)
         .until(() -> putOnce(node, key, value) != null);
   }
@@ -72,7 +70,6 @@ public final class TestCalls {
   static void put(TestCluster cluster, String key, String value) {
     await()
         .pollDelay(Duration.ZERO)
-        .atMost(PATIENCE)
         .ignoreExceptionsMatching(TestCalls::isTransient)
         .until(
             () -> {

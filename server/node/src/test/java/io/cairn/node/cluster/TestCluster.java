@@ -48,7 +48,6 @@ import java.util.stream.Stream;
 
 /** Several nodes in this process, on free loopback ports. */
 public final class TestCluster implements AutoCloseable {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final int PORTS_OF_A_NEW_NODE = 2;
 
   private final Path directory;
@@ -284,15 +283,13 @@ public final class TestCluster implements AutoCloseable {
     start(next, "cluster.members", members, "peer-listen", peerAddress(next));
     awaitAlive(next, true);
     propose(new ReplicaChange.AddReplica(0, next, old));
-    await().atMost(PATIENCE).until(() -> !replicas().contains(old));
+    await().until(() -> !replicas().contains(old));
     stop(old);
     awaitAlive(old, false);
     propose(new NodeChange.Remove(old));
     stop(next);
     start(next, "cluster.members", newMembers);
-    await()
-        .atMost(PATIENCE)
-        .until(() -> !quorum(next).contains(old) && quorum(next).contains(next));
+    await().until(() -> !quorum(next).contains(old) && quorum(next).contains(next));
   }
 
   /** The members of the metadata quorum, as this member knows them. */
@@ -331,7 +328,6 @@ public final class TestCluster implements AutoCloseable {
   /** Waits until every shard has a leader and this number of in-sync replicas. */
   public void awaitInSync(int replicas) {
     await()
-        .atMost(PATIENCE)
         .until(
             () -> {
               ClusterMetadata metadata = metadata();
@@ -345,7 +341,6 @@ public final class TestCluster implements AutoCloseable {
 
   void awaitAlive(int nodeId, boolean alive) {
     await()
-        .atMost(PATIENCE)
         .until(
             () -> {
               NodeMetadata node = metadata().nodes().get(nodeId);
@@ -358,7 +353,6 @@ public final class TestCluster implements AutoCloseable {
     MetadataQuorum quorum = node(nodeId).metadataQuorum();
     await()
         .pollInterval(Duration.ofSeconds(1))
-        .atMost(PATIENCE)
         .until(
             () -> {
               quorum.campaign();

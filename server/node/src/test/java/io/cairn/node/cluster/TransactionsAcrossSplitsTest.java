@@ -44,7 +44,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("cluster")
 @Timeout(180)
 class TransactionsAcrossSplitsTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   @TempDir Path directory;
   private TestCluster cluster;
@@ -77,14 +76,13 @@ class TransactionsAcrossSplitsTest {
   private void split(int shard, String at) {
     int before = cluster.metadata().shards().size();
     cluster.propose(new SplitChange.PlanSplit(shard, Key.of(bytes(at))));
-    await().atMost(PATIENCE).until(() -> cluster.metadata().shards().size() > before);
+    await().until(() -> cluster.metadata().shards().size() > before);
     client.txn(new Txn().delete(at).delete("0"));
   }
 
   /** Calls the node without a client, and as often as it refuses for the moment. */
   private <T> T call(Function<KvBlockingStub, T> call) {
     return await()
-        .atMost(PATIENCE)
         .pollDelay(Duration.ZERO)
         .ignoreExceptionsMatching(
             failed ->

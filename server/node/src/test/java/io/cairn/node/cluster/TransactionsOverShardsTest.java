@@ -21,7 +21,6 @@ import io.cairn.replication.core.metadata.ClusterSetting;
 import io.cairn.v1.TxnRequest;
 import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -175,7 +174,7 @@ class TransactionsOverShardsTest {
               }
             };
         List<CompletableFuture<Void>> writers = inThreads(8, writer);
-        await().atMost(Duration.ofSeconds(60)).until(() -> applied.size() > 16);
+        await().until(() -> applied.size() > 16);
         cluster.stop(follower);
         stopped.set(true);
         writers.forEach(CompletableFuture::join);
@@ -207,7 +206,6 @@ class TransactionsOverShardsTest {
 
       FailureStatus refusal =
           await()
-              .atMost(Duration.ofSeconds(60))
               .until(
                   () -> refusalOf(empty, overTwoShards),
                   status -> status.failure() != Failure.NOT_SERVING);

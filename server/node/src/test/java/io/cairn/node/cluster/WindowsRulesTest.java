@@ -19,7 +19,6 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -38,7 +37,6 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Isolated("the rules hold for the whole process")
 @Timeout(180)
 class WindowsRulesTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final JournalOptions SMALL =
       new JournalOptions(256 << 10, 64 << 10, 0, 512 << 10, 128 << 10, 0);
 
@@ -99,7 +97,7 @@ class WindowsRulesTest {
         assertThat(held.size()).isPositive();
         log.trim(50);
         // The held segment is the first in line, so the others go only after it was given up.
-        await().atMost(PATIENCE).until(() -> segments() == 2);
+        await().until(() -> segments() == 2);
         assertThat(rules.refusals()).hasSize(1);
         append(log, 1);
       }
@@ -149,7 +147,7 @@ class WindowsRulesTest {
       cluster.awaitInSync(3);
       TestCalls.put(cluster, "x", "kept");
       cluster.propose(new SplitChange.PlanSplit(0, Key.of("m".getBytes(UTF_8))));
-      await().atMost(PATIENCE).until(() -> cluster.metadata().shards().size() == 2);
+      await().until(() -> cluster.metadata().shards().size() == 2);
       cluster.awaitInSync(3);
 
       // The new shard's log begins after its key, so only a snapshot brings that back.
@@ -166,7 +164,7 @@ class WindowsRulesTest {
       cluster.propose(new ChangeSetting(ClusterSetting.MERGE_AFTER, 1_000));
       for (int id = 1; id <= 3; id++) {
         Path shards = cluster.dataDirectory(id).resolve("shards");
-        await().atMost(PATIENCE).until(() -> DurableFiles.list(shards).size() == 1);
+        await().until(() -> DurableFiles.list(shards).size() == 1);
       }
       try (DistributedKVStore store =
           DistributedKVStore.connect("127.0.0.1:" + cluster.node(3).ports().client())) {

@@ -13,7 +13,6 @@ import io.cairn.replication.metadata.RatisOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
@@ -73,7 +72,7 @@ class NewestStartsTest {
     try (RatisMetadata quorum =
         RatisMetadata.start(RatisOptions.of(self, List.of(self), "test", directory))) {
       quorum.listen(new NewestStarts(file, directory)::onMetadata);
-      await().atMost(Duration.ofSeconds(60)).until(quorum::isController);
+      await().until(quorum::isController);
       quorum
           .propose(new NodeChange.Register(3, DISK, 17, List.of("a"), 0, new Release("test", 1, 1)))
           .get();

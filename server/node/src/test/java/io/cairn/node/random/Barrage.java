@@ -173,9 +173,7 @@ final class Barrage implements AutoCloseable {
         assertThat(keys).containsAll(Shapes.KEYS);
       }
       for (CairnNode node : nodes) {
-        await("no bytes in flight")
-            .atMost(Run.PATIENCE)
-            .until(() -> TestNodes.inFlightBytes(node) == 0);
+        await("no bytes in flight").until(() -> TestNodes.inFlightBytes(node) == 0);
       }
       alarm.requireSilence();
     } catch (RuntimeException | AssertionError failed) {

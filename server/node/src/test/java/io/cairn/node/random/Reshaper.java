@@ -104,7 +104,6 @@ final class Reshaper {
         .pollInSameThread()
         .pollDelay(Duration.ZERO)
         .pollInterval(Duration.ofMillis(10))
-        .atMost(Run.PATIENCE)
         .until(
             () -> {
               if (isSettled()) {
@@ -121,7 +120,6 @@ final class Reshaper {
         .pollInSameThread()
         .pollDelay(Duration.ZERO)
         .pollInterval(Duration.ofMillis(10))
-        .atMost(Run.PATIENCE)
         .until(() -> cluster.metadata().shards().values().stream().allMatch(this::isEverywhere));
   }
 

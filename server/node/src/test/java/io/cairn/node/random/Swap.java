@@ -35,7 +35,6 @@ record Swap(String key, @Nullable String value) implements Step {
     await()
         .pollInSameThread()
         .pollDelay(Duration.ZERO)
-        .atMost(Run.PATIENCE)
         .until(() -> run.channels.stream().anyMatch(channel -> isAcceptedAt(channel, run.model)));
     new Reads.Get(key, ConsistencyLevel.STRONG).run(run); // adds the write to the client's session
   }

@@ -263,7 +263,6 @@ final class Writes {
       await()
           .pollInSameThread()
           .pollInterval(Duration.ofMillis(20))
-          .atMost(Run.PATIENCE)
           .until(() -> !run.client.exists(bytes(key)));
       run.model.remove(key, Change.Type.EXPIRED);
     }

@@ -86,7 +86,7 @@ class ReleasedDirectoriesTest {
         VersionedValue living = Objects.requireNonNull(client.get("lives".getBytes(UTF_8)));
         assertThat(living.ttlMillis()).isPositive();
       }
-      await().atMost(PATIENCE).until(() -> !client.exists("expires".getBytes(UTF_8)));
+      await().until(() -> !client.exists("expires".getBytes(UTF_8)));
     }
   }
 
@@ -104,7 +104,6 @@ class ReleasedDirectoriesTest {
 
       node.metadataQuorum().propose(new FeatureLevel.Raise(2, true)).get();
       await()
-          .atMost(PATIENCE)
           .until(
               () -> {
                 writeToSeveralShards(client);

@@ -37,7 +37,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Timeout(200)
 @SuppressWarnings("NullAway.Init")
 class CertificateKindsTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final List<String> PORTS = List.of("client", "peer", "metadata");
   private static final String ALL = "client peer metadata";
 
@@ -149,10 +148,7 @@ class CertificateKindsTest {
         assertThat(kind.entersAt).contains(port);
       } catch (IOException refused) {
         assertThat(kind.entersAt).as("%s", refused).doesNotContain(port);
-        await(port)
-            .atMost(PATIENCE)
-            .pollInterval(Duration.ofMillis(5))
-            .until(() -> tls.failedHandshakes() > failed);
+        await(port).pollInterval(Duration.ofMillis(5)).until(() -> tls.failedHandshakes() > failed);
       }
     }
   }
@@ -172,7 +168,6 @@ class CertificateKindsTest {
   private static void assertShows(TestCluster cluster, TestCertificate expected) {
     for (int port : cluster.ports(1)) {
       await()
-          .atMost(PATIENCE)
           .pollInterval(Duration.ofMillis(5))
           .ignoreException(ConnectException.class)
           .untilAsserted(() -> plain.issuerAt(port, expected));

@@ -103,10 +103,7 @@ class ClientFilesTest {
       assertThatThrownBy(() -> nobody.exists(KEY)).hasMessageContaining("without the token");
       assertThatThrownBy(() -> billing.exists(KEY)).hasMessageContaining("has the token");
       Files.writeString(file("token"), "secret\n");
-      await()
-          .atMost(PATIENCE)
-          .ignoreExceptionsInstanceOf(CairnException.class)
-          .until(() -> !billing.exists(KEY));
+      await().ignoreExceptionsInstanceOf(CairnException.class).until(() -> !billing.exists(KEY));
     }
     settings.remove("access.file");
     assertThatThrownBy(() -> TestNodes.start(file("data"), settings))
@@ -128,11 +125,11 @@ class ClientFilesTest {
       String users = Files.readString(file("access.file"));
       Files.writeString(
           file("access.file"), users.replace(Tokens.hash("secret"), Tokens.hash("next")));
-      await().atMost(PATIENCE).until(ends.ended()::isCompletedExceptionally);
+      await().until(ends.ended()::isCompletedExceptionally);
 
       assertThatThrownBy(() -> removed.exists(KEY)).hasMessageContaining("has the token");
       renewed.put(KEY, KEY);
-      await().atMost(PATIENCE).until(() -> seen.size() == 1);
+      await().until(() -> seen.size() == 1);
       assertThat(continues.ended()).isNotDone();
     }
   }
@@ -140,7 +137,6 @@ class ClientFilesTest {
   /** Tries again, because a reset of the connection can overtake the node's reason. */
   private void assertFails(CairnClientBuilder builder, String atClient, String atNode) {
     await()
-        .atMost(PATIENCE)
         .untilAsserted(
             () -> {
               try (CairnClient client = builder.maxAttempts(1).build()) {

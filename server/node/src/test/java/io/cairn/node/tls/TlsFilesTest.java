@@ -187,7 +187,7 @@ class TlsFilesTest {
   void aFlawIsReportedIfTheFormerCertificateHasEndedMeanwhile() throws Exception {
     install(authority.sign("brief", Duration.ofSeconds(2)));
     files = open(true);
-    await().atMost(Duration.ofMinutes(1)).until(() -> files.timeLeft(Instant.now()).toMillis() < 0);
+    await().until(() -> files.timeLeft(Instant.now()).toMillis() < 0);
     install(TestCertificate.authority("nodes").sign("stranger"));
 
     assertUses("stranger");
