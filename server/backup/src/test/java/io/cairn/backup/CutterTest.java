@@ -1,5 +1,6 @@
 package io.cairn.backup;
 
+import static io.cairn.replication.core.Utf8.key;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -11,7 +12,6 @@ import io.cairn.node.CairnNode;
 import io.cairn.node.TestNodes;
 import io.cairn.node.releases.Recording;
 import io.cairn.replication.core.position.Cut;
-import io.cairn.replication.core.record.Key;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.ClusterGrpc;
 import io.cairn.v1.CutRequest;
@@ -117,10 +117,6 @@ class CutterTest {
 
   private long put(String key) {
     return client.put(key.getBytes(UTF_8), new byte[1]);
-  }
-
-  private static Key key(String text) {
-    return Key.of(text.getBytes(UTF_8));
   }
 
   private static ManagedChannel channel(String address) {

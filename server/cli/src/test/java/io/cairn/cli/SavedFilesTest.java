@@ -8,6 +8,7 @@ import io.cairn.cli.TestShell.Result;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.client.CairnClient;
 import io.cairn.node.CairnNode;
+import io.cairn.node.TestNodes;
 import java.nio.charset.Charset;
 import java.nio.file.Path;
 import java.util.List;
@@ -33,7 +34,7 @@ class SavedFilesTest {
   @BeforeAll
   static void startNode(@TempDir Path folder) {
     node = TestNode.start(folder);
-    client = CairnClient.connect(TestNode.address(node));
+    client = CairnClient.connect(TestNodes.address(node));
   }
 
   @AfterAll

@@ -1,6 +1,7 @@
 package io.cairn.cli;
 
 import io.cairn.node.CairnNode;
+import io.cairn.node.TestNodes;
 import io.cairn.node.config.NodeConfigLoader;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -24,12 +25,8 @@ public final class TestNode {
     return start(dataDirectory, Map.of());
   }
 
-  public static String address(CairnNode node) {
-    return "127.0.0.1:" + node.ports().client();
-  }
-
   /** Returns a shell whose commands connect to this node. */
   public static TestShell shell(CairnNode node) {
-    return new TestShell(Map.of("CAIRN_ENDPOINTS", address(node)));
+    return new TestShell(Map.of("CAIRN_ENDPOINTS", TestNodes.address(node)));
   }
 }

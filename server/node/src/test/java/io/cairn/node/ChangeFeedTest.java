@@ -1,5 +1,6 @@
 package io.cairn.node;
 
+import static io.cairn.replication.core.Utf8.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -40,23 +41,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Change feeds of a real node, mostly through the Java client. */
 @Timeout(120)
-class ChangeFeedTest {
-
-  @TempDir Path directory;
-
-  private static CairnClient client(CairnNode node) {
-    return CairnClient.connect("127.0.0.1:" + node.ports().client());
-  }
-
-  private static byte[] bytes(String text) {
-    return text.getBytes(StandardCharsets.UTF_8);
-  }
+class ChangeFeedTest extends OwnNodeTest {
 
   /** Returns the next changes as text. */
   private static List<String> read(Changes changes, int count) {
@@ -76,26 +66,24 @@ class ChangeFeedTest {
 
   @Test
   void itHasEachCommittedChangeOfItsKeys() {
-    try (CairnNode node = TestNodes.start(directory, Map.of("split-keys", "b,c,d"));
-        CairnClient client = client(node)) {
-      client.put(bytes("a"), bytes("before"));
-      try (Changes all = client.watch(WatchOptions.all());
-          Changes one = client.watch(WatchOptions.key("b"));
-          Changes some = client.watch(WatchOptions.in(KeyRange.prefix(bytes("c"))).keysOnly())) {
-        client.put(bytes("a"), bytes("1"));
-        client.put(bytes("b"), bytes("2"));
-        client.delete(bytes("b"));
-        client.put(bytes("c1"), bytes("3"));
+    start(Map.of("split-keys", "b,c,d"));
+    client.put(bytes("a"), bytes("before"));
+    try (Changes all = client.watch(WatchOptions.all());
+        Changes one = client.watch(WatchOptions.key("b"));
+        Changes some = client.watch(WatchOptions.in(KeyRange.prefix(bytes("c"))).keysOnly())) {
+      client.put(bytes("a"), bytes("1"));
+      client.put(bytes("b"), bytes("2"));
+      client.delete(bytes("b"));
+      client.put(bytes("c1"), bytes("3"));
 
-        assertThat(read(all, 4))
-            .containsExactlyInAnyOrder("PUT a=1", "PUT b=2", "DELETE b", "PUT c1=3");
-        assertThat(read(one, 2)).containsExactly("PUT b=2", "DELETE b");
-        assertThat(read(some, 1)).containsExactly("PUT c1=");
-        client.clear();
-        assertThat(read(all, 4))
-            .containsExactlyInAnyOrder(
-                "RANGE_DELETE ", "RANGE_DELETE b", "RANGE_DELETE c", "RANGE_DELETE d");
-      }
+      assertThat(read(all, 4))
+          .containsExactlyInAnyOrder("PUT a=1", "PUT b=2", "DELETE b", "PUT c1=3");
+      assertThat(read(one, 2)).containsExactly("PUT b=2", "DELETE b");
+      assertThat(read(some, 1)).containsExactly("PUT c1=");
+      client.clear();
+      assertThat(read(all, 4))
+          .containsExactlyInAnyOrder(
+              "RANGE_DELETE ", "RANGE_DELETE b", "RANGE_DELETE c", "RANGE_DELETE d");
     }
   }
 
@@ -105,42 +93,39 @@ class ChangeFeedTest {
    */
   @Test
   void aMirrorIsTheStore() {
-    try (CairnNode node = TestNodes.start(directory, Map.of("split-keys", "key3,key6"));
-        DistributedKVStore store = DistributedKVStore.over(client(node))) {
-      for (int i = 0; i < 2_000; i++) {
-        store.client().async().put(bytes("key" + i % 700), bytes("old" + i)).join();
-      }
-      CompletableFuture<Void> writer =
-          CompletableFuture.runAsync(
-              () -> {
-                for (int i = 0; i < 2_000; i++) {
-                  if (i == 1_000) {
-                    store.client().clear();
-                  } else if (i % 5 == 0) {
-                    store.delete("key" + i % 700);
-                  } else {
-                    store.put("key" + i % 700, "new" + i);
-                  }
+    start(Map.of("split-keys", "key3,key6"));
+    for (int i = 0; i < 2_000; i++) {
+      store.client().async().put(bytes("key" + i % 700), bytes("old" + i)).join();
+    }
+    CompletableFuture<Void> writer =
+        CompletableFuture.runAsync(
+            () -> {
+              for (int i = 0; i < 2_000; i++) {
+                if (i == 1_000) {
+                  store.client().clear();
+                } else if (i % 5 == 0) {
+                  store.delete("key" + i % 700);
+                } else {
+                  store.put("key" + i % 700, "new" + i);
                 }
-              });
-      Map<String, String> mirror = new ConcurrentHashMap<>();
-      try (Watch watch =
-          store.watch(WatchOptions.all().snapshotFirst(), change -> change.applyTo(mirror))) {
-        writer.join();
-        Map<String, String> expected = new HashMap<>();
-        store.keys().forEach(key -> expected.put(key, Objects.requireNonNull(store.get(key))));
-        await().untilAsserted(() -> assertThat(mirror).isEqualTo(expected));
-        assertThat(watch.ended()).isNotDone();
-      }
+              }
+            });
+    Map<String, String> mirror = new ConcurrentHashMap<>();
+    try (Watch watch =
+        store.watch(WatchOptions.all().snapshotFirst(), change -> change.applyTo(mirror))) {
+      writer.join();
+      Map<String, String> expected = new HashMap<>();
+      store.keys().forEach(key -> expected.put(key, Objects.requireNonNull(store.get(key))));
+      await().untilAsserted(() -> assertThat(mirror).isEqualTo(expected));
+      assertThat(watch.ended()).isNotDone();
     }
   }
 
   @Test
   void aCursorContinuesAfterARestart() {
     byte[] cursor;
-    try (CairnNode node = TestNodes.start(directory);
-        CairnClient client = client(node);
-        Changes changes = client.watch(WatchOptions.all())) {
+    start();
+    try (Changes changes = client.watch(WatchOptions.all())) {
       client.put(bytes("a"), bytes("1"));
       ChangeBatch batch = changes.next();
       while (batch.changes().isEmpty()) {
@@ -149,9 +134,9 @@ class ChangeFeedTest {
       cursor = batch.cursor();
       client.put(bytes("b"), bytes("2"));
     }
-    try (CairnNode node = TestNodes.start(directory);
-        CairnClient client = client(node);
-        Changes changes = client.watch(WatchOptions.all().from(cursor))) {
+    stop();
+    start();
+    try (Changes changes = client.watch(WatchOptions.all().from(cursor))) {
       client.put(bytes("c"), bytes("3"));
       assertThat(read(changes, 2)).containsExactly("PUT b=2", "PUT c=3");
     }
@@ -170,9 +155,8 @@ class ChangeFeedTest {
       }
     }
     byte[] cursor = {};
-    try (CairnNode node = TestNodes.start(original);
-        CairnClient client = client(node);
-        Changes changes = client.watch(WatchOptions.all())) {
+    use(TestNodes.start(original));
+    try (Changes changes = client.watch(WatchOptions.all())) {
       for (int i = 0; i < 10; i++) {
         client.put(bytes("lost" + i), bytes("1"));
       }
@@ -182,80 +166,70 @@ class ChangeFeedTest {
         cursor = batch.cursor();
       }
     }
+    stop();
     WatchOptions from = WatchOptions.all().from(cursor);
-    try (CairnNode node = TestNodes.start(backup);
-        CairnClient client = client(node)) {
-      for (int i = 0; i < otherWrites; i++) {
-        client.put(bytes("other" + i), bytes("1"));
-      }
-      assertThatThrownBy(() -> client.watch(from))
-          .isInstanceOfSatisfying(
-              CairnException.class,
-              thrown -> assertThat(thrown.reason()).isEqualTo(Failure.FEED_DIVERGED));
+    use(TestNodes.start(backup));
+    for (int i = 0; i < otherWrites; i++) {
+      client.put(bytes("other" + i), bytes("1"));
     }
+    assertThatThrownBy(() -> client.watch(from))
+        .isInstanceOfSatisfying(
+            CairnException.class,
+            thrown -> assertThat(thrown.reason()).isEqualTo(Failure.FEED_DIVERGED));
   }
 
   /** Each of these cursors has the cluster's id, and one field that no node would write. */
   @Test
   void aCursorThatWasTamperedWithIsRefused() throws Exception {
-    try (CairnNode node = TestNodes.start(directory, Map.of("split-keys", "m"))) {
-      ManagedChannel channel = TestNodes.channel(node);
-      ChangeFeedGrpc.ChangeFeedBlockingStub feed = ChangeFeedGrpc.newBlockingStub(channel);
-      FeedCursor real;
-      try (CairnClient client = client(node);
-          Changes changes = client.watch(WatchOptions.all())) {
-        client.put(bytes("a"), bytes("1"));
-        real = FeedCursor.parseFrom(changes.next().cursor());
-      }
-      FeedPlace first = real.getPlaces(0);
-      Map<FeedPlace.Builder, Failure> tampered =
-          Map.of(
-              first.toBuilder().setShard(7), Failure.INVALID_CURSOR,
-              first.toBuilder().setShard(-1), Failure.INVALID_CURSOR,
-              first.toBuilder().setOffset(-1), Failure.INVALID_CURSOR,
-              first.toBuilder().setStart(TestNodes.bytes("b")), Failure.INVALID_CURSOR,
-              first.toBuilder().setStart(TestNodes.bytes("x")), Failure.INVALID_CURSOR,
-              first.toBuilder().setEnd(TestNodes.bytes("x")), Failure.INVALID_CURSOR,
-              first.toBuilder().setCrc(first.getCrc() + 1), Failure.FEED_DIVERGED,
-              first.toBuilder().setEpoch(Long.MAX_VALUE).setOffset(Long.MAX_VALUE),
-                  Failure.FEED_DIVERGED);
-      tampered.forEach(
-          (place, expected) -> {
-            ByteString cursor = real.toBuilder().setPlaces(0, place).build().toByteString();
-            WatchRequest request = WatchRequest.newBuilder().setCursor(cursor).build();
-            assertThat(TestNodes.failureOf(() -> feed.watch(request).next()).failure())
-                .as("%s", place)
-                .isEqualTo(expected);
-          });
-      TestNodes.close(channel);
+    start(Map.of("split-keys", "m"));
+    ChangeFeedGrpc.ChangeFeedBlockingStub feed = ChangeFeedGrpc.newBlockingStub(channel);
+    FeedCursor real;
+    try (Changes changes = client.watch(WatchOptions.all())) {
+      client.put(bytes("a"), bytes("1"));
+      real = FeedCursor.parseFrom(changes.next().cursor());
     }
+    FeedPlace first = real.getPlaces(0);
+    Map<FeedPlace.Builder, Failure> tampered =
+        Map.of(
+            first.toBuilder().setShard(7), Failure.INVALID_CURSOR,
+            first.toBuilder().setShard(-1), Failure.INVALID_CURSOR,
+            first.toBuilder().setOffset(-1), Failure.INVALID_CURSOR,
+            first.toBuilder().setStart(TestNodes.bytes("b")), Failure.INVALID_CURSOR,
+            first.toBuilder().setStart(TestNodes.bytes("x")), Failure.INVALID_CURSOR,
+            first.toBuilder().setEnd(TestNodes.bytes("x")), Failure.INVALID_CURSOR,
+            first.toBuilder().setCrc(first.getCrc() + 1), Failure.FEED_DIVERGED,
+            first.toBuilder().setEpoch(Long.MAX_VALUE).setOffset(Long.MAX_VALUE),
+                Failure.FEED_DIVERGED);
+    tampered.forEach(
+        (place, expected) -> {
+          ByteString cursor = real.toBuilder().setPlaces(0, place).build().toByteString();
+          WatchRequest request = WatchRequest.newBuilder().setCursor(cursor).build();
+          assertThat(TestNodes.failureOf(() -> feed.watch(request).next()).failure())
+              .as("%s", place)
+              .isEqualTo(expected);
+        });
   }
 
   /** A cursor must advance even if its keys do not change, or it would fall behind the log. */
   @Test
   void theCursorOfAQuietKeyMovesOn() throws Exception {
-    try (CairnNode node = TestNodes.start(directory)) {
-      ManagedChannel channel = TestNodes.channel(node);
-      Iterator<WatchResponse> quiet =
-          ChangeFeedGrpc.newBlockingStub(channel)
-              .watch(
-                  WatchRequest.newBuilder()
-                      .setHeartbeatMillis(100)
-                      .addRanges(
-                          io.cairn.v1.KeyRange.newBuilder()
-                              .setPrefix(ByteString.copyFromUtf8("quiet")))
-                      .build());
-      ByteString first = quiet.next().getCursor();
-      try (CairnClient client = client(node)) {
-        client.put(bytes("other"), bytes("1"));
-      }
-      WatchResponse later = quiet.next();
-      while (later.getCursor().equals(first)) {
-        later = quiet.next();
-      }
-      assertThat(later.getChangesList()).isEmpty();
-      TestNodes.close(channel);
+    start();
+    Iterator<WatchResponse> quiet =
+        ChangeFeedGrpc.newBlockingStub(channel)
+            .watch(
+                WatchRequest.newBuilder()
+                    .setHeartbeatMillis(100)
+                    .addRanges(
+                        io.cairn.v1.KeyRange.newBuilder()
+                            .setPrefix(ByteString.copyFromUtf8("quiet")))
+                    .build());
+    ByteString first = quiet.next().getCursor();
+    client.put(bytes("other"), bytes("1"));
+    WatchResponse later = quiet.next();
+    while (later.getCursor().equals(first)) {
+      later = quiet.next();
     }
+    assertThat(later.getChangesList()).isEmpty();
   }
 
   @Test
@@ -266,27 +240,25 @@ class ChangeFeedTest {
             "storage.flush-after", "1MiB",
             "retry-window-bytes", "1MiB",
             "retry-window", "10");
-    try (CairnNode node = TestNodes.start(directory, small);
-        CairnClient client = client(node)) {
-      byte[] cursor;
-      try (Changes changes = client.watch(WatchOptions.all())) {
-        client.put(bytes("a"), bytes("1"));
-        cursor = changes.next().cursor();
-      }
-      byte[] large = new byte[500_000];
-      for (int i = 0; i < 60; i++) {
-        client.put(bytes("large" + i % 3), large);
-      }
-      await().until(() -> node.shards().get(0).log().startOffset() > 5);
+    start(small);
+    byte[] cursor;
+    try (Changes changes = client.watch(WatchOptions.all())) {
+      client.put(bytes("a"), bytes("1"));
+      cursor = changes.next().cursor();
+    }
+    byte[] large = new byte[500_000];
+    for (int i = 0; i < 60; i++) {
+      client.put(bytes("large" + i % 3), large);
+    }
+    await().until(() -> node.shards().get(0).log().startOffset() > 5);
 
-      assertThatThrownBy(() -> client.watch(WatchOptions.all().from(cursor)))
-          .isInstanceOfSatisfying(
-              CairnException.class,
-              thrown -> assertThat(thrown.reason()).isEqualTo(Failure.FEED_TRIMMED))
-          .hasMessageContaining("begin again with a snapshot");
-      try (Changes again = client.watch(WatchOptions.all().snapshotFirst())) {
-        assertThat(read(again, 4)).contains("ENTRY a=1");
-      }
+    assertThatThrownBy(() -> client.watch(WatchOptions.all().from(cursor)))
+        .isInstanceOfSatisfying(
+            CairnException.class,
+            thrown -> assertThat(thrown.reason()).isEqualTo(Failure.FEED_TRIMMED))
+        .hasMessageContaining("begin again with a snapshot");
+    try (Changes again = client.watch(WatchOptions.all().snapshotFirst())) {
+      assertThat(read(again, 4)).contains("ENTRY a=1");
     }
   }
 
@@ -296,28 +268,25 @@ class ChangeFeedTest {
    */
   @Test
   void aClientThatDoesNotReadHoldsUpNobody() throws Exception {
-    try (CairnNode node = TestNodes.start(directory, Map.of("feed.max-unsent", "1MiB"));
-        CairnClient client = client(node)) {
-      ManagedChannel channel = TestNodes.channel(node);
-      for (int i = 0; i < 3; i++) {
-        watchWithoutReading(channel);
-      }
-      await().until(() -> TestNodes.metric(node, "cairn_feeds_open") == 3);
-      writeAndWatch(client, 20);
-      // The three unread feeds may get stuck only after that watch has ended. So further watches
-      // are opened, which need memory.
-      await()
-          .until(
-              () -> {
-                if (TestNodes.metric(node, "cairn_feeds_open") < 3) {
-                  return true;
-                }
-                writeAndWatch(client, 1);
-                return false;
-              });
-      TestNodes.close(channel);
-      await().until(() -> TestNodes.metric(node, "cairn_feeds_unsent_bytes") == 0);
+    start(Map.of("feed.max-unsent", "1MiB"));
+    for (int i = 0; i < 3; i++) {
+      watchWithoutReading(channel);
     }
+    await().until(() -> TestNodes.metric(node, "cairn_feeds_open") == 3);
+    writeAndWatch(client, 20);
+    // The three unread feeds may get stuck only after that watch has ended. So further watches
+    // are opened, which need memory.
+    await()
+        .until(
+            () -> {
+              if (TestNodes.metric(node, "cairn_feeds_open") < 3) {
+                return true;
+              }
+              writeAndWatch(client, 1);
+              return false;
+            });
+    TestNodes.close(channel);
+    await().until(() -> TestNodes.metric(node, "cairn_feeds_unsent_bytes") == 0);
   }
 
   /** Writes large values, and returns when a new watch has reported them all. */
@@ -345,13 +314,9 @@ class ChangeFeedTest {
   @Test
   void whatANodeCannotDoIsRefused() {
     Map<String, String> few = Map.of("feed.max-subscriptions", "1", "feed.max-ranges", "2");
-    try (CairnNode node = TestNodes.start(directory, few);
-        CairnClient client = client(node);
-        CairnClient impatient =
-            CairnClient.builder()
-                .endpoints("127.0.0.1:" + node.ports().client())
-                .deadline(Duration.ofMillis(300))
-                .build()) {
+    start(few);
+    try (CairnClient impatient =
+        TestNodes.clientOf(node).deadline(Duration.ofMillis(300)).build()) {
       byte[] cursor;
       try (Changes first = client.watch(WatchOptions.all())) {
         cursor = first.next().cursor();

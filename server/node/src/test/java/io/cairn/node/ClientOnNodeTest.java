@@ -1,5 +1,6 @@
 package io.cairn.node;
 
+import static io.cairn.replication.core.Utf8.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -29,12 +30,9 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the Java client with a node, over the network and embedded. */
-class ClientOnNodeTest {
-
-  @TempDir Path directory;
+class ClientOnNodeTest extends OwnNodeTest {
 
   /**
    * A program that never closes its store and still writes when the JVM ends, as Spring beans may
@@ -60,17 +58,12 @@ class ClientOnNodeTest {
 
   @Test
   void aThreadOfTheClientsOwnEndsWithTheClient() {
-    try (CairnNode node = TestNodes.start(directory)) {
-      try (CairnClient client =
-          CairnClient.builder()
-              .endpoints("127.0.0.1:" + node.ports().client())
-              .ownThread(true)
-              .build()) {
-        client.put(new byte[] {1}, new byte[] {2});
-        assertThat(threadNames()).anyMatch(ClientOnNodeTest::isOwnThread);
-      }
-      await().until(() -> threadNames().stream().noneMatch(ClientOnNodeTest::isOwnThread));
+    start();
+    try (CairnClient client = TestNodes.clientOf(node).ownThread(true).build()) {
+      client.put(new byte[] {1}, new byte[] {2});
+      assertThat(threadNames()).anyMatch(ClientOnNodeTest::isOwnThread);
     }
+    await().until(() -> threadNames().stream().noneMatch(ClientOnNodeTest::isOwnThread));
   }
 
   /**
@@ -168,65 +161,59 @@ class ClientOnNodeTest {
 
   @Test
   void aScanOverAllShardsIsInOrderFromWhereverItStarts() {
-    try (CairnNode node = TestNodes.start(directory, Map.of("split-keys", "0300,0600"));
-        CairnClient client = CairnClient.connect("127.0.0.1:" + node.ports().client())) {
-      List<CompletableFuture<Long>> puts = new ArrayList<>();
-      for (int i = 0; i < 900; i++) {
-        puts.add(client.async().put(bytes(String.format(Locale.ROOT, "%04d", i)), new byte[1000]));
-      }
-      puts.forEach(CompletableFuture::join);
-
-      assertThat(keys(client, ScanOptions.all())).hasSize(900).isSorted();
-      assertThat(keys(client, ScanOptions.all().after(bytes("0890")))).hasSize(9).isSorted();
-      assertThat(keys(client, ScanOptions.all().reversed().after(bytes("0002"))))
-          .containsExactly("0001", "0000");
-      assertThat(keys(client, ScanOptions.all().reversed()))
-          .hasSize(900)
-          .isSortedAccordingTo(Comparator.reverseOrder());
-      assertThat(keys(client, ScanOptions.in(KeyRange.prefix(bytes("02"))))).hasSize(100);
-      assertThat(keys(client, ScanOptions.in(KeyRange.prefix(bytes("02"))).reversed().limit(1)))
-          .containsExactly("0299");
+    start(Map.of("split-keys", "0300,0600"));
+    List<CompletableFuture<Long>> puts = new ArrayList<>();
+    for (int i = 0; i < 900; i++) {
+      puts.add(client.async().put(bytes(String.format(Locale.ROOT, "%04d", i)), new byte[1000]));
     }
+    puts.forEach(CompletableFuture::join);
+
+    assertThat(keys(client, ScanOptions.all())).hasSize(900).isSorted();
+    assertThat(keys(client, ScanOptions.all().after(bytes("0890")))).hasSize(9).isSorted();
+    assertThat(keys(client, ScanOptions.all().reversed().after(bytes("0002"))))
+        .containsExactly("0001", "0000");
+    assertThat(keys(client, ScanOptions.all().reversed()))
+        .hasSize(900)
+        .isSortedAccordingTo(Comparator.reverseOrder());
+    assertThat(keys(client, ScanOptions.in(KeyRange.prefix(bytes("02"))))).hasSize(100);
+    assertThat(keys(client, ScanOptions.in(KeyRange.prefix(bytes("02"))).reversed().limit(1)))
+        .containsExactly("0299");
   }
 
   @Test
   void aScanGoesOnThatLostItsPlaceToAnotherOne() {
-    try (CairnNode node = TestNodes.start(directory, Map.of("limits.max-scans", "1"));
-        CairnClient client = CairnClient.connect("127.0.0.1:" + node.ports().client())) {
-      for (int i = 10; i < 60; i++) { // more than fits in the network's buffers
-        client.put(bytes("key" + i), new byte[100_000]);
-      }
-      List<CloseableIterator<KeyValue>> scans = new ArrayList<>();
-      for (int i = 0; i < 3; i++) {
-        CloseableIterator<KeyValue> scan = client.scan(ScanOptions.all());
-        assertThat(scan.next().key()).isEqualTo(bytes("key10"));
-        scans.add(scan);
-      }
+    start(Map.of("limits.max-scans", "1"));
+    for (int i = 10; i < 60; i++) { // more than fits in the network's buffers
+      client.put(bytes("key" + i), new byte[100_000]);
+    }
+    List<CloseableIterator<KeyValue>> scans = new ArrayList<>();
+    for (int i = 0; i < 3; i++) {
+      CloseableIterator<KeyValue> scan = client.scan(ScanOptions.all());
+      assertThat(scan.next().key()).isEqualTo(bytes("key10"));
+      scans.add(scan);
+    }
 
-      for (CloseableIterator<KeyValue> scan : scans) {
-        List<String> keys = new ArrayList<>();
-        scan.forEachRemaining(entry -> keys.add(new String(entry.key(), StandardCharsets.UTF_8)));
-        assertThat(keys).hasSize(49).isSorted().doesNotHaveDuplicates();
-      }
+    for (CloseableIterator<KeyValue> scan : scans) {
+      List<String> keys = new ArrayList<>();
+      scan.forEachRemaining(entry -> keys.add(new String(entry.key(), StandardCharsets.UTF_8)));
+      assertThat(keys).hasSize(49).isSorted().doesNotHaveDuplicates();
     }
   }
 
   @Test
   void limitsAreTheSameOnBothSides() {
-    try (CairnNode node = TestNodes.start(directory);
-        CairnClient client = CairnClient.connect("127.0.0.1:" + node.ports().client())) {
-      byte[] largest = new byte[client.status().getLimits().getMaxValueBytes()];
-      byte[] longest = new byte[client.status().getLimits().getMaxKeyBytes()];
+    start();
+    byte[] largest = new byte[client.status().getLimits().getMaxValueBytes()];
+    byte[] longest = new byte[client.status().getLimits().getMaxKeyBytes()];
 
-      client.put(longest, largest);
-      assertThat(client.get(longest)).extracting(VersionedValue::value).isEqualTo(largest);
-      assertThatThrownBy(() -> client.put(longest, new byte[largest.length + 1]))
-          .isInstanceOf(InvalidRequestException.class);
-      assertThatThrownBy(() -> client.get(new byte[longest.length + 1]))
-          .isInstanceOf(InvalidRequestException.class)
-          .hasMessageContaining("the limit");
-      assertThatThrownBy(() -> client.get(new byte[0])).isInstanceOf(InvalidRequestException.class);
-    }
+    client.put(longest, largest);
+    assertThat(client.get(longest)).extracting(VersionedValue::value).isEqualTo(largest);
+    assertThatThrownBy(() -> client.put(longest, new byte[largest.length + 1]))
+        .isInstanceOf(InvalidRequestException.class);
+    assertThatThrownBy(() -> client.get(new byte[longest.length + 1]))
+        .isInstanceOf(InvalidRequestException.class)
+        .hasMessageContaining("the limit");
+    assertThatThrownBy(() -> client.get(new byte[0])).isInstanceOf(InvalidRequestException.class);
   }
 
   private static List<String> keys(CairnClient client, ScanOptions options) {
@@ -235,9 +222,5 @@ class ClientOnNodeTest {
       scan.forEachRemaining(key -> keys.add(new String(key, StandardCharsets.UTF_8)));
     }
     return keys;
-  }
-
-  private static byte[] bytes(String text) {
-    return text.getBytes(StandardCharsets.UTF_8);
   }
 }

@@ -4,98 +4,70 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.cairn.client.CairnClient;
-import io.cairn.client.DistributedKVStore;
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.ShardStatus;
 import io.cairn.v1.SplitShard;
-import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Random;
-import java.util.concurrent.atomic.AtomicReference;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** A full disk passes, and the status shows the present state of the disk. */
-class DiskSpaceTest {
-
-  @TempDir Path directory;
-  private final AtomicReference<@Nullable FailingEngines> engines = new AtomicReference<>();
-
-  private FailingEngines engines() {
-    return Objects.requireNonNull(engines.get());
-  }
-
-  private static CairnClient connect(CairnNode node) {
-    return CairnClient.connect("127.0.0.1:" + node.ports().client());
-  }
+class DiskSpaceTest extends OwnNodeTest {
 
   @Test
   void deletedKeysLeaveADiskThatRefusesPuts() {
-    try (CairnNode node = TestNodes.start(directory);
-        CairnClient client = connect(node)) {
-      for (int i = 0; i < 20; i++) {
-        byte[] noise = new byte[12_000];
-        new Random(i).nextBytes(noise);
-        DistributedKVStore.over(client).put("key/" + i, Base64.getEncoder().encodeToString(noise));
-      }
+    start();
+    for (int i = 0; i < 20; i++) {
+      byte[] noise = new byte[12_000];
+      new Random(i).nextBytes(noise);
+      store.put("key/" + i, Base64.getEncoder().encodeToString(noise));
     }
-    try (CairnNode node =
-            FailingEngines.start(
-                directory, Map.of(), engines, disk -> disk.plantSpace(LogSpace.DELETES_ONLY));
-        CairnClient client = connect(node)) {
-      long full = client.status().getShards(0).getStoreBytes();
-      for (int i = 1; i < 20; i++) {
-        DistributedKVStore.over(client).delete("key/" + i);
-      }
+    stop();
+    startFailing(Map.of(), disk -> disk.plantSpace(LogSpace.DELETES_ONLY));
+    long full = client.status().getShards(0).getStoreBytes();
+    for (int i = 1; i < 20; i++) {
+      store.delete("key/" + i);
+    }
 
-      await().until(() -> client.status().getShards(0).getStoreBytes() < full / 4);
-      assertThat(DistributedKVStore.over(client).keys()).containsExactly("key/0");
-    }
+    await().until(() -> client.status().getShards(0).getStoreBytes() < full / 4);
+    assertThat(store.keys()).containsExactly("key/0");
   }
 
   @Test
   void theDiskIsOneProblemThatEndsWithItsCause() {
     Map<String, String> settings = Map.of("split-keys", "g,m,t", "log.disk-reserve", "1024GiB");
-    try (CairnNode node =
-        FailingEngines.start(
-            directory, settings, engines, disk -> disk.plantSpace(LogSpace.DELETES_ONLY))) {
-      assertThat(node.findProblems().own()).singleElement().asString().contains("refuses puts");
+    startFailing(settings, disk -> disk.plantSpace(LogSpace.DELETES_ONLY));
+    assertThat(node.findProblems().own()).singleElement().asString().contains("refuses puts");
 
-      engines().plantNoInodes(true);
-      engines().plantSpace(LogSpace.AVAILABLE);
-      assertThat(node.problems()).noneMatch(problem -> problem.contains("disk-reserve"));
-      await().until(() -> !node.findProblems().own().isEmpty());
-      assertThat(node.findProblems().own()).singleElement().asString().contains("no inodes");
+    engines.plantNoInodes(true);
+    engines.plantSpace(LogSpace.AVAILABLE);
+    assertThat(node.problems()).noneMatch(problem -> problem.contains("disk-reserve"));
+    await().until(() -> !node.findProblems().own().isEmpty());
+    assertThat(node.findProblems().own()).singleElement().asString().contains("no inodes");
 
-      engines().plantNoInodes(false);
-      await().until(() -> node.findProblems().own().isEmpty());
-    }
+    engines.plantNoInodes(false);
+    await().until(() -> node.findProblems().own().isEmpty());
   }
 
   @Test
   void aSplitOutlastsAFullDiskAndEachHalfCountsItsKeysInTheBackground() throws Exception {
-    try (CairnNode node = FailingEngines.start(directory, Map.of(), engines);
-        CairnClient client = connect(node)) {
-      DistributedKVStore store = DistributedKVStore.over(client);
-      List.of("a", "b", "c", "x", "y").forEach(key -> store.put(key, "value"));
-      awaitKeys(client, 5L);
+    startFailing(Map.of());
+    List.of("a", "b", "c", "x", "y").forEach(key -> store.put(key, "value"));
+    awaitKeys(client, 5L);
 
-      engines().failNextSplit();
-      client.change(
-          ChangeRequest.newBuilder()
-              .setSplitShard(SplitShard.newBuilder().setAt(TestNodes.bytes("m")))
-              .build());
+    engines.failNextSplit();
+    client.change(
+        ChangeRequest.newBuilder()
+            .setSplitShard(SplitShard.newBuilder().setAt(TestNodes.bytes("m")))
+            .build());
 
-      awaitKeys(client, 3L, 2L);
-      assertThat(store.get("x")).isEqualTo("value");
-      assertThat(TestNodes.metric(node, "cairn_store_keys{shard=\"0\"}")).isEqualTo(3);
-      assertThat(engines().estimators()).containsExactly("cairn-upkeep");
-    }
+    awaitKeys(client, 3L, 2L);
+    assertThat(store.get("x")).isEqualTo("value");
+    assertThat(TestNodes.metric(node, "cairn_store_keys{shard=\"0\"}")).isEqualTo(3);
+    assertThat(engines.estimators()).containsExactly("cairn-upkeep");
   }
 
   private static void awaitKeys(CairnClient client, Long... keys) {

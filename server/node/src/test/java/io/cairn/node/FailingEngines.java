@@ -17,7 +17,6 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
@@ -61,37 +60,15 @@ final class FailingEngines implements Engines {
   /**
    * Starts a node whose log and store can be made to fail.
    *
-   * @param engines is set to the node's engines before they open a log or store
+   * @param onMade gets the node's engines before they open a log or store
    */
-  static CairnNode start(
-      Path directory, Map<String, String> settings, AtomicReference<FailingEngines> engines) {
-    return start(directory, settings, engines, failing -> {});
-  }
-
-  /**
-   * Starts a node whose engines may fail from the start.
-   *
-   * @param plant sets the failures
-   */
-  static CairnNode start(
-      Path directory,
-      Map<String, String> settings,
-      AtomicReference<FailingEngines> engines,
-      Consumer<FailingEngines> plant) {
-    return start(TestNodes.config(directory, settings), engines, plant);
-  }
-
-  static CairnNode start(
-      NodeConfig settings,
-      AtomicReference<FailingEngines> engines,
-      Consumer<FailingEngines> plant) {
+  static CairnNode start(NodeConfig settings, Consumer<FailingEngines> onMade) {
     return CairnNode.start(
         settings,
         NettyTransport::new,
         (opened, config) -> {
           FailingEngines failing = new FailingEngines(opened, config);
-          engines.set(failing);
-          plant.accept(failing);
+          onMade.accept(failing);
           return failing;
         });
   }

@@ -7,41 +7,25 @@ import static org.awaitility.Awaitility.await;
 import io.cairn.client.CairnException;
 import io.cairn.client.ChangeBatch;
 import io.cairn.client.Changes;
-import io.cairn.client.DistributedKVStore;
 import io.cairn.client.Watch;
 import io.cairn.client.WatchOptions;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Watches that store their cursor in a key, and resume from it when they are opened again. */
 @Timeout(120)
-class KeptCursorTest {
+class KeptCursorTest extends OwnNodeTest {
   private static final WatchOptions CARTS = WatchOptions.prefix("cart/").cursorIn("place");
 
-  @TempDir Path directory;
-
-  private CairnNode node;
-  private DistributedKVStore store;
-
   @BeforeEach
-  void start() {
-    node = TestNodes.start(directory);
-    store = DistributedKVStore.connect("127.0.0.1:" + node.ports().client());
-  }
-
-  @AfterEach
-  void stop() {
-    store.close();
-    node.close();
+  void startNode() {
+    start();
   }
 
   private static List<String> values(ChangeBatch batch) {

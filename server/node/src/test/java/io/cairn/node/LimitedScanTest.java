@@ -3,7 +3,6 @@ package io.cairn.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.cairn.client.CairnClient;
 import io.cairn.client.DistributedKVStore;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -42,11 +41,7 @@ class LimitedScanTest {
   void start(@TempDir Path directory) {
     node = TestNodes.start(directory, Map.of("split-keys", "q/3,q/7"));
     store =
-        DistributedKVStore.over(
-            CairnClient.builder()
-                .endpoints("127.0.0.1:" + node.ports().client())
-                .deadline(Duration.ofMinutes(2))
-                .build());
+        DistributedKVStore.over(TestNodes.clientOf(node).deadline(Duration.ofMinutes(2)).build());
   }
 
   @AfterAll

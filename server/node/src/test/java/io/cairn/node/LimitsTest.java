@@ -54,7 +54,7 @@ class LimitsTest {
                 "limits.max-value", VALUE + "B",
                 "limits.max-keys", "" + KEYS,
                 "limits.max-message", MESSAGE + "B"));
-    client = CairnClient.connect("127.0.0.1:" + node.ports().client());
+    client = CairnClient.connect(TestNodes.address(node));
   }
 
   @AfterAll

@@ -12,7 +12,6 @@ import io.cairn.v1.KvGrpc;
 import io.cairn.v1.PutRequest;
 import io.cairn.v1.PutResponse;
 import io.grpc.ManagedChannel;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -115,8 +114,7 @@ class LockTurnsTest extends SharedNodeTest {
 
   @Test
   void aPutThatAwaitsTheReleaseComesBeforeTheHoldersNext() {
-    ManagedChannel channel =
-        NettyChannelBuilder.forAddress("127.0.0.1", node.ports().client()).usePlaintext().build();
+    ManagedChannel channel = TestNodes.channel(node);
     try {
       await().until(() -> handsOver(KvGrpc.newFutureStub(channel)));
     } finally {

@@ -57,8 +57,7 @@ class MapProperties {
     node = TestNodes.start(directory);
     store =
         DistributedKVStore.over(
-            CairnClient.builder()
-                .endpoints("127.0.0.1:" + node.ports().client())
+            TestNodes.clientOf(node)
                 .listener((call, nanos, retries, failure) -> REQUESTS.incrementAndGet())
                 .build());
   }

@@ -2,47 +2,29 @@ package io.cairn.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.cairn.v1.KvGrpc;
-import io.grpc.ManagedChannel;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /**
  * docs/reference/metrics.md is made from the metrics of a node. Run with {@code
  * -Dcairn.docs.rewrite=true} to write it again.
  */
-class MetricsDocsTest {
+class MetricsDocsTest extends OwnNodeTest {
   private static final Path DOCS = Path.of("../../docs/reference/metrics.md");
   private static final Pattern HELP = Pattern.compile("(?m)^# HELP (cairn_\\S+) (.*)$");
   private static final Pattern TYPE = Pattern.compile("(?m)^# TYPE (cairn_\\S+) (\\S+)$");
 
-  @TempDir Path directory;
-
   @Test
   void theDocumentationListsEveryMetric() throws Exception {
     String scraped;
-    try (CairnNode node = TestNodes.start(directory)) {
-      ManagedChannel channel = TestNodes.channel(node);
-      KvGrpc.newBlockingStub(channel).put(TestNodes.put("k", "v"));
-      scraped =
-          HttpClient.newHttpClient()
-              .send(
-                  HttpRequest.newBuilder(
-                          URI.create("http://127.0.0.1:" + node.ports().metrics() + "/metrics"))
-                      .build(),
-                  HttpResponse.BodyHandlers.ofString())
-              .body();
-      TestNodes.close(channel);
-    }
+    start();
+    kv.put(TestNodes.put("k", "v"));
+    scraped = TestNodes.http(node, "/metrics").body();
+    stop();
     String expected = markdown(scraped);
     if (Boolean.getBoolean("cairn.docs.rewrite")) {
       Files.writeString(DOCS, expected);

@@ -131,8 +131,7 @@ class MirrorTest {
     long stoppedNanos = System.nanoTime();
 
     try (CairnNode hidden = start(folder, "127.0.0.1:0");
-        DistributedKVStore other =
-            DistributedKVStore.connect("127.0.0.1:" + hidden.ports().client())) {
+        DistributedKVStore other = DistributedKVStore.connect(TestNodes.address(hidden))) {
       other.delete("m/0");
       other.put("place", cursor);
       for (int i = 0; i < 60; i++) {

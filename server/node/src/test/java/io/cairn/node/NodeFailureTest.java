@@ -7,13 +7,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import com.google.common.io.MoreFiles;
-import com.google.common.io.RecursiveDeleteOption;
 import com.google.common.util.concurrent.ListenableFuture;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
-import io.cairn.files.DurableFiles;
-import io.cairn.node.data.Advice;
 import io.cairn.node.data.NodeStartException;
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.log.LogSpace;
@@ -32,46 +28,21 @@ import io.cairn.v1.PutResponse;
 import io.cairn.v1.ScanRequest;
 import io.cairn.v1.StatusRequest;
 import io.cairn.v1.WriteOutcome;
-import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
-import java.io.IOException;
-import java.io.RandomAccessFile;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Failures of disk, log or store. The node never confirms a write that is not safe. */
 @Timeout(120)
-class NodeFailureTest {
-  @TempDir Path directory;
-
-  private final AtomicReference<FailingEngines> engines = new AtomicReference<>();
-
-  private CairnNode start(Map<String, String> settings) {
-    return start(settings, planted -> {});
-  }
-
-  private CairnNode start(Map<String, String> settings, Consumer<FailingEngines> plant) {
-    return FailingEngines.start(directory, settings, engines, plant);
-  }
-
-  private FailingEngines engines() {
-    return Objects.requireNonNull(engines.get());
-  }
+class NodeFailureTest extends OwnNodeTest {
 
   /** Otherwise the node would serve on, and no key would ever expire again. */
   @Test
@@ -80,117 +51,98 @@ class NodeFailureTest {
         () -> {
           throw new IllegalStateException("planted");
         };
-    try (CairnNode node = start(Map.of())) {
-      ManagedChannel channel = TestNodes.channel(node);
-      KvGrpc.newBlockingStub(channel).put(put("k", "1").toBuilder().setTtlMillis(60_000).build());
-      TestNodes.close(channel);
-      engines().onDeadlines(bug);
-      node.awaitTermination();
-      assertThat(node.failureOrNull()).isEqualTo("cairn-expiry failed: planted");
-    }
+    startFailing(Map.of());
+    kv.put(put("k", "1").toBuilder().setTtlMillis(60_000).build());
+    TestNodes.close(channel);
+    engines.onDeadlines(bug);
+    node.awaitTermination();
+    assertThat(node.failureOrNull()).isEqualTo("cairn-expiry failed: planted");
+    stop();
   }
 
   /** Otherwise every later change of the metadata would fail, with no word in the log. */
   @Test
   void aViolationOnTheMetadataThreadStopsTheNode() throws Exception {
-    try (CairnNode node = start(Map.of())) {
-      MetadataQuorum quorum = node.metadataQuorum();
-      quorum.listen(
-          metadata ->
-              Invariant.check(
-                  metadata.shards().values().stream()
-                      .allMatch(each -> each.keys().splitAt() == null),
-                  "planted"));
-      assertThat(quorum.propose(new SplitChange.PlanSplit(0, Key.of(new byte[] {9}))))
-          .failsWithin(Duration.ofSeconds(60));
-      node.awaitTermination();
-      assertThat(node.failureOrNull()).startsWith("cairn-metadata failed: planted");
-    }
+    startFailing(Map.of());
+    MetadataQuorum quorum = node.metadataQuorum();
+    quorum.listen(
+        metadata ->
+            Invariant.check(
+                metadata.shards().values().stream().allMatch(each -> each.keys().splitAt() == null),
+                "planted"));
+    assertThat(quorum.propose(new SplitChange.PlanSplit(0, Key.of(new byte[] {9}))))
+        .failsWithin(Duration.ofSeconds(60));
+    node.awaitTermination();
+    assertThat(node.failureOrNull()).startsWith("cairn-metadata failed: planted");
   }
 
   @Test
   void aFailedSyncConfirmsNothingAndStopsTheNode() throws Exception {
-    try (CairnNode node = start(Map.of())) {
-      ManagedChannel channel = TestNodes.channel(node);
-      KvGrpc.KvBlockingStub kv = KvGrpc.newBlockingStub(channel);
-      kv.put(put("safe", "1"));
-      engines().failForces();
+    startFailing(Map.of());
+    kv.put(put("safe", "1"));
+    engines.failForces();
 
-      FailureStatus status = failureOf(() -> kv.put(put("lost", "2")));
-      assertThat(status.failure()).isEqualTo(Failure.STOPPED);
-      assertThat(status.writeOutcome()).isEqualTo(WriteOutcome.WRITE_OUTCOME_UNKNOWN);
+    FailureStatus status = failureOf(() -> kv.put(put("lost", "2")));
+    assertThat(status.failure()).isEqualTo(Failure.STOPPED);
+    assertThat(status.writeOutcome()).isEqualTo(WriteOutcome.WRITE_OUTCOME_UNKNOWN);
 
-      node.awaitTermination();
-      assertThat(node.failureOrNull()).contains("the log of shard 0", "refuses to sync");
-      assertThat(node.health()).isEqualTo(NodeHealth.NODE_HEALTH_FAILED);
-      assertThatThrownBy(() -> kv.put(put("later", "3")))
-          .isInstanceOf(StatusRuntimeException.class);
-      TestNodes.close(channel);
-    }
+    node.awaitTermination();
+    assertThat(node.failureOrNull()).contains("the log of shard 0", "refuses to sync");
+    assertThat(node.health()).isEqualTo(NodeHealth.NODE_HEALTH_FAILED);
+    assertThatThrownBy(() -> kv.put(put("later", "3"))).isInstanceOf(StatusRuntimeException.class);
+    stop();
     assertThat(directory.resolve("shards/0/log/manifest"))
         .as("the log is not sealed over what may not be there")
         .content()
         .contains(" open");
-    try (CairnNode node = TestNodes.start(directory)) {
-      ManagedChannel channel = TestNodes.channel(node);
-      assertThat(TestNodes.get(KvGrpc.newBlockingStub(channel), "safe")).isEqualTo("1");
-      TestNodes.close(channel);
-    }
+    start();
+    assertThat(TestNodes.get(kv, "safe")).isEqualTo("1");
   }
 
   @Test
   void aLogThatFailsWhileNothingIsWrittenStopsTheNode() throws Exception {
-    try (CairnNode node = start(Map.of())) {
-      engines().failLogsInBackground();
-      await().until(() -> node.health() == NodeHealth.NODE_HEALTH_FAILED);
-      assertThat(node.failureOrNull()).contains("the log of shard 0", "failed in the background");
-    }
+    startFailing(Map.of());
+    engines.failLogsInBackground();
+    await().until(() -> node.health() == NodeHealth.NODE_HEALTH_FAILED);
+    assertThat(node.failureOrNull()).contains("the log of shard 0", "failed in the background");
   }
 
   @Test
   void acceptedWritesWaitForSpace() throws Exception {
-    try (CairnNode node = start(Map.of("log.slow-sync", "300ms", "split-keys", "1,2"))) {
+    startFailing(Map.of("log.slow-sync", "300ms", "split-keys", "1,2"));
 
-      ManagedChannel channel = TestNodes.channel(node);
-      KvGrpc.KvBlockingStub kv = KvGrpc.newBlockingStub(channel);
-      engines().leaveSpaceFor(2);
-      List<ListenableFuture<PutResponse>> writes = new ArrayList<>();
-      for (int i = 0; i < 30; i++) {
-        writes.add(KvGrpc.newFutureStub(channel).put(put(i % 3 + "/" + i, "v")));
-      }
-      awaitStalledDisk(node);
-      assertThat(writes).anyMatch(write -> !write.isDone());
-
-      engines().leaveSpaceFor(Long.MAX_VALUE);
-
-      for (int i = 0; i < 30; i++) {
-        writes.get(i).get();
-        assertThat(TestNodes.get(kv, i % 3 + "/" + i)).isEqualTo("v");
-      }
-      await().until(() -> node.problems().isEmpty());
-      TestNodes.close(channel);
+    engines.leaveSpaceFor(2);
+    List<ListenableFuture<PutResponse>> writes = new ArrayList<>();
+    for (int i = 0; i < 30; i++) {
+      writes.add(KvGrpc.newFutureStub(channel).put(put(i % 3 + "/" + i, "v")));
     }
+    awaitStalledDisk(node);
+    assertThat(writes).anyMatch(write -> !write.isDone());
+
+    engines.leaveSpaceFor(Long.MAX_VALUE);
+
+    for (int i = 0; i < 30; i++) {
+      writes.get(i).get();
+      assertThat(TestNodes.get(kv, i % 3 + "/" + i)).isEqualTo("v");
+    }
+    await().until(() -> node.problems().isEmpty());
   }
 
   @Test
   void aNodeThatWaitsForSpaceCanBeStopped() throws Exception {
-    CairnNode full = start(Map.of("log.slow-sync", "300ms", "drain-timeout", "10ms"));
-    ManagedChannel first = TestNodes.channel(full);
-    KvGrpc.newBlockingStub(first).put(put("k", "confirmed"));
-    engines().leaveSpaceFor(0);
-    ListenableFuture<PutResponse> write = KvGrpc.newFutureStub(first).put(put("k", "waits"));
-    awaitStalledDisk(full);
+    startFailing(Map.of("log.slow-sync", "300ms", "drain-timeout", "10ms"));
+    kv.put(put("k", "confirmed"));
+    engines.leaveSpaceFor(0);
+    ListenableFuture<PutResponse> write = KvGrpc.newFutureStub(channel).put(put("k", "waits"));
+    awaitStalledDisk(node);
 
-    full.close();
+    node.close();
 
-    assertThat(full.failureOrNull()).isNull();
+    assertThat(node.failureOrNull()).isNull();
     assertThatThrownBy(write::get).hasCauseInstanceOf(StatusRuntimeException.class);
-    TestNodes.close(first);
-    try (CairnNode node = TestNodes.start(directory)) {
-      ManagedChannel channel = TestNodes.channel(node);
-      assertThat(TestNodes.get(KvGrpc.newBlockingStub(channel), "k")).isEqualTo("confirmed");
-      TestNodes.close(channel);
-    }
+    stop();
+    start();
+    assertThat(TestNodes.get(kv, "k")).isEqualTo("confirmed");
   }
 
   private static void awaitStalledDisk(CairnNode node) {
@@ -199,45 +151,35 @@ class NodeFailureTest {
 
   @Test
   void aStoreThatIsFullIsTriedAgainAndTheLogGoesOn() throws Exception {
-    try (CairnNode node = start(Map.of())) {
-      ManagedChannel channel = TestNodes.channel(node);
-      KvGrpc.KvBlockingStub kv = KvGrpc.newBlockingStub(channel);
-      engines().failApplies(StoreException.Category.NO_SPACE);
+    startFailing(Map.of());
+    engines.failApplies(StoreException.Category.NO_SPACE);
 
-      kv.put(
-          put("k", "eventual").toBuilder()
-              .setConsistency(Consistency.CONSISTENCY_EVENTUAL)
-              .build());
-      assertThat(TestNodes.get(kv, "k")).isEqualTo("eventual");
-      ListenableFuture<PutResponse> strong = KvGrpc.newFutureStub(channel).put(put("k", "strong"));
-      await()
-          .untilAsserted(
-              () ->
-                  assertThat(node.problems())
-                      .anySatisfy(problem -> assertThat(problem).contains("takes no writes")));
+    kv.put(
+        put("k", "eventual").toBuilder().setConsistency(Consistency.CONSISTENCY_EVENTUAL).build());
+    assertThat(TestNodes.get(kv, "k")).isEqualTo("eventual");
+    ListenableFuture<PutResponse> strong = KvGrpc.newFutureStub(channel).put(put("k", "strong"));
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(node.problems())
+                    .anySatisfy(problem -> assertThat(problem).contains("takes no writes")));
 
-      engines().failApplies(null);
-      assertThat(strong.get(30, TimeUnit.SECONDS).getVersion()).isPositive();
-      await()
-          .untilAsserted(
-              () ->
-                  assertThat(node.problems())
-                      .noneSatisfy(problem -> assertThat(problem).contains("takes no writes")));
-      TestNodes.close(channel);
-    }
+    engines.failApplies(null);
+    assertThat(strong.get(30, TimeUnit.SECONDS).getVersion()).isPositive();
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(node.problems())
+                    .noneSatisfy(problem -> assertThat(problem).contains("takes no writes")));
   }
 
   /** The log has the writes that the store refused. The next start waits for a busy store. */
   @Test
   void aStoreThatIsBehindWhileTheLogIsReplayedIsTriedAgain() throws Exception {
     leaveOutOfTheStore("k", "v");
-    try (CairnNode node =
-        start(Map.of(), planted -> planted.failApplies(StoreException.Category.BUSY, 3))) {
-      ManagedChannel channel = TestNodes.channel(node);
-      assertThat(TestNodes.get(KvGrpc.newBlockingStub(channel), "k")).isEqualTo("v");
-      assertThat(engines().appliesFail()).isFalse();
-      TestNodes.close(channel);
-    }
+    startFailing(Map.of(), planted -> planted.failApplies(StoreException.Category.BUSY, 3));
+    assertThat(TestNodes.get(kv, "k")).isEqualTo("v");
+    assertThat(engines.appliesFail()).isFalse();
   }
 
   @Test
@@ -246,13 +188,12 @@ class NodeFailureTest {
     Thread starter = Thread.currentThread();
     Consumer<FailingEngines> plant =
         planted -> planted.failApplies(StoreException.Category.BUSY, starter::interrupt);
-    assertThatThrownBy(() -> start(Map.of(), plant))
+    assertThatThrownBy(() -> startFailing(Map.of(), plant))
         .isInstanceOf(NodeStartException.class)
         .hasMessageContaining("interrupted");
     assertThat(Thread.interrupted()).isTrue();
-    try (CairnNode node = start(Map.of())) {
-      assertThat(node.health()).isEqualTo(NodeHealth.NODE_HEALTH_SERVING);
-    }
+    startFailing(Map.of());
+    assertThat(node.health()).isEqualTo(NodeHealth.NODE_HEALTH_SERVING);
   }
 
   /** A node that waited for one busy store after the other would outlast the test. */
@@ -261,52 +202,41 @@ class NodeFailureTest {
     List<String> keys = IntStream.range(10, 50).mapToObj(i -> "k" + i).toList();
     Map<String, String> shards =
         Map.of("split-keys", String.join(",", keys), "drain-timeout", "4s");
-    CairnNode node = start(shards);
-    ManagedChannel channel = TestNodes.channel(node);
-    engines().failApplies(StoreException.Category.BUSY);
+    startFailing(shards);
+    engines.failApplies(StoreException.Category.BUSY);
     for (String key : keys) {
-      KvGrpc.newBlockingStub(channel)
-          .put(put(key, "v").toBuilder().setConsistency(Consistency.CONSISTENCY_EVENTUAL).build());
+      kv.put(put(key, "v").toBuilder().setConsistency(Consistency.CONSISTENCY_EVENTUAL).build());
     }
-    TestNodes.close(channel);
-
-    node.close();
+    stop();
 
     assertThat(node.failureOrNull()).isNull();
-    assertThat(engines().openStores()).isZero();
+    assertThat(engines.openStores()).isZero();
   }
 
   private void leaveOutOfTheStore(String key, String value) throws Exception {
-    try (CairnNode node = start(Map.of("drain-timeout", "10ms"))) {
-      ManagedChannel channel = TestNodes.channel(node);
-      engines().failApplies(StoreException.Category.BUSY);
-      KvGrpc.newBlockingStub(channel)
-          .put(
-              put(key, value).toBuilder().setConsistency(Consistency.CONSISTENCY_EVENTUAL).build());
-      TestNodes.close(channel);
-    }
+    startFailing(Map.of("drain-timeout", "10ms"));
+    engines.failApplies(StoreException.Category.BUSY);
+    kv.put(put(key, value).toBuilder().setConsistency(Consistency.CONSISTENCY_EVENTUAL).build());
+    stop();
   }
 
   @Test
   void aSyncThatHangsIsReportedAndNothingIsConfirmedMeanwhile() throws Exception {
-    try (CairnNode node = start(Map.of("log.slow-sync", "10ms"))) {
-      ManagedChannel channel = TestNodes.channel(node);
-      CountDownLatch release = new CountDownLatch(1);
-      engines().holdForces(release);
-      ListenableFuture<PutResponse> write = KvGrpc.newFutureStub(channel).put(put("k", "v"));
-      await()
-          .untilAsserted(
-              () ->
-                  assertThat(
-                          ClusterGrpc.newBlockingStub(channel)
-                              .status(StatusRequest.getDefaultInstance())
-                              .getProblemsList())
-                      .anySatisfy(p -> assertThat(p).contains("waiting for its disk")));
-      assertThat(write.isDone()).isFalse();
-      release.countDown();
-      write.get(30, TimeUnit.SECONDS);
-      TestNodes.close(channel);
-    }
+    startFailing(Map.of("log.slow-sync", "10ms"));
+    CountDownLatch release = new CountDownLatch(1);
+    engines.holdForces(release);
+    ListenableFuture<PutResponse> write = KvGrpc.newFutureStub(channel).put(put("k", "v"));
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(
+                        ClusterGrpc.newBlockingStub(channel)
+                            .status(StatusRequest.getDefaultInstance())
+                            .getProblemsList())
+                    .anySatisfy(p -> assertThat(p).contains("waiting for its disk")));
+    assertThat(write.isDone()).isFalse();
+    release.countDown();
+    write.get(30, TimeUnit.SECONDS);
   }
 
   /**
@@ -314,36 +244,31 @@ class NodeFailureTest {
    */
   @Test
   void aStrongReadWaitsUntilWhatItSawIsCommitted() throws Exception {
-    try (CairnNode node = start(Map.of())) {
-      ManagedChannel channel = TestNodes.channel(node);
-      KvGrpc.KvBlockingStub kv = KvGrpc.newBlockingStub(channel);
-      CountDownLatch release = new CountDownLatch(1);
-      engines().holdForces(release);
-      ListenableFuture<PutResponse> write = KvGrpc.newFutureStub(channel).put(put("k", "v"));
-      GetRequest eventual =
-          GetRequest.newBuilder()
-              .setKey(bytes("k"))
-              .setConsistency(Consistency.CONSISTENCY_EVENTUAL)
-              .build();
-      await().until(() -> kv.get(eventual).hasValue());
-      var strong =
-          KvGrpc.newFutureStub(channel).get(GetRequest.newBuilder().setKey(bytes("k")).build());
-      // If the node answered the strong read at once, that answer would come before this one.
-      assertThat(kv.get(eventual).hasValue()).isTrue();
-      assertThat(strong.isDone()).isFalse();
-      release.countDown();
-      assertThat(strong.get(30, TimeUnit.SECONDS).getValue().getData()).isEqualTo(bytes("v"));
-      write.get(30, TimeUnit.SECONDS);
-      TestNodes.close(channel);
-    }
+    startFailing(Map.of());
+    CountDownLatch release = new CountDownLatch(1);
+    engines.holdForces(release);
+    ListenableFuture<PutResponse> write = KvGrpc.newFutureStub(channel).put(put("k", "v"));
+    GetRequest eventual =
+        GetRequest.newBuilder()
+            .setKey(bytes("k"))
+            .setConsistency(Consistency.CONSISTENCY_EVENTUAL)
+            .build();
+    await().until(() -> kv.get(eventual).hasValue());
+    var strong =
+        KvGrpc.newFutureStub(channel).get(GetRequest.newBuilder().setKey(bytes("k")).build());
+    // If the node answered the strong read at once, that answer would come before this one.
+    assertThat(kv.get(eventual).hasValue()).isTrue();
+    assertThat(strong.isDone()).isFalse();
+    release.countDown();
+    assertThat(strong.get(30, TimeUnit.SECONDS).getValue().getData()).isEqualTo(bytes("v"));
+    write.get(30, TimeUnit.SECONDS);
   }
 
   @Test
   void aDrainAnswersWhatIsUnderWayAndRefusesTheRest() throws Exception {
-    CairnNode node = start(Map.of());
-    ManagedChannel channel = TestNodes.channel(node);
+    startFailing(Map.of());
     CountDownLatch release = new CountDownLatch(1);
-    engines().holdForces(release);
+    engines.holdForces(release);
     String value = "v".repeat(32 << 10);
     ListenableFuture<PutResponse> write = KvGrpc.newFutureStub(channel).put(put("k", value));
     GetRequest eventual =
@@ -351,7 +276,7 @@ class NodeFailureTest {
             .setKey(bytes("k"))
             .setConsistency(Consistency.CONSISTENCY_EVENTUAL)
             .build();
-    await().until(() -> KvGrpc.newBlockingStub(channel).get(eventual).hasValue());
+    await().until(() -> kv.get(eventual).hasValue());
     double writing = TestNodes.inFlightBytes(node);
     ListenableFuture<GetResponse> read =
         KvGrpc.newFutureStub(channel).get(GetRequest.newBuilder().setKey(bytes("k")).build());
@@ -362,128 +287,66 @@ class NodeFailureTest {
     await()
         .untilAsserted(
             () ->
-                assertThat(
-                        failureOf(() -> KvGrpc.newBlockingStub(channel).put(put("x", "y")))
-                            .failure())
+                assertThat(failureOf(() -> kv.put(put("x", "y"))).failure())
                     .isEqualTo(Failure.SHUTTING_DOWN));
     release.countDown();
     assertThat(write.get(30, TimeUnit.SECONDS).getVersion()).isPositive();
     assertThat(read.get(30, TimeUnit.SECONDS).getValue().getData()).isEqualTo(bytes(value));
     closer.join();
-    TestNodes.close(channel);
   }
 
   @Test
   void whatLittleSpaceIsLeftIsForDeletesAndReadsGoOn() throws Exception {
-    try (CairnNode node = start(Map.of())) {
-      ManagedChannel channel = TestNodes.channel(node);
-      KvGrpc.KvBlockingStub kv = KvGrpc.newBlockingStub(channel);
-      kv.put(put("a", "1"));
-      kv.put(put("b", "2"));
-      DeleteRequest delete = DeleteRequest.newBuilder().setKey(bytes("a")).build();
+    startFailing(Map.of());
+    kv.put(put("a", "1"));
+    kv.put(put("b", "2"));
+    DeleteRequest delete = DeleteRequest.newBuilder().setKey(bytes("a")).build();
 
-      engines().plantSpace(LogSpace.DELETES_ONLY);
-      await()
-          .untilAsserted(
-              () ->
-                  assertThat(failureOf(() -> kv.put(put("c", "3"))).failure())
-                      .isEqualTo(Failure.DISK_FULL));
-      assertThat(node.health()).isEqualTo(NodeHealth.NODE_HEALTH_READ_ONLY);
-      assertThat(node.problems()).singleElement().asString().contains("refuses puts");
-      assertThat(TestNodes.http(node, "/readyz").statusCode()).isEqualTo(200);
-      kv.delete(delete);
-      assertThat(TestNodes.get(kv, "a")).isEqualTo("(absent)");
-      assertThat(TestNodes.get(kv, "b")).isEqualTo("2");
+    engines.plantSpace(LogSpace.DELETES_ONLY);
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(failureOf(() -> kv.put(put("c", "3"))).failure())
+                    .isEqualTo(Failure.DISK_FULL));
+    assertThat(node.health()).isEqualTo(NodeHealth.NODE_HEALTH_READ_ONLY);
+    assertThat(node.problems()).singleElement().asString().contains("refuses puts");
+    assertThat(TestNodes.http(node, "/readyz").statusCode()).isEqualTo(200);
+    kv.delete(delete);
+    assertThat(TestNodes.get(kv, "a")).isEqualTo("(absent)");
+    assertThat(TestNodes.get(kv, "b")).isEqualTo("2");
 
-      engines().plantSpace(LogSpace.EXHAUSTED);
-      await()
-          .untilAsserted(
-              () ->
-                  assertThat(failureOf(() -> kv.delete(delete)).failure())
-                      .isEqualTo(Failure.DISK_FULL));
-      assertThat(TestNodes.get(kv, "b")).isEqualTo("2");
+    engines.plantSpace(LogSpace.EXHAUSTED);
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(failureOf(() -> kv.delete(delete)).failure())
+                    .isEqualTo(Failure.DISK_FULL));
+    assertThat(TestNodes.get(kv, "b")).isEqualTo("2");
 
-      engines().plantSpace(null);
-      // Constant retries must not keep the log thread from checking its space.
-      await()
-          .ignoreExceptionsMatching(
-              thrown ->
-                  thrown instanceof StatusRuntimeException call
-                      && FailureStatus.read(call.getStatus(), call.getTrailers()).failure()
-                          == Failure.DISK_FULL)
-          .pollInterval(Duration.ofMillis(20))
-          .until(() -> kv.put(put("c", "3")).getVersion() > 0);
-      assertThat(node.health()).isEqualTo(NodeHealth.NODE_HEALTH_SERVING);
-      assertThat(TestNodes.get(kv, "c")).isEqualTo("3");
-      TestNodes.close(channel);
-    }
+    engines.plantSpace(null);
+    // Constant retries must not keep the log thread from checking its space.
+    await()
+        .ignoreExceptionsMatching(
+            thrown ->
+                thrown instanceof StatusRuntimeException call
+                    && FailureStatus.read(call.getStatus(), call.getTrailers()).failure()
+                        == Failure.DISK_FULL)
+        .pollInterval(Duration.ofMillis(20))
+        .until(() -> kv.put(put("c", "3")).getVersion() > 0);
+    assertThat(node.health()).isEqualTo(NodeHealth.NODE_HEALTH_SERVING);
+    assertThat(TestNodes.get(kv, "c")).isEqualTo("3");
   }
 
   @Test
   void aScanThatMeetsDamageSaysSoAndLeavesNoCursorOpen() throws Exception {
-    try (CairnNode node = start(Map.of("split-keys", "h,p"))) {
-      ManagedChannel channel = TestNodes.channel(node);
-      KvGrpc.KvBlockingStub kv = KvGrpc.newBlockingStub(channel);
-      engines().failCursors();
-      for (Consistency level :
-          List.of(Consistency.CONSISTENCY_STRONG, Consistency.CONSISTENCY_EVENTUAL)) {
-        ScanRequest scan = ScanRequest.newBuilder().setConsistency(level).build();
-        assertThat(failureOf(() -> kv.scan(scan).forEachRemaining(message -> {})).failure())
-            .isEqualTo(Failure.DATA_CORRUPT);
-      }
-      assertThat(engines().openCursors()).isZero();
-      TestNodes.close(channel);
+    startFailing(Map.of("split-keys", "h,p"));
+    engines.failCursors();
+    for (Consistency level :
+        List.of(Consistency.CONSISTENCY_STRONG, Consistency.CONSISTENCY_EVENTUAL)) {
+      ScanRequest scan = ScanRequest.newBuilder().setConsistency(level).build();
+      assertThat(failureOf(() -> kv.scan(scan).forEachRemaining(message -> {})).failure())
+          .isEqualTo(Failure.DATA_CORRUPT);
     }
-  }
-
-  @Test
-  void aDamagedLogIsRefusedWithASentence() throws Exception {
-    try (CairnNode node = TestNodes.start(directory)) {
-      ManagedChannel channel = TestNodes.channel(node);
-      for (int i = 0; i < 50; i++) {
-        KvGrpc.newBlockingStub(channel).put(put("key" + i, "value" + i));
-      }
-      TestNodes.close(channel);
-    }
-    for (Path file : logFiles()) {
-      flipABit(file, "value7");
-    }
-    DurableFiles.delete(directory.resolve("shards/0/store")); // only the log has the writes
-    assertThatThrownBy(() -> TestNodes.start(directory))
-        .isInstanceOf(NodeStartException.class)
-        .hasMessageContaining("Shard 0 cannot be opened")
-        .hasMessageContaining("The log is damaged. " + Advice.KEEP);
-  }
-
-  @Test
-  void aLostLogIsRefusedWithASentence() throws Exception {
-    try (CairnNode node = TestNodes.start(directory)) {
-      ManagedChannel channel = TestNodes.channel(node);
-      KvGrpc.newBlockingStub(channel).put(put("k", "v"));
-      TestNodes.close(channel);
-    }
-    MoreFiles.deleteRecursively(
-        directory.resolve("shards/0/log"), RecursiveDeleteOption.ALLOW_INSECURE);
-    assertThatThrownBy(() -> TestNodes.start(directory))
-        .isInstanceOf(NodeStartException.class)
-        .hasMessageContaining("log is missing")
-        .hasMessageContaining(Advice.KEEP);
-  }
-
-  private List<Path> logFiles() throws IOException {
-    try (Stream<Path> files = Files.walk(directory.resolve("shards/0/log"))) {
-      return files.filter(file -> file.toString().endsWith(".cq4")).toList();
-    }
-  }
-
-  private static void flipABit(Path file, String near) throws IOException {
-    byte[] bytes = Files.readAllBytes(file);
-    int position = new String(bytes, StandardCharsets.ISO_8859_1).indexOf(near);
-    if (position >= 0) {
-      try (RandomAccessFile open = new RandomAccessFile(file.toFile(), "rw")) {
-        open.seek(position);
-        open.write(bytes[position] ^ 1);
-      }
-    }
+    assertThat(engines.openCursors()).isZero();
   }
 }

@@ -152,7 +152,7 @@ class NodeLifeTest {
   @Test
   void aPortThatIsTakenIsToldAndNothingIsLeftBehind() {
     try (CairnNode first = TestNodes.start(directory.resolve("a"))) {
-      String taken = "127.0.0.1:" + first.ports().client();
+      String taken = TestNodes.address(first);
       assertThatThrownBy(() -> TestNodes.start(directory.resolve("b"), Map.of("listen", taken)))
           .isInstanceOf(NodeStartException.class)
           .hasMessageContaining(taken);
@@ -189,7 +189,7 @@ class NodeLifeTest {
           .hasSize(7)
           .anySatisfy(line -> assertThat(line).contains("Node        " + node.identity().nodeId()))
           .anySatisfy(line -> assertThat(line).contains(node.dataDirectory().toString()))
-          .anySatisfy(line -> assertThat(line).contains("127.0.0.1:" + node.ports().client()))
+          .anySatisfy(line -> assertThat(line).contains(TestNodes.address(node)))
           .anySatisfy(line -> assertThat(line).contains("block cache 8 MiB"))
           .anySatisfy(line -> assertThat(line).contains("cairn put"));
     }

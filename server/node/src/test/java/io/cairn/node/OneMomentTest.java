@@ -1,6 +1,7 @@
 package io.cairn.node;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static io.cairn.replication.core.Utf8.bytes;
+import static io.cairn.replication.core.Utf8.text;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -17,6 +18,7 @@ import io.cairn.client.KeyValue;
 import io.cairn.client.ScanOptions;
 import io.cairn.client.Txn;
 import io.cairn.client.WriteOption;
+import io.cairn.replication.core.Utf8;
 import io.cairn.v1.Consistency;
 import io.cairn.v1.KvGrpc;
 import io.cairn.v1.PutRequest;
@@ -55,7 +57,7 @@ class OneMomentTest {
         TestNodes.start(
             directory,
             Map.of("split-keys", "g,p", "limits.max-scans", Integer.toString(MAX_SCANS)));
-    client = CairnClient.connect("127.0.0.1:" + node.ports().client());
+    client = CairnClient.connect(TestNodes.address(node));
     channel = TestNodes.channel(node);
   }
 
@@ -84,7 +86,7 @@ class OneMomentTest {
       ScanOptions forward = ScanOptions.in(KeyRange.between(bytes(ends[0]), bytes(ends[1])));
       for (ScanOptions each : List.of(forward, forward.reversed())) {
         for (ScanOptions plain : List.of(each, each.limit(3), each.after(bytes("p")))) {
-          List<String> expected = client.keys(plain).stream().map(OneMomentTest::text).toList();
+          List<String> expected = client.keys(plain).stream().map(Utf8::text).toList();
           List<String> found = new ArrayList<>();
           assertThat(client.async().keys(plain.atOneMoment(), key -> found.add(text(key))).join())
               .isEqualTo(expected.size());
@@ -133,7 +135,7 @@ class OneMomentTest {
 
   @Test
   void aReaderThatVanishesOrThrowsLeavesNoCursor() {
-    try (CairnClient other = CairnClient.connect("127.0.0.1:" + node.ports().client())) {
+    try (CairnClient other = CairnClient.connect(TestNodes.address(node))) {
       other.scan(ALL).next();
     }
     assertThatThrownBy(
@@ -151,12 +153,8 @@ class OneMomentTest {
 
   @Test
   void aClientBehindALoadBalancerLetsTheNodeTakeTheMoment() {
-    try (CairnClient behind =
-        CairnClient.builder()
-            .endpoints("127.0.0.1:" + node.ports().client())
-            .onlyEndpoints(true)
-            .build()) {
-      assertThat(behind.keys(ALL).stream().map(OneMomentTest::text)).isEqualTo(KEYS);
+    try (CairnClient behind = TestNodes.clientOf(node).onlyEndpoints(true).build()) {
+      assertThat(behind.keys(ALL).stream().map(Utf8::text)).isEqualTo(KEYS);
     }
   }
 
@@ -210,13 +208,5 @@ class OneMomentTest {
 
   private double heldCursors() throws Exception {
     return TestNodes.metric(node, "cairn_moment_cursors");
-  }
-
-  private static byte[] bytes(String text) {
-    return text.getBytes(UTF_8);
-  }
-
-  private static String text(byte[] bytes) {
-    return new String(bytes, UTF_8);
   }
 }

@@ -11,36 +11,28 @@ import io.cairn.v1.DeleteRequest;
 import io.cairn.v1.GetRequest;
 import io.cairn.v1.KeyRange;
 import io.cairn.v1.KeysRequest;
-import io.cairn.v1.KvGrpc;
 import io.cairn.v1.MultiGetRequest;
 import io.cairn.v1.PutRequest;
 import io.cairn.v1.ScanRequest;
 import io.cairn.v1.Value;
-import io.grpc.ManagedChannel;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
-import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 /**
  * EVENTUAL reads while the store has some writes and others are only in the log. Puts, deletes and
  * range deletes overwrite both stored and pending data. The results are compared with a map.
  */
 @Timeout(120)
-class PendingScanTest {
+class PendingScanTest extends OwnNodeTest {
   private static final Consistency EVENTUAL = Consistency.CONSISTENCY_EVENTUAL;
   private static final int ROUNDS = 12;
   private static final int READS = 60;
-
-  @TempDir Path directory;
 
   private final SplittableRandom random = new SplittableRandom(20);
 
@@ -49,26 +41,22 @@ class PendingScanTest {
 
   @Test
   void aScanShowsWhatIsStoredUnderWhatIsPending() throws Exception {
-    AtomicReference<FailingEngines> engines = new AtomicReference<>();
-    try (CairnNode node = FailingEngines.start(directory, Map.of("split-keys", key(20)), engines)) {
-      ManagedChannel channel = TestNodes.channel(node);
-      KvGrpc.KvBlockingStub kv = KvGrpc.newBlockingStub(channel);
-      FailingEngines failing = Objects.requireNonNull(engines.get());
-      for (int round = 0; round < ROUNDS; round++) {
-        write(kv, 40, Consistency.CONSISTENCY_STRONG);
-        failing.failApplies(StoreException.Category.BUSY);
-        write(kv, random.nextInt(40), EVENTUAL);
-        for (int i = 0; i < READS; i++) {
-          checkScan(kv);
-        }
-        checkPointReads(kv);
-        failing.failApplies(null);
+    startFailing(Map.of("split-keys", key(20)));
+
+    for (int round = 0; round < ROUNDS; round++) {
+      write(40, Consistency.CONSISTENCY_STRONG);
+      engines.failApplies(StoreException.Category.BUSY);
+      write(random.nextInt(40), EVENTUAL);
+      for (int i = 0; i < READS; i++) {
+        checkScan();
       }
-      TestNodes.close(channel);
+      checkPointReads();
+      engines.failApplies(null);
     }
+    stop();
   }
 
-  private void write(KvGrpc.KvBlockingStub kv, int operations, Consistency level) {
+  private void write(int operations, Consistency level) {
     for (int i = 0; i < operations; i++) {
       String key = randomKey();
       int kind = random.nextInt(100);
@@ -87,7 +75,7 @@ class PendingScanTest {
     }
   }
 
-  private void checkScan(KvGrpc.KvBlockingStub kv) {
+  private void checkScan() {
     ScanRequest request =
         ScanRequest.newBuilder()
             .setConsistency(EVENTUAL)
@@ -139,7 +127,7 @@ class PendingScanTest {
     return expected;
   }
 
-  private void checkPointReads(KvGrpc.KvBlockingStub kv) {
+  private void checkPointReads() {
     MultiGetRequest.Builder request = MultiGetRequest.newBuilder().setConsistency(EVENTUAL);
     List<String> found = new ArrayList<>();
     List<String> expected = new ArrayList<>();

@@ -14,62 +14,43 @@ import io.cairn.v1.Consistency;
 import io.cairn.v1.DeleteRequest;
 import io.cairn.v1.ExistsRequest;
 import io.cairn.v1.GetRequest;
-import io.cairn.v1.KvGrpc;
 import io.cairn.v1.MultiGetRequest;
 import io.cairn.v1.PipelineAnswer;
 import io.cairn.v1.PipelineOperation;
 import io.cairn.v1.PutRequest;
 import io.cairn.v1.Seen;
 import io.cairn.v1.WriteOutcome;
-import io.grpc.ManagedChannel;
 import io.grpc.Status;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.LongStream;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the rules of a pipelined stream, one by one. */
 @Timeout(120)
-class PipelineTest {
+class PipelineTest extends OwnNodeTest {
   private static final int LIMIT = 1 << 20;
 
-  @TempDir Path directory;
-
-  private final AtomicReference<FailingEngines> engines = new AtomicReference<>();
-  private CairnNode node;
-  private ManagedChannel channel;
   private PipelineCaller caller;
 
   @BeforeEach
-  void start() {
-    node = FailingEngines.start(directory, Map.of("limits.max-pipelined", "1MiB"), engines);
-    channel = TestNodes.channel(node);
+  void startNode() {
+    startFailing(Map.of("limits.max-pipelined", "1MiB"));
     caller = PipelineCaller.open(channel);
-  }
-
-  @AfterEach
-  void stop() throws InterruptedException {
-    TestNodes.close(channel);
-    node.close();
   }
 
   /** Holds all writes: none is confirmed until the latch is open. */
   private CountDownLatch holdWrites() {
     CountDownLatch held = new CountDownLatch(1);
-    Objects.requireNonNull(engines.get()).holdForces(held);
+    engines.holdForces(held);
     return held;
   }
 
@@ -111,7 +92,7 @@ class PipelineTest {
     caller.send(
         PipelineOperation.newBuilder().setId(7).setClear(ClearRequest.getDefaultInstance()));
     assertThat(caller.next().hasClear()).isTrue();
-    assertThat(TestNodes.get(KvGrpc.newBlockingStub(channel), "c")).isEqualTo("(absent)");
+    assertThat(TestNodes.get(kv, "c")).isEqualTo("(absent)");
     assertThat(counted("put")).isEqualTo(2);
     assertThat(counted("get")).isEqualTo(2);
     assertThat(counted("exists")).isEqualTo(1);
@@ -217,7 +198,7 @@ class PipelineTest {
     held.countDown();
     caller.send(put(2, "c", "2").setTimeoutMillis(600_000));
     assertThat(caller.next().getId()).isEqualTo(2);
-    assertThat(TestNodes.get(KvGrpc.newBlockingStub(channel), "a")).isEqualTo("1");
+    assertThat(TestNodes.get(kv, "a")).isEqualTo("1");
     assertThat(caller.answers).isEmpty();
   }
 
@@ -250,7 +231,6 @@ class PipelineTest {
     assertThat(failure.failure().code()).isEqualTo(Status.Code.INVALID_ARGUMENT);
     assertThat(failure.message()).contains("The id 7 came again");
     held.countDown();
-    KvGrpc.KvBlockingStub kv = KvGrpc.newBlockingStub(channel);
     kv.put(TestNodes.put("later", "3"));
     assertThat(TestNodes.get(kv, "a")).isEqualTo("1");
     assertThat(TestNodes.get(kv, "b")).isEqualTo("(absent)");
@@ -300,8 +280,7 @@ class PipelineTest {
   @Test
   void aClientThatDoesNotReadIsNotReadEither() throws Exception {
     ByteString value = ByteString.copyFrom(new byte[32 << 10]);
-    KvGrpc.newBlockingStub(channel)
-        .put(PutRequest.newBuilder().setKey(bytes("a")).setValue(value).build());
+    kv.put(PutRequest.newBuilder().setKey(bytes("a")).setValue(value).build());
     PipelineCaller slow = PipelineCaller.open(channel, 1);
     slow.first.get(30, TimeUnit.SECONDS);
     int gets = 200;

@@ -25,9 +25,7 @@ import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.lang.management.ManagementFactory;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -35,205 +33,162 @@ import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Reads use bounded memory and release it, however they end. */
 @Timeout(120)
-class ReadOverloadTest {
+class ReadOverloadTest extends OwnNodeTest {
   private static final int MIB = 1 << 20;
   private static final Consistency EVENTUAL = Consistency.CONSISTENCY_EVENTUAL;
 
-  @TempDir Path directory;
-
-  private final AtomicReference<FailingEngines> engines = new AtomicReference<>();
-
-  private CairnNode start(Map<String, String> settings) {
-    return FailingEngines.start(directory, settings, engines);
-  }
-
-  private FailingEngines engines() {
-    return Objects.requireNonNull(engines.get());
-  }
-
   @Test
   void aMultiGetReadsNoMoreThanItMayAnswer() throws Exception {
-    try (CairnNode node = start(Map.of())) {
-      ManagedChannel channel = TestNodes.channel(node);
-      KvGrpc.KvBlockingStub kv = KvGrpc.newBlockingStub(channel);
-      kv.put(put("stored", MIB));
-      engines().failApplies(StoreException.Category.BUSY);
-      kv.put(put("pending", MIB).toBuilder().setConsistency(EVENTUAL).build());
+    startFailing(Map.of());
+    kv.put(put("stored", MIB));
+    engines.failApplies(StoreException.Category.BUSY);
+    kv.put(put("pending", MIB).toBuilder().setConsistency(EVENTUAL).build());
 
-      for (String key : List.of("stored", "pending")) {
-        assertThat(failureOf(() -> kv.multiGet(multiGet(key, 1_000))).failure())
-            .isEqualTo(Failure.ANSWER_TOO_LARGE);
-      }
-      assertThat(allocatedByReaders()).isLessThan(64L * MIB);
-      assertThat(kv.multiGet(multiGet("stored", 3)).getValuesCount()).isEqualTo(3);
-      await().until(() -> inFlightBytes(node) == 0);
-      engines().failApplies(null);
-      TestNodes.close(channel);
+    for (String key : List.of("stored", "pending")) {
+      assertThat(failureOf(() -> kv.multiGet(multiGet(key, 1_000))).failure())
+          .isEqualTo(Failure.ANSWER_TOO_LARGE);
     }
+    assertThat(allocatedByReaders()).isLessThan(64L * MIB);
+    assertThat(kv.multiGet(multiGet("stored", 3)).getValuesCount()).isEqualTo(3);
+    await().until(() -> inFlightBytes(node) == 0);
+    engines.failApplies(null);
+    stop();
   }
 
   @Test
   void aMultiGetIsChargedForWhatItFinds() throws Exception {
-    try (CairnNode node = start(Map.of("limits.max-in-flight", "3MiB"))) {
-      ManagedChannel channel = TestNodes.channel(node);
-      KvGrpc.KvBlockingStub kv = KvGrpc.newBlockingStub(channel);
-      kv.put(put("k", MIB));
-      assertThat(kv.multiGet(multiGet("k", 2)).getValuesCount()).isEqualTo(2);
-      assertThat(failureOf(() -> kv.multiGet(multiGet("k", 3))).failure())
-          .isEqualTo(Failure.OVERLOADED);
-      assertThat(refusals(node, "limits.max-in-flight")).isEqualTo(1);
-      await().until(() -> inFlightBytes(node) == 0);
-      TestNodes.close(channel);
-    }
+    startFailing(Map.of("limits.max-in-flight", "3MiB"));
+    kv.put(put("k", MIB));
+    assertThat(kv.multiGet(multiGet("k", 2)).getValuesCount()).isEqualTo(2);
+    assertThat(failureOf(() -> kv.multiGet(multiGet("k", 3))).failure())
+        .isEqualTo(Failure.OVERLOADED);
+    assertThat(refusals(node, "limits.max-in-flight")).isEqualTo(1);
+    await().until(() -> inFlightBytes(node) == 0);
   }
 
   @Test
   void aLargeReadThatIsGivenUpWhileItWaitsGivesItsShareBack() throws Exception {
-    try (CairnNode node = start(Map.of())) {
-      ManagedChannel channel = TestNodes.channel(node);
-      KvGrpc.KvFutureStub kv = KvGrpc.newFutureStub(channel);
-      CountDownLatch release = new CountDownLatch(1);
-      engines().holdForces(release);
-      ListenableFuture<PutResponse> write = kv.put(put("k", 32 << 10));
-      awaitPending(channel, "k");
-      await().until(() -> inFlightBytes(node) < 34 << 10); // the bytes of the write alone
-      double writing = inFlightBytes(node);
+    startFailing(Map.of());
+    KvGrpc.KvFutureStub kv = KvGrpc.newFutureStub(channel);
+    CountDownLatch release = new CountDownLatch(1);
+    engines.holdForces(release);
+    ListenableFuture<PutResponse> write = kv.put(put("k", 32 << 10));
+    awaitPending(channel, "k");
+    await().until(() -> inFlightBytes(node) < 34 << 10); // the bytes of the write alone
+    double writing = inFlightBytes(node);
 
-      ListenableFuture<GetResponse> get = kv.get(get("k"));
-      ListenableFuture<MultiGetResponse> multiGet =
-          kv.multiGet(multiGet("k", 2).toBuilder().clearConsistency().build());
-      await().until(() -> inFlightBytes(node) > writing + (96 << 10));
-      assertThat(get.cancel(true) && multiGet.cancel(true)).isTrue();
-      await().until(() -> inFlightBytes(node) == writing);
+    ListenableFuture<GetResponse> get = kv.get(get("k"));
+    ListenableFuture<MultiGetResponse> multiGet =
+        kv.multiGet(multiGet("k", 2).toBuilder().clearConsistency().build());
+    await().until(() -> inFlightBytes(node) > writing + (96 << 10));
+    assertThat(get.cancel(true) && multiGet.cancel(true)).isTrue();
+    await().until(() -> inFlightBytes(node) == writing);
 
-      release.countDown();
-      write.get(30, TimeUnit.SECONDS);
-      // This answer comes after those of the cancelled reads, on the same event loop.
-      assertThat(kv.get(get("k")).get(30, TimeUnit.SECONDS).hasValue()).isTrue();
-      await().until(() -> inFlightBytes(node) == 0);
-      TestNodes.close(channel);
-    }
+    release.countDown();
+    write.get(30, TimeUnit.SECONDS);
+    // This answer comes after those of the cancelled reads, on the same event loop.
+    assertThat(kv.get(get("k")).get(30, TimeUnit.SECONDS).hasValue()).isTrue();
+    await().until(() -> inFlightBytes(node) == 0);
   }
 
   @Test
   void answersThatNobodyTakesFillTheBudgetAndNoMore() throws Exception {
-    try (CairnNode node = start(Map.of("limits.max-in-flight", "3MiB"))) {
-      ManagedChannel channel = narrowChannel(node);
-      // The value is larger than a stream's flow-control window, because the client's gRPC library
-      // accepts every answer that fits into the window.
-      KvGrpc.newBlockingStub(channel).put(put("k", 128 << 10));
-      List<ClientCall<GetRequest, GetResponse>> calls = new ArrayList<>();
-      for (int i = 0; i < 40; i++) {
-        ClientCall<GetRequest, GetResponse> call =
-            channel.newCall(KvGrpc.getGetMethod(), CallOptions.DEFAULT);
-        call.start(new ClientCall.Listener<>() {}, new Metadata());
-        call.sendMessage(get("k"));
-        call.halfClose();
-        calls.add(call);
-      }
-      String refused = "cairn_refused_total{reason=\"OVERLOADED\"}";
-      await().until(() -> TestNodes.metric(node, refused) > 0);
-      assertThat(inFlightBytes(node)).isBetween(2.5 * MIB, 3.0 * MIB);
-
-      calls.forEach(call -> call.cancel("enough", null));
-      await().until(() -> inFlightBytes(node) == 0);
-      TestNodes.close(channel);
+    startFailing(Map.of("limits.max-in-flight", "3MiB"));
+    narrowChannel();
+    // The value is larger than a stream's flow-control window, because the client's gRPC library
+    // accepts every answer that fits into the window.
+    kv.put(put("k", 128 << 10));
+    List<ClientCall<GetRequest, GetResponse>> calls = new ArrayList<>();
+    for (int i = 0; i < 40; i++) {
+      ClientCall<GetRequest, GetResponse> call =
+          channel.newCall(KvGrpc.getGetMethod(), CallOptions.DEFAULT);
+      call.start(new ClientCall.Listener<>() {}, new Metadata());
+      call.sendMessage(get("k"));
+      call.halfClose();
+      calls.add(call);
     }
+    String refused = "cairn_refused_total{reason=\"OVERLOADED\"}";
+    await().until(() -> TestNodes.metric(node, refused) > 0);
+    assertThat(inFlightBytes(node)).isBetween(2.5 * MIB, 3.0 * MIB);
+
+    calls.forEach(call -> call.cancel("enough", null));
+    await().until(() -> inFlightBytes(node) == 0);
   }
 
   @Test
   void anOpenScanIsChargedForWhatItCopiedFromTheTail() throws Exception {
-    try (CairnNode node = start(Map.of("limits.max-in-flight", "3MiB"))) {
-      ManagedChannel channel = narrowChannel(node);
-      KvGrpc.KvBlockingStub kv = KvGrpc.newBlockingStub(channel);
-      engines().failApplies(StoreException.Category.BUSY);
-      for (int i = 0; i < 40; i++) {
-        kv.put(put("k" + i, 64 << 10).toBuilder().setConsistency(EVENTUAL).build());
-      }
-      ScanRequest scan = ScanRequest.newBuilder().setConsistency(EVENTUAL).build();
-      ClientCall<ScanRequest, ScanResponse> idle =
-          channel.newCall(KvGrpc.getScanMethod(), CallOptions.DEFAULT);
-      idle.start(new ClientCall.Listener<>() {}, new Metadata());
-      idle.sendMessage(scan);
-      idle.halfClose();
-      await().until(() -> inFlightBytes(node) > 40 * (64 << 10));
-      idle.cancel("enough", null);
-      await().until(() -> inFlightBytes(node) == 0);
-      kv.scan(scan).forEachRemaining(message -> {});
-
-      for (int i = 40; i < 50; i++) {
-        kv.put(put("k" + i, 64 << 10).toBuilder().setConsistency(EVENTUAL).build());
-      }
-      await().until(() -> TestNodes.metric(node, "cairn_unread_bytes") == 0);
-      assertThat(failureOf(() -> kv.scan(scan).forEachRemaining(message -> {})).failure())
-          .isEqualTo(Failure.OVERLOADED);
-      await().until(() -> inFlightBytes(node) == 0);
-      engines().failApplies(null);
-      TestNodes.close(channel);
+    startFailing(Map.of("limits.max-in-flight", "3MiB"));
+    narrowChannel();
+    engines.failApplies(StoreException.Category.BUSY);
+    for (int i = 0; i < 40; i++) {
+      kv.put(put("k" + i, 64 << 10).toBuilder().setConsistency(EVENTUAL).build());
     }
+    ScanRequest scan = ScanRequest.newBuilder().setConsistency(EVENTUAL).build();
+    ClientCall<ScanRequest, ScanResponse> idle =
+        channel.newCall(KvGrpc.getScanMethod(), CallOptions.DEFAULT);
+    idle.start(new ClientCall.Listener<>() {}, new Metadata());
+    idle.sendMessage(scan);
+    idle.halfClose();
+    await().until(() -> inFlightBytes(node) > 40 * (64 << 10));
+    idle.cancel("enough", null);
+    await().until(() -> inFlightBytes(node) == 0);
+    kv.scan(scan).forEachRemaining(message -> {});
+
+    for (int i = 40; i < 50; i++) {
+      kv.put(put("k" + i, 64 << 10).toBuilder().setConsistency(EVENTUAL).build());
+    }
+    await().until(() -> TestNodes.metric(node, "cairn_unread_bytes") == 0);
+    assertThat(failureOf(() -> kv.scan(scan).forEachRemaining(message -> {})).failure())
+        .isEqualTo(Failure.OVERLOADED);
+    await().until(() -> inFlightBytes(node) == 0);
+    engines.failApplies(null);
   }
 
   @Test
   void aBurstOfReadsWaitsForTheReaderThreads() throws Exception {
-    try (CairnNode node = start(Map.of("storage.read-threads", "1"))) {
-      ManagedChannel channel = TestNodes.channel(node);
-      CountDownLatch release = new CountDownLatch(1);
-      engines().holdReads(release);
-      List<ListenableFuture<MultiGetResponse>> reads = new ArrayList<>();
+    startFailing(Map.of("storage.read-threads", "1"));
+    CountDownLatch release = new CountDownLatch(1);
+    engines.holdReads(release);
+    List<ListenableFuture<MultiGetResponse>> reads = new ArrayList<>();
+    reads.add(KvGrpc.newFutureStub(channel).multiGet(multiGet("k", 1)));
+    await().until(() -> inFlightBytes(node) > 0);
+    double oneRead = inFlightBytes(node);
+    while (reads.size() < 300) {
       reads.add(KvGrpc.newFutureStub(channel).multiGet(multiGet("k", 1)));
-      await().until(() -> inFlightBytes(node) > 0);
-      double oneRead = inFlightBytes(node);
-      while (reads.size() < 300) {
-        reads.add(KvGrpc.newFutureStub(channel).multiGet(multiGet("k", 1)));
-      }
-      try {
-        await().until(() -> inFlightBytes(node) == 300 * oneRead);
-      } finally {
-        release.countDown();
-      }
-      assertThat(failuresOf(reads)).isEmpty();
-      TestNodes.close(channel);
     }
+    try {
+      await().until(() -> inFlightBytes(node) == 300 * oneRead);
+    } finally {
+      release.countDown();
+    }
+    assertThat(failuresOf(reads)).isEmpty();
   }
 
   @Test
   void strongReadsBeyondThoseThatMayWaitAreRefused() throws Exception {
-    try (CairnNode node = start(Map.of("limits.max-waiting-reads", "2"))) {
-      ManagedChannel channel = TestNodes.channel(node);
-      CountDownLatch release = new CountDownLatch(1);
-      engines().holdForces(release);
-      ListenableFuture<PutResponse> write = KvGrpc.newFutureStub(channel).put(put("k", 1));
-      awaitPending(channel, "k");
-      List<ListenableFuture<GetResponse>> reads = new ArrayList<>();
-      for (int i = 0; i < 5; i++) {
-        reads.add(KvGrpc.newFutureStub(channel).get(get("k")));
-      }
-      await().until(() -> reads.stream().filter(ListenableFuture::isDone).count() == 3);
-      release.countDown();
-      assertThat(failuresOf(reads)).hasSize(3).containsOnly(Failure.OVERLOADED);
-      assertThat(refusals(node, "limits.max-waiting-reads")).isEqualTo(3);
-      write.get(30, TimeUnit.SECONDS);
-      TestNodes.close(channel);
+    startFailing(Map.of("limits.max-waiting-reads", "2"));
+    CountDownLatch release = new CountDownLatch(1);
+    engines.holdForces(release);
+    ListenableFuture<PutResponse> write = KvGrpc.newFutureStub(channel).put(put("k", 1));
+    awaitPending(channel, "k");
+    List<ListenableFuture<GetResponse>> reads = new ArrayList<>();
+    for (int i = 0; i < 5; i++) {
+      reads.add(KvGrpc.newFutureStub(channel).get(get("k")));
     }
+    await().until(() -> reads.stream().filter(ListenableFuture::isDone).count() == 3);
+    release.countDown();
+    assertThat(failuresOf(reads)).hasSize(3).containsOnly(Failure.OVERLOADED);
+    assertThat(refusals(node, "limits.max-waiting-reads")).isEqualTo(3);
+    write.get(30, TimeUnit.SECONDS);
   }
 
   private static double refusals(CairnNode node, String limit) throws Exception {
     return TestNodes.metric(node, "cairn_limit_refusals_total{limit=\"" + limit + "\"}");
-  }
-
-  /** A channel on which the node can send little before the client asks for more. */
-  private static ManagedChannel narrowChannel(CairnNode node) {
-    return NettyChannelBuilder.forAddress("127.0.0.1", node.ports().client())
-        .usePlaintext()
-        .flowControlWindow(64 << 10)
-        .build();
   }
 
   private static void awaitPending(ManagedChannel channel, String key) {

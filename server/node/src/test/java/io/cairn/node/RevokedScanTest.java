@@ -16,7 +16,6 @@ import io.cairn.v1.PutRequest;
 import io.cairn.v1.ScanRequest;
 import io.cairn.v1.ScanResponse;
 import io.grpc.ManagedChannel;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.Iterator;
@@ -38,11 +37,7 @@ class RevokedScanTest {
             TestNodes.config(directory, Map.of()),
             NettyTransport::new,
             (opened, config) -> reportingNoRoom(new DiskEngines(opened, config)))) {
-      ManagedChannel channel =
-          NettyChannelBuilder.forAddress("127.0.0.1", node.ports().client())
-              .usePlaintext()
-              .flowControlWindow(64 << 10)
-              .build();
+      ManagedChannel channel = TestNodes.narrowChannel(node);
       try {
         KvGrpc.KvBlockingStub kv = KvGrpc.newBlockingStub(channel);
         PutRequest.Builder put =

@@ -47,11 +47,7 @@ class ScrubTest {
   }
 
   private static void fill(CairnNode node) {
-    try (CairnClient client =
-        CairnClient.builder()
-            .endpoints("127.0.0.1:" + node.ports().client())
-            .deadline(PATIENCE)
-            .build()) {
+    try (CairnClient client = TestNodes.clientOf(node).deadline(PATIENCE).build()) {
       byte[] value = new byte[200_000];
       new Random(1).nextBytes(value);
       client.put(new byte[] {1}, value);

@@ -39,11 +39,7 @@ class SetExpiryTest {
   @BeforeAll
   void start(@TempDir Path directory) {
     node = TestNodes.start(directory);
-    client =
-        CairnClient.builder()
-            .endpoints("127.0.0.1:" + node.ports().client())
-            .deadline(Duration.ofMinutes(2))
-            .build();
+    client = TestNodes.clientOf(node).deadline(Duration.ofMinutes(2)).build();
     store = DistributedKVStore.over(client);
     channel = TestNodes.channel(node);
   }

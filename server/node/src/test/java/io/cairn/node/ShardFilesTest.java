@@ -4,13 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.cairn.files.DurableFiles;
+import io.cairn.node.data.Advice;
 import io.cairn.node.data.NodeStartException;
 import io.cairn.node.shard.Damage;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.journal.ChronicleLog;
 import io.cairn.replication.journal.JournalOptions;
-import io.cairn.v1.KvGrpc;
-import io.grpc.ManagedChannel;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -20,12 +19,10 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 /** A standalone node starts on a damaged log or store. */
 @Timeout(120)
-class ShardFilesTest {
-  @TempDir Path directory;
+class ShardFilesTest extends OwnNodeTest {
 
   private Path file(String name) {
     return directory.resolve("shards/0").resolve(name);
@@ -33,16 +30,13 @@ class ShardFilesTest {
 
   /** Starts the node, checks that it has exactly these of the keys a to d, and puts one more. */
   private void run(String present, String next) throws Exception {
-    try (CairnNode node = TestNodes.start(directory)) {
-      ManagedChannel channel = TestNodes.channel(node);
-      KvGrpc.KvBlockingStub kv = KvGrpc.newBlockingStub(channel);
-      for (String key : List.of("a", "b", "c", "d")) {
-        assertThat(TestNodes.get(kv, key))
-            .isEqualTo(present.contains(key) ? "value " + key : "(absent)");
-      }
-      kv.put(TestNodes.put(next, "value " + next));
-      TestNodes.close(channel);
+    start();
+    for (String key : List.of("a", "b", "c", "d")) {
+      assertThat(TestNodes.get(kv, key))
+          .isEqualTo(present.contains(key) ? "value " + key : "(absent)");
     }
+    kv.put(TestNodes.put(next, "value " + next));
+    stop();
   }
 
   private List<Path> files(String part) throws IOException {
@@ -84,7 +78,11 @@ class ShardFilesTest {
     run("ab", "c");
     DurableFiles.delete(file("store"));
     damageRecord("b");
-    assertRefused("is damaged at position", file("accept-loss").toString());
+    assertRefused(
+        "Shard 0 cannot be opened",
+        "The log is damaged. " + Advice.KEEP,
+        "is damaged at position",
+        file("accept-loss").toString());
     Files.createFile(file("accept-loss"));
     run("a", "d");
     assertThat(file("accept-loss")).doesNotExist();
@@ -120,7 +118,7 @@ class ShardFilesTest {
     run("", "a");
     run("a", "b");
     DurableFiles.delete(file("log"));
-    assertRefused(file("log") + " is missing");
+    assertRefused(file("log") + " is missing", Advice.KEEP);
     assertThat(file("log")).doesNotExist();
     Files.createFile(file("accept-loss"));
     run("ab", "c");

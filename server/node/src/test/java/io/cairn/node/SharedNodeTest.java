@@ -1,8 +1,5 @@
 package io.cairn.node;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import io.cairn.client.CairnClient;
 import io.cairn.client.CairnClientBuilder;
 import io.cairn.client.CairnException;
 import io.cairn.client.DistributedKVStore;
@@ -40,7 +37,7 @@ abstract class SharedNodeTest {
   @BeforeAll
   static void start(@TempDir Path directory) {
     node = TestNodes.start(directory, Map.of("limits.max-calls-per-connection", "10"));
-    other = DistributedKVStore.connect("127.0.0.1:" + node.ports().client());
+    other = DistributedKVStore.connect(TestNodes.address(node));
   }
 
   @AfterEach
@@ -57,7 +54,7 @@ abstract class SharedNodeTest {
   }
 
   DistributedKVStore connect() {
-    return connect(CairnClient.builder().endpoints("127.0.0.1:" + node.ports().client()));
+    return connect(TestNodes.clientOf(node));
   }
 
   DistributedKVStore connect(CairnClientBuilder builder) {
@@ -83,10 +80,6 @@ abstract class SharedNodeTest {
               String queue = other.get("job#waiters");
               return count == (queue == null ? 0 : queue.split(" ", -1).length);
             });
-  }
-
-  static byte[] bytes(String text) {
-    return text.getBytes(UTF_8);
   }
 
   /** Returns when the latch is open, or with the flag set when the thread is interrupted. */

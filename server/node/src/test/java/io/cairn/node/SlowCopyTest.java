@@ -16,7 +16,6 @@ import io.cairn.peer.v1.ReceivedFile;
 import io.cairn.peer.v1.SnapshotChunk;
 import io.cairn.peer.v1.SnapshotPart;
 import io.cairn.v1.DeleteRequest;
-import io.cairn.v1.KvGrpc;
 import io.cairn.v1.PutRequest;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
@@ -30,10 +29,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Random;
-import java.util.concurrent.atomic.AtomicReference;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
@@ -41,29 +37,27 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the space that a copy for a slow receiver holds on the sender's disk. */
-class SlowCopyTest {
+class SlowCopyTest extends OwnNodeTest {
   /** Below the time after which the source gives up a receiver that takes nothing. */
   private static final Duration PATIENCE = Duration.ofSeconds(25);
 
   private static final Map<String, String> SETTINGS =
       Map.of("log.retention", "0B", "retry-window-bytes", "2MiB", "storage.flush-after", "4MiB");
 
-  @TempDir Path directory;
-  private final AtomicReference<@Nullable FailingEngines> engines = new AtomicReference<>();
   private final Random random = new Random(1);
-  private CairnNode node;
+  private Path copies;
   private Shard shard;
-  private ManagedChannel toNode;
   private SnapshotSource source;
   private Server server;
   private ManagedChannel toSource;
 
   @BeforeEach
-  void start() throws IOException {
-    node = FailingEngines.start(directory.resolve("data"), SETTINGS, engines);
+  void startSource(@TempDir Path folder) throws IOException {
+    copies = folder.resolve("copies");
+    startFailing(SETTINGS);
     shard = node.shards().get(0);
-    toNode = TestNodes.channel(node);
-    source = new SnapshotSource(number -> shard, copies(), 1 << 30, new FailStop(failure -> {}));
+
+    source = new SnapshotSource(number -> shard, copies, 1 << 30, new FailStop(failure -> {}));
     String name = InProcessServerBuilder.generateName();
     PeerGrpc.PeerImplBase service =
         new PeerGrpc.PeerImplBase() {
@@ -79,12 +73,10 @@ class SlowCopyTest {
   }
 
   @AfterEach
-  void stop() throws InterruptedException {
+  void stopSource() {
     toSource.shutdownNow();
     server.shutdownNow();
     source.close();
-    TestNodes.close(toNode);
-    node.close();
   }
 
   @Test
@@ -97,14 +89,14 @@ class SlowCopyTest {
     assertThat(rest(first).hasEnd()).as("the slow copy finishes").isTrue();
     assertThat(shard.log().startOffset()).isLessThanOrEqualTo(copiedOffset);
 
-    Objects.requireNonNull(engines.get()).plantShortage();
+    engines.plantShortage();
 
     await().atMost(PATIENCE).until(() -> shard.log().startOffset() > copiedOffset);
   }
 
   @Test
   void aCopyThatTheLogHasLeftBehindEnds() throws IOException {
-    Objects.requireNonNull(engines.get()).plantShortage();
+    engines.plantShortage();
     assertThat(rest(fetch(FetchSnapshotRequest.newBuilder())).hasEnd())
         .as("a copy that holds nothing finishes on a short disk")
         .isTrue();
@@ -113,7 +105,7 @@ class SlowCopyTest {
 
     putMebibytes(20);
 
-    await().atMost(PATIENCE).until(() -> DurableFiles.list(copies()).isEmpty());
+    await().atMost(PATIENCE).until(() -> DurableFiles.list(copies).isEmpty());
     assertThatThrownBy(() -> rest(slow)).hasMessageContaining("disk is too full");
   }
 
@@ -123,13 +115,12 @@ class SlowCopyTest {
     Iterator<SnapshotPart> slow = fetch(FetchSnapshotRequest.newBuilder());
     slow.next();
     for (int i = 0; i < 4; i++) {
-      KvGrpc.newBlockingStub(toNode)
-          .delete(DeleteRequest.newBuilder().setKey(TestNodes.bytes("k" + i)).build());
+      kv.delete(DeleteRequest.newBuilder().setKey(TestNodes.bytes("k" + i)).build());
     }
 
-    Objects.requireNonNull(engines.get()).plantShortage();
+    engines.plantShortage();
 
-    await().atMost(PATIENCE).until(() -> DurableFiles.list(copies()).isEmpty());
+    await().atMost(PATIENCE).until(() -> DurableFiles.list(copies).isEmpty());
     assertThatThrownBy(() -> rest(slow)).hasMessageContaining("disk is too full");
   }
 
@@ -161,10 +152,6 @@ class SlowCopyTest {
         .orElseThrow();
   }
 
-  private Path copies() {
-    return directory.resolve("copies");
-  }
-
   private Iterator<SnapshotPart> fetch(FetchSnapshotRequest.Builder request) {
     return PeerGrpc.newBlockingStub(toSource).fetchSnapshot(request.build());
   }
@@ -179,12 +166,11 @@ class SlowCopyTest {
     byte[] value = new byte[512 << 10];
     for (int i = 0; i < 2 * mebibytes; i++) {
       random.nextBytes(value);
-      KvGrpc.newBlockingStub(toNode)
-          .put(
-              PutRequest.newBuilder()
-                  .setKey(TestNodes.bytes("k" + i % 4))
-                  .setValue(ByteString.copyFrom(value))
-                  .build());
+      kv.put(
+          PutRequest.newBuilder()
+              .setKey(TestNodes.bytes("k" + i % 4))
+              .setValue(ByteString.copyFrom(value))
+              .build());
     }
   }
 }

@@ -19,11 +19,8 @@ import io.cairn.v1.WatchRequest;
 import io.cairn.v1.WatchResponse;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
-import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -31,34 +28,19 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Scans, watches and pipelined streams whose clients read more slowly than the node could send. */
-class SlowReadersTest {
-  @TempDir Path directory;
-  private CairnNode node;
-  private ManagedChannel channel;
+class SlowReadersTest extends OwnNodeTest {
 
   @BeforeEach
-  void start() {
+  void startNode() {
     Map<String, String> settings =
         Map.of(
             "split-keys", "b,c,d,e", "limits.max-in-flight", "3MiB", "limits.scan-chunk", "16KiB");
-    node = TestNodes.start(directory, settings);
-    channel =
-        NettyChannelBuilder.forAddress("127.0.0.1", node.ports().client())
-            .usePlaintext()
-            .flowControlWindow(64 << 10)
-            .build();
-  }
-
-  @AfterEach
-  void stop() throws InterruptedException {
-    TestNodes.close(channel);
-    node.close();
+    start(settings);
+    narrowChannel();
   }
 
   @Test
@@ -69,9 +51,7 @@ class SlowReadersTest {
     }
     put("a", 1);
     // Waits for the stores. Otherwise the other shards could be copied before this key shows.
-    KvGrpc.newBlockingStub(channel)
-        .scan(ScanRequest.getDefaultInstance())
-        .forEachRemaining(chunk -> {});
+    kv.scan(ScanRequest.getDefaultInstance()).forEachRemaining(chunk -> {});
     Iterator<WatchResponse> feed =
         ChangeFeedGrpc.newBlockingStub(channel)
             .watch(
@@ -224,11 +204,10 @@ class SlowReadersTest {
   }
 
   private void put(String key, int valueBytes) {
-    KvGrpc.newBlockingStub(channel)
-        .put(
-            PutRequest.newBuilder()
-                .setKey(bytes(key))
-                .setValue(ByteString.copyFrom(new byte[valueBytes]))
-                .build());
+    kv.put(
+        PutRequest.newBuilder()
+            .setKey(bytes(key))
+            .setValue(ByteString.copyFrom(new byte[valueBytes]))
+            .build());
   }
 }

@@ -5,34 +5,17 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.cairn.client.DistributedKVStore;
 import io.cairn.replication.core.metadata.SplitChange;
 import io.cairn.replication.core.record.Key;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Splits on a standalone node whose stores or clocks misbehave. */
 @Timeout(120)
-class SplitTest {
-
-  @TempDir Path directory;
-
-  private final AtomicReference<FailingEngines> engines = new AtomicReference<>();
-
-  private FailingEngines engines() {
-    return Objects.requireNonNull(engines.get());
-  }
-
-  private static DistributedKVStore connect(CairnNode node) {
-    return DistributedKVStore.connect("127.0.0.1:" + node.ports().client());
-  }
+class SplitTest extends OwnNodeTest {
 
   private static void split(CairnNode node, int shard, String at) {
     int before = node.metadataQuorum().current().shards().size();
@@ -45,36 +28,32 @@ class SplitTest {
   @Test
   void aStoreThatIsBusyDuringItsSplitHoldsUpNoOtherShard() {
     CountDownLatch free = new CountDownLatch(1);
-    try (CairnNode node = FailingEngines.start(directory, Map.of("split-keys", "m"), engines);
-        DistributedKVStore store = connect(node)) {
-      try {
-        store.put("g", "1");
-        engines().holdNextCopy(free);
-        split(node, 0, "f");
-        await().until(engines()::hasBegunHeldCopy);
+    startFailing(Map.of("split-keys", "m"));
+    try {
+      store.put("g", "1");
+      engines.holdNextCopy(free);
+      split(node, 0, "f");
+      await().until(engines::hasBegunHeldCopy);
 
-        split(node, 1, "t");
-        store.put("n", "2");
-        store.put("z", "3");
-        assertThat(store.get("z")).isEqualTo("3");
-      } finally {
-        free.countDown();
-      }
-      store.put("a", "4");
-      assertThat(store.keys()).containsExactly("a", "g", "n", "z");
+      split(node, 1, "t");
+      store.put("n", "2");
+      store.put("z", "3");
+      assertThat(store.get("z")).isEqualTo("3");
+    } finally {
+      free.countDown();
     }
+    store.put("a", "4");
+    assertThat(store.keys()).containsExactly("a", "g", "n", "z");
   }
 
   @Test
   void aWallClockThatIsSetAheadExpiresNoKeyOfTheNewShard() {
-    try (CairnNode node = FailingEngines.start(directory, Map.of(), engines);
-        DistributedKVStore store = connect(node)) {
-      store.put("z", "held", expireAfter(Duration.ofHours(1)));
-      engines().setWallClockAhead(Duration.ofHours(2));
-      split(node, 0, "m");
-      store.put("y", "short", expireAfter(Duration.ofMillis(1)));
-      await().until(() -> !store.exists("y"));
-      assertThat(store.get("z")).isEqualTo("held");
-    }
+    startFailing(Map.of());
+    store.put("z", "held", expireAfter(Duration.ofHours(1)));
+    engines.setWallClockAhead(Duration.ofHours(2));
+    split(node, 0, "m");
+    store.put("y", "short", expireAfter(Duration.ofMillis(1)));
+    await().until(() -> !store.exists("y"));
+    assertThat(store.get("z")).isEqualTo("held");
   }
 }

@@ -6,15 +6,11 @@ import static org.awaitility.Awaitility.await;
 
 import io.cairn.client.CairnClient;
 import io.cairn.node.cluster.TestCluster;
-import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.storage.StoreException.Category;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -24,7 +20,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(180)
 @Tag("cluster")
 class StoppedReplicaTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final byte[] KEY = "k".getBytes(UTF_8);
 
   @TempDir Path directory;
@@ -34,12 +29,12 @@ class StoppedReplicaTest {
   @Test
   void allStoresAreReopenedAndOneThatKeepsFailingGivesWay() {
     try (TestCluster cluster = start(3);
-        CairnClient client = client(cluster)) {
+        CairnClient client = cluster.patientClient()) {
       engines.values().forEach(each -> each.failApplies(Category.CORRUPTION, 1));
       long first = client.put(KEY, KEY);
       awaitApplied(cluster, first);
 
-      int leader = shard(cluster).leader();
+      int leader = cluster.metadataOf(0).leader();
       FailingEngines failing = Objects.requireNonNull(engines.get(leader));
       failing.failReopenings(true);
       failing.failApplies(Category.FAILED, 1);
@@ -52,7 +47,7 @@ class StoppedReplicaTest {
   @Test
   void theLastReplicaStopsItsNodeIfItsLogHasStopped() {
     try (TestCluster cluster = start(1);
-        CairnClient client = client(cluster)) {
+        CairnClient client = cluster.patientClient()) {
       client.put(KEY, KEY);
       engines.values().forEach(FailingEngines::damageLogs);
       var unused = client.async().put(KEY, KEY);
@@ -69,28 +64,10 @@ class StoppedReplicaTest {
     for (int id = 1; id <= size; id++) {
       int own = id;
       cluster.start(
-          id,
-          Map.of(),
-          config ->
-              FailingEngines.start(
-                  config, new AtomicReference<>(), made -> engines.put(own, made)));
+          id, Map.of(), config -> FailingEngines.start(config, made -> engines.put(own, made)));
     }
     cluster.awaitInSync(size);
     return cluster;
-  }
-
-  private CairnClient client(TestCluster cluster) {
-    return CairnClient.builder()
-        .endpoints(
-            engines.keySet().stream()
-                .map(id -> "127.0.0.1:" + cluster.node(id).ports().client())
-                .collect(Collectors.joining(",")))
-        .deadline(PATIENCE)
-        .build();
-  }
-
-  private static ShardMetadata shard(TestCluster cluster) {
-    return Objects.requireNonNull(cluster.metadata().shards().get(0));
   }
 
   /** Waits until all three nodes run, and have the write in a store that works. */

@@ -69,7 +69,7 @@ class StoreShapesTest {
   @BeforeAll
   void start(@TempDir Path directory) {
     node = TestNodes.start(directory, Map.of("split-keys", "ttl/m,user/5"));
-    store = DistributedKVStore.connect("127.0.0.1:" + node.ports().client());
+    store = DistributedKVStore.connect(TestNodes.address(node));
   }
 
   @AfterAll
@@ -273,10 +273,7 @@ class StoreShapesTest {
   void callsAreReportedToMicrometer() {
     MeterRegistry registry = new SimpleMeterRegistry();
     CairnClient client =
-        CairnClient.builder()
-            .endpoints("127.0.0.1:" + node.ports().client())
-            .listener(new MicrometerListener(registry))
-            .build();
+        TestNodes.clientOf(node).listener(new MicrometerListener(registry)).build();
     try (DistributedKVStore measured = DistributedKVStore.over(client)) {
       measured.put("word", "no number");
       assertThatThrownBy(() -> measured.increment("word", 1)).hasMessageContaining("number");

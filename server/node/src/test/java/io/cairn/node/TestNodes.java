@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.google.protobuf.ByteString;
 import io.cairn.api.FailureStatus;
+import io.cairn.client.CairnClient;
+import io.cairn.client.CairnClientBuilder;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.config.NodeConfigLoader;
 import io.cairn.node.tls.TlsFiles;
@@ -60,22 +62,42 @@ public final class TestNodes {
     return CairnNode.start(config(directory, others));
   }
 
+  public static String address(CairnNode node) {
+    return "127.0.0.1:" + node.ports().client();
+  }
+
+  /** Returns a builder of a client that has this node as its endpoint. */
+  public static CairnClientBuilder clientOf(CairnNode node) {
+    return CairnClient.builder().endpoints(address(node));
+  }
+
+  /** A channel on which the node can send little before the client asks for more. */
+  static ManagedChannel narrowChannel(CairnNode node) {
+    return NettyChannelBuilder.forAddress("127.0.0.1", node.ports().client())
+        .usePlaintext()
+        .flowControlWindow(64 << 10)
+        .build();
+  }
+
   public static ManagedChannel channel(CairnNode node) {
     return NettyChannelBuilder.forAddress("127.0.0.1", node.ports().client())
         .usePlaintext()
         .build();
   }
 
-  static void close(ManagedChannel channel) throws InterruptedException {
-    channel.shutdownNow();
-    channel.awaitTermination(10, TimeUnit.SECONDS);
+  static void close(ManagedChannel channel) {
+    try {
+      channel.shutdownNow().awaitTermination(10, TimeUnit.SECONDS);
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+    }
   }
 
-  static ByteString bytes(String text) {
+  public static ByteString bytes(String text) {
     return ByteString.copyFromUtf8(text);
   }
 
-  static PutRequest put(String key, String value) {
+  public static PutRequest put(String key, String value) {
     return PutRequest.newBuilder().setKey(bytes(key)).setValue(bytes(value)).build();
   }
 
@@ -114,7 +136,7 @@ public final class TestNodes {
     return metric(node, "cairn_in_flight_bytes");
   }
 
-  static HttpResponse<String> http(CairnNode node, String path) throws Exception {
+  public static HttpResponse<String> http(CairnNode node, String path) throws Exception {
     URI uri = URI.create("http://127.0.0.1:" + node.ports().metrics() + path);
     return HttpClient.newHttpClient()
         .send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString());

@@ -1,11 +1,11 @@
 package io.cairn.node;
 
+import static io.cairn.replication.core.Utf8.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.cairn.api.Failure;
-import io.cairn.client.CairnClient;
 import io.cairn.client.CairnException;
 import io.cairn.client.ChangeBatch;
 import io.cairn.client.Changes;
@@ -19,15 +19,11 @@ import io.cairn.client.TxnResult;
 import io.cairn.client.VersionedValue;
 import io.cairn.client.WatchOptions;
 import io.cairn.replication.core.replica.ReplicaOptions;
-import io.cairn.v1.KvGrpc;
 import io.cairn.v1.TxnPut;
 import io.cairn.v1.TxnRequest;
 import io.cairn.v1.TxnResponse;
 import io.cairn.v1.TxnWrite;
 import io.cairn.v1.WriteId;
-import io.grpc.ManagedChannel;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,26 +35,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Transactions within a shard, from the client to the disk. */
-class TransactionsTest {
-
-  @TempDir Path directory;
-
-  private static byte[] bytes(String text) {
-    return text.getBytes(StandardCharsets.UTF_8);
-  }
-
-  private static DistributedKVStore connect(CairnNode node, boolean pipelining) {
-    return DistributedKVStore.over(
-        CairnClient.builder()
-            .endpoints("127.0.0.1:" + node.ports().client())
-            .pipelining(pipelining)
-            .build());
-  }
+class TransactionsTest extends OwnNodeTest {
 
   private static @Nullable String text(@Nullable VersionedValue value) {
     return value == null ? null : value.text();
@@ -67,76 +48,73 @@ class TransactionsTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void allHappensOrNothing(boolean pipelining) {
-    try (CairnNode node = TestNodes.start(directory);
-        DistributedKVStore store = connect(node, pipelining)) {
-      store.put("old/1", "x");
-      store.put("stock", "3");
-      TxnResult done =
-          store.txn(
-              new Txn()
-                  .ifValue("stock", "3")
-                  .ifAbsent("order/7")
-                  .clear(KeyRange.prefix(bytes("old/")))
-                  .put("order/7", "book")
-                  .increment("stock", -1)
-                  .delete("nothing")
-                  .get("stock")
-                  .get("order/7"));
-      assertThat(done.done()).isTrue();
-      assertThat(done.found()).hasSize(2);
-      assertThat(text(done.found().get(0))).isEqualTo("3"); // from before the writes
-      assertThat(done.found().get(1)).isNull();
-      assertThat(store.get("stock")).isEqualTo("2");
-      assertThat(store.keys()).containsExactly("order/7", "stock");
-      long version = Objects.requireNonNull(store.client().get(bytes("order/7"))).version();
-      assertThat(done.versions()).hasSize(4).contains(version).isSorted();
+    start();
+    use(TestNodes.clientOf(node).pipelining(pipelining));
+    store.put("old/1", "x");
+    store.put("stock", "3");
+    TxnResult done =
+        store.txn(
+            new Txn()
+                .ifValue("stock", "3")
+                .ifAbsent("order/7")
+                .clear(KeyRange.prefix(bytes("old/")))
+                .put("order/7", "book")
+                .increment("stock", -1)
+                .delete("nothing")
+                .get("stock")
+                .get("order/7"));
+    assertThat(done.done()).isTrue();
+    assertThat(done.found()).hasSize(2);
+    assertThat(text(done.found().get(0))).isEqualTo("3"); // from before the writes
+    assertThat(done.found().get(1)).isNull();
+    assertThat(store.get("stock")).isEqualTo("2");
+    assertThat(store.keys()).containsExactly("order/7", "stock");
+    long version = Objects.requireNonNull(store.client().get(bytes("order/7"))).version();
+    assertThat(done.versions()).hasSize(4).contains(version).isSorted();
 
-      TxnResult refused =
-          store.txn(
-              new Txn()
-                  .ifVersion("order/7", version)
-                  .ifValue("stock", "3")
-                  .put("order/7", "pen")
-                  .get("order/7"));
-      assertThat(refused.done()).isFalse();
-      assertThat(refused.failedCheck()).isEqualTo(2);
-      assertThat(refused.checked()).extracting(TransactionsTest::text).containsExactly("book", "2");
-      assertThat(text(refused.found().get(0))).isEqualTo("book");
-      assertThat(store.get("order/7")).isEqualTo("book");
+    TxnResult refused =
+        store.txn(
+            new Txn()
+                .ifVersion("order/7", version)
+                .ifValue("stock", "3")
+                .put("order/7", "pen")
+                .get("order/7"));
+    assertThat(refused.done()).isFalse();
+    assertThat(refused.failedCheck()).isEqualTo(2);
+    assertThat(refused.checked()).extracting(TransactionsTest::text).containsExactly("book", "2");
+    assertThat(text(refused.found().get(0))).isEqualTo("book");
+    assertThat(store.get("order/7")).isEqualTo("book");
 
-      TxnResult read = store.txn(new Txn().ifPresent("stock").get("order/7").get("none"));
-      assertThat(read.done()).isTrue();
-      assertThat(read.versions()).isEmpty();
-      assertThat(read.found()).extracting(TransactionsTest::text).containsExactly("book", null);
-    }
+    TxnResult read = store.txn(new Txn().ifPresent("stock").get("order/7").get("none"));
+    assertThat(read.done()).isTrue();
+    assertThat(read.versions()).isEmpty();
+    assertThat(read.found()).extracting(TransactionsTest::text).containsExactly("book", null);
   }
 
   @Test
   void whatCanNeverBeDoneSaysWhy() {
-    try (CairnNode node = TestNodes.start(directory);
-        DistributedKVStore store = connect(node, true)) {
-      assertRefused(store, new Txn(), "has nothing to do");
-      assertRefused(store, new Txn().put("a", "1").delete("a"), "writes a key twice");
-      assertRefused(store, new Txn().put("a", "1").clear(KeyRange.all()), "after other writes");
-      assertRefused(store, new Txn().put("", "1"), "key is empty");
-      Txn many = new Txn();
-      for (int i = 0; i < 1_001; i++) {
-        many.get("key " + i);
-      }
-      assertRefused(store, many, "1001 keys; limits.max-keys");
-      Txn large = new Txn();
-      for (int i = 0; i < 3; i++) {
-        large.put("key " + i, "x".repeat(900_000));
-      }
-      assertRefused(store, large, "half of log.max-record");
-      store.put("word", "one");
-      CairnException noNumber =
-          catchThrowableOfType(
-              CairnException.class, () -> store.txn(new Txn().put("a", "1").increment("word", 1)));
-      assertThat(noNumber.reason()).isEqualTo(Failure.NOT_A_NUMBER);
-      assertThat(noNumber).hasMessageContaining("word");
-      assertThat(store.exists("a")).isFalse();
+    start();
+    assertRefused(store, new Txn(), "has nothing to do");
+    assertRefused(store, new Txn().put("a", "1").delete("a"), "writes a key twice");
+    assertRefused(store, new Txn().put("a", "1").clear(KeyRange.all()), "after other writes");
+    assertRefused(store, new Txn().put("", "1"), "key is empty");
+    Txn many = new Txn();
+    for (int i = 0; i < 1_001; i++) {
+      many.get("key " + i);
     }
+    assertRefused(store, many, "1001 keys; limits.max-keys");
+    Txn large = new Txn();
+    for (int i = 0; i < 3; i++) {
+      large.put("key " + i, "x".repeat(900_000));
+    }
+    assertRefused(store, large, "half of log.max-record");
+    store.put("word", "one");
+    CairnException noNumber =
+        catchThrowableOfType(
+            CairnException.class, () -> store.txn(new Txn().put("a", "1").increment("word", 1)));
+    assertThat(noNumber.reason()).isEqualTo(Failure.NOT_A_NUMBER);
+    assertThat(noNumber).hasMessageContaining("word");
+    assertThat(store.exists("a")).isFalse();
   }
 
   /**
@@ -144,62 +122,56 @@ class TransactionsTest {
    */
   @Test
   void aSumThatTheClientCannotMakeFailsAsOnTheNode() {
-    try (CairnNode node = TestNodes.start(directory, Map.of());
-        DistributedKVStore store = connect(node, true)) {
-      store.put("word", "one");
-      List<Consumer<TextTransaction>> functions =
-          List.of(
-              tx -> {
-                tx.increment("word", 1);
-                tx.get("word");
-              },
-              tx -> {
-                tx.put("other", "two");
-                tx.increment("other", 1);
-              },
-              tx -> {
-                tx.increment("other", Long.MAX_VALUE);
-                tx.increment("other", 1);
-              });
-      for (Consumer<TextTransaction> function : functions) {
-        CairnException failed =
-            catchThrowableOfType(
-                CairnException.class,
-                () ->
-                    store.transact(
-                        tx -> {
-                          function.accept(tx);
-                          return 0;
-                        }));
-        assertThat(failed.reason()).isEqualTo(Failure.NOT_A_NUMBER);
-      }
-      assertThat(store.keys()).containsExactly("word");
+    start();
+    store.put("word", "one");
+    List<Consumer<TextTransaction>> functions =
+        List.of(
+            tx -> {
+              tx.increment("word", 1);
+              tx.get("word");
+            },
+            tx -> {
+              tx.put("other", "two");
+              tx.increment("other", 1);
+            },
+            tx -> {
+              tx.increment("other", Long.MAX_VALUE);
+              tx.increment("other", 1);
+            });
+    for (Consumer<TextTransaction> function : functions) {
+      CairnException failed =
+          catchThrowableOfType(
+              CairnException.class,
+              () ->
+                  store.transact(
+                      tx -> {
+                        function.accept(tx);
+                        return 0;
+                      }));
+      assertThat(failed.reason()).isEqualTo(Failure.NOT_A_NUMBER);
     }
+    assertThat(store.keys()).containsExactly("word");
   }
 
   @Test
   void aKeyIsClearedAndIncrementedByALongNumber() {
-    try (CairnNode node = TestNodes.start(directory);
-        DistributedKVStore store = connect(node, true)) {
-      store.put("hits", "5");
-      Txn txn = new Txn().clear(KeyRange.prefix(bytes("hits"))).increment("hits", Long.MIN_VALUE);
-      assertThat(store.txn(txn).done()).isTrue();
-      assertThat(store.get("hits")).isEqualTo(Long.toString(Long.MIN_VALUE));
-    }
+    start();
+    store.put("hits", "5");
+    Txn txn = new Txn().clear(KeyRange.prefix(bytes("hits"))).increment("hits", Long.MIN_VALUE);
+    assertThat(store.txn(txn).done()).isTrue();
+    assertThat(store.get("hits")).isEqualTo(Long.toString(Long.MIN_VALUE));
   }
 
   @Test
   void aTransactionClearsMoreRangesThanMayWaitForTheStore() {
-    try (CairnNode node = TestNodes.start(directory);
-        DistributedKVStore store = connect(node, true)) {
-      store.put("100/x", "1");
-      Txn txn = new Txn();
-      for (int i = 0; i <= ReplicaOptions.DEFAULT_MAX_PENDING_RANGES; i++) {
-        txn.clear(KeyRange.prefix(bytes(i + "/")));
-      }
-      assertThat(store.txn(txn).done()).isTrue();
-      assertThat(store.keys()).isEmpty();
+    start();
+    store.put("100/x", "1");
+    Txn txn = new Txn();
+    for (int i = 0; i <= ReplicaOptions.DEFAULT_MAX_PENDING_RANGES; i++) {
+      txn.clear(KeyRange.prefix(bytes(i + "/")));
     }
+    assertThat(store.txn(txn).done()).isTrue();
+    assertThat(store.keys()).isEmpty();
   }
 
   private static void assertRefused(DistributedKVStore store, Txn txn, String why) {
@@ -209,171 +181,152 @@ class TransactionsTest {
   /** See also TransactionsOverShardsTest. */
   @Test
   void aNodeAloneWritesInSeveralShardsTogether() {
-    try (CairnNode node = TestNodes.start(directory, Map.of("split-keys", "key 3,key 5,key 8"));
-        DistributedKVStore store = connect(node, true)) {
-      Txn txn = new Txn();
-      for (int i = 0; i < 10; i++) {
-        txn.put("key " + i, "1");
-      }
-      assertThat(store.txn(txn).done()).isTrue();
-      assertThat(store.keys()).hasSize(10);
-      Txn instead = new Txn().clear(KeyRange.all()).put("key 4", "2").put("key 9", "2");
-      assertThat(store.txn(instead).done()).isTrue();
-      assertThat(store.keys()).containsExactlyInAnyOrder("key 4", "key 9");
-      assertThat(store.txn(txn).done()).isTrue();
-      assertThat(store.txn(txn.ifAbsent("key 3")).done()).isFalse();
+    start(Map.of("split-keys", "key 3,key 5,key 8"));
+    Txn txn = new Txn();
+    for (int i = 0; i < 10; i++) {
+      txn.put("key " + i, "1");
     }
-    try (CairnNode node = TestNodes.start(directory);
-        DistributedKVStore store = connect(node, true)) {
-      assertThat(store.keys()).hasSize(10);
-      store.put("key 1", "2");
-    }
+    assertThat(store.txn(txn).done()).isTrue();
+    assertThat(store.keys()).hasSize(10);
+    Txn instead = new Txn().clear(KeyRange.all()).put("key 4", "2").put("key 9", "2");
+    assertThat(store.txn(instead).done()).isTrue();
+    assertThat(store.keys()).containsExactlyInAnyOrder("key 4", "key 9");
+    assertThat(store.txn(txn).done()).isTrue();
+    assertThat(store.txn(txn.ifAbsent("key 3")).done()).isFalse();
+    stop();
+    start();
+    assertThat(store.keys()).hasSize(10);
+    store.put("key 1", "2");
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"", "b,c,d"})
   void aTransactionThatIsSentAgainIsDoneOnce(String splitKeys) {
-    try (CairnNode node = TestNodes.start(directory, Map.of("split-keys", splitKeys));
-        DistributedKVStore store = connect(node, true)) {
-      ManagedChannel channel = TestNodes.channel(node);
-      try {
-        KvGrpc.KvBlockingStub kv = KvGrpc.newBlockingStub(channel);
-        TxnRequest.Builder request =
-            TxnRequest.newBuilder()
-                .addWrites(
-                    TxnWrite.newBuilder()
-                        .setPut(
-                            TxnPut.newBuilder()
-                                .setKey(TestNodes.bytes("a"))
-                                .setValue(TestNodes.bytes("1"))))
-                .addWrites(TxnWrite.newBuilder().setDelete(TestNodes.bytes("b")))
-                .addWrites(TxnWrite.newBuilder().setDelete(TestNodes.bytes("c")))
-                .addWrites(TxnWrite.newBuilder().setDelete(TestNodes.bytes("d")));
-        WriteId.Builder id = WriteId.newBuilder().setClientId(7).setSequence(1).setAttempt(1);
-        TxnResponse first = kv.txn(request.setWriteId(id).build());
-        store.put("a", "2");
-        TxnResponse again = kv.txn(request.setWriteId(id.setAttempt(2)).build());
-        assertThat(again.getVersionsList()).isEqualTo(first.getVersionsList());
-        assertThat(store.get("a")).isEqualTo("2");
-      } finally {
-        channel.shutdownNow();
-      }
-    }
+    start(Map.of("split-keys", splitKeys));
+    TxnRequest.Builder request =
+        TxnRequest.newBuilder()
+            .addWrites(
+                TxnWrite.newBuilder()
+                    .setPut(
+                        TxnPut.newBuilder()
+                            .setKey(TestNodes.bytes("a"))
+                            .setValue(TestNodes.bytes("1"))))
+            .addWrites(TxnWrite.newBuilder().setDelete(TestNodes.bytes("b")))
+            .addWrites(TxnWrite.newBuilder().setDelete(TestNodes.bytes("c")))
+            .addWrites(TxnWrite.newBuilder().setDelete(TestNodes.bytes("d")));
+    WriteId.Builder id = WriteId.newBuilder().setClientId(7).setSequence(1).setAttempt(1);
+    TxnResponse first = kv.txn(request.setWriteId(id).build());
+    store.put("a", "2");
+    TxnResponse again = kv.txn(request.setWriteId(id.setAttempt(2)).build());
+    assertThat(again.getVersionsList()).isEqualTo(first.getVersionsList());
+    assertThat(store.get("a")).isEqualTo("2");
   }
 
   @Test
   void aFunctionSeesItsOwnWritesAndOneMoment() {
-    try (CairnNode node = TestNodes.start(directory);
-        DistributedKVStore store = connect(node, true)) {
-      store.put("a/1", "1");
-      store.put("a/2", "2");
-      store.put("b", "5");
-      String result =
-          store.transact(
-              tx -> {
-                tx.put("a/3", "3");
-                tx.delete("a/1");
-                tx.increment("b", 2);
-                assertThat(tx.scan("a/"))
-                    .containsExactly(Map.entry("a/2", "2"), Map.entry("a/3", "3"));
-                assertThat(tx.get("b")).isEqualTo("7");
-                assertThat(tx.exists("a/1")).isFalse();
-                tx.clear("a/");
-                assertThat(tx.scan("a/")).isEmpty();
-                tx.increment("a/4", 4);
-                assertThat(tx.get("a/4")).isEqualTo("4");
-                assertThat(store.exists("a/1")).isTrue(); // nothing is written yet
-                return "done";
-              });
-      assertThat(result).isEqualTo("done");
-      assertThat(store.keys()).containsExactly("a/4", "b");
-      assertThat(store.get("b")).isEqualTo("7");
-    }
+    start();
+    store.put("a/1", "1");
+    store.put("a/2", "2");
+    store.put("b", "5");
+    String result =
+        store.transact(
+            tx -> {
+              tx.put("a/3", "3");
+              tx.delete("a/1");
+              tx.increment("b", 2);
+              assertThat(tx.scan("a/"))
+                  .containsExactly(Map.entry("a/2", "2"), Map.entry("a/3", "3"));
+              assertThat(tx.get("b")).isEqualTo("7");
+              assertThat(tx.exists("a/1")).isFalse();
+              tx.clear("a/");
+              assertThat(tx.scan("a/")).isEmpty();
+              tx.increment("a/4", 4);
+              assertThat(tx.get("a/4")).isEqualTo("4");
+              assertThat(store.exists("a/1")).isTrue(); // nothing is written yet
+              return "done";
+            });
+    assertThat(result).isEqualTo("done");
+    assertThat(store.keys()).containsExactly("a/4", "b");
+    assertThat(store.get("b")).isEqualTo("7");
   }
 
   @Test
   void itRunsAgainWhenWhatItReadHasChanged() {
-    try (CairnNode node = TestNodes.start(directory);
-        DistributedKVStore store = connect(node, true)) {
-      store.put("a", "1");
-      AtomicInteger runs = new AtomicInteger();
-      store.transact(
-          tx -> {
-            String read = tx.get("a");
-            if (runs.incrementAndGet() == 1) {
-              store.put("a", "10");
-            }
-            tx.put("b", read + "0");
-            return null;
-          });
-      assertThat(runs).hasValue(2);
-      assertThat(store.get("b")).isEqualTo("100");
+    start();
+    store.put("a", "1");
+    AtomicInteger runs = new AtomicInteger();
+    store.transact(
+        tx -> {
+          String read = tx.get("a");
+          if (runs.incrementAndGet() == 1) {
+            store.put("a", "10");
+          }
+          tx.put("b", read + "0");
+          return null;
+        });
+    assertThat(runs).hasValue(2);
+    assertThat(store.get("b")).isEqualTo("100");
 
-      runs.set(0);
-      store.transact(
-          tx -> {
-            int size = tx.scan("").size();
-            if (runs.incrementAndGet() == 1) {
-              store.put("new", ""); // a key that the scan has not seen (a phantom)
-            }
-            tx.put("size", "" + size);
-            return null;
-          });
-      assertThat(runs).hasValue(2);
-      assertThat(store.get("size")).isEqualTo("3");
-    }
+    runs.set(0);
+    store.transact(
+        tx -> {
+          int size = tx.scan("").size();
+          if (runs.incrementAndGet() == 1) {
+            store.put("new", ""); // a key that the scan has not seen (a phantom)
+          }
+          tx.put("size", "" + size);
+          return null;
+        });
+    assertThat(runs).hasValue(2);
+    assertThat(store.get("size")).isEqualTo("3");
   }
 
   /** Another writer changes the key in the first three runs, and again before each later run. */
   @Test
   void aRunAfterAPauseReadsItsKeysAgain() {
-    try (CairnNode node = TestNodes.start(directory);
-        DistributedKVStore store = connect(node, true)) {
-      AtomicInteger runs = new AtomicInteger();
-      store.transact(
-          tx -> {
-            int run = runs.incrementAndGet();
+    start();
+    AtomicInteger runs = new AtomicInteger();
+    store.transact(
+        tx -> {
+          int run = runs.incrementAndGet();
+          store.increment("hot", 1);
+          tx.put("copy", "" + tx.get("hot"));
+          if (run <= 3) {
             store.increment("hot", 1);
-            tx.put("copy", "" + tx.get("hot"));
-            if (run <= 3) {
-              store.increment("hot", 1);
-            }
-            return null;
-          });
-      assertThat(runs).hasValue(5);
-      assertThat(store.get("copy")).isEqualTo(store.get("hot"));
-    }
+          }
+          return null;
+        });
+    assertThat(runs).hasValue(5);
+    assertThat(store.get("copy")).isEqualTo(store.get("hot"));
   }
 
   @Test
   void anExceptionWritesNothingAndCountsOnlyIfWhatItSawWasTrue() {
-    try (CairnNode node = TestNodes.start(directory);
-        DistributedKVStore store = connect(node, true)) {
-      store.txn(new Txn().put("a", "1").put("b", "1"));
-      AtomicInteger runs = new AtomicInteger();
-      assertThatThrownBy(
-              () ->
-                  store.transact(
-                      tx -> {
-                        String a = tx.get("a");
-                        if (runs.incrementAndGet() == 1) {
-                          store.txn(new Txn().put("a", "2").put("b", "2"));
-                        }
-                        tx.put("c", "x");
-                        throw new IllegalStateException(a + tx.get("b"));
-                      }))
-          .isInstanceOf(IllegalStateException.class)
-          .hasMessage("22"); // not "12", a state that never existed
-      assertThat(store.exists("c")).isFalse();
-    }
+    start();
+    store.txn(new Txn().put("a", "1").put("b", "1"));
+    AtomicInteger runs = new AtomicInteger();
+    assertThatThrownBy(
+            () ->
+                store.transact(
+                    tx -> {
+                      String a = tx.get("a");
+                      if (runs.incrementAndGet() == 1) {
+                        store.txn(new Txn().put("a", "2").put("b", "2"));
+                      }
+                      tx.put("c", "x");
+                      throw new IllegalStateException(a + tx.get("b"));
+                    }))
+        .isInstanceOf(IllegalStateException.class)
+        .hasMessage("22"); // not "12", a state that never existed
+    assertThat(store.exists("c")).isFalse();
   }
 
   @Test
   void moneyIsNeitherMadeNorLostByManyAtOnce() {
     int accounts = 5;
-    try (CairnNode node = TestNodes.start(directory);
-        DistributedKVStore store = connect(node, true);
-        DistributedKVStore other = connect(node, false)) {
+    start();
+    try (DistributedKVStore other =
+        DistributedKVStore.over(TestNodes.clientOf(node).pipelining(false).build())) {
       for (int i = 0; i < accounts; i++) {
         store.put("account/" + i, "100");
       }
@@ -418,38 +371,35 @@ class TransactionsTest {
 
   @Test
   void nothingIsWrittenAfterTheLockWasLost() {
-    try (CairnNode node = TestNodes.start(directory);
-        DistributedKVStore store = connect(node, true)) {
-      try (Lock lock = store.lock("job", Duration.ofSeconds(30))) {
-        store.transact(
-            tx -> {
-              tx.guardedBy(lock);
-              tx.put("state", "1");
-              return null;
-            });
-        store.put("job", "somebody else"); // as if the lock had expired
-        CairnException lost =
-            catchThrowableOfType(
-                CairnException.class,
-                () ->
-                    store.transact(
-                        tx -> {
-                          tx.guardedBy(lock);
-                          tx.put("state", "2");
-                          return null;
-                        }));
-        assertThat(lost.reason()).isEqualTo(Failure.LOCK_LOST);
-        assertThat(store.txn(new Txn().guardedBy(lock).put("state", "3")).done()).isFalse();
-      }
-      assertThat(store.get("state")).isEqualTo("1");
+    start();
+    try (Lock lock = store.lock("job", Duration.ofSeconds(30))) {
+      store.transact(
+          tx -> {
+            tx.guardedBy(lock);
+            tx.put("state", "1");
+            return null;
+          });
+      store.put("job", "somebody else"); // as if the lock had expired
+      CairnException lost =
+          catchThrowableOfType(
+              CairnException.class,
+              () ->
+                  store.transact(
+                      tx -> {
+                        tx.guardedBy(lock);
+                        tx.put("state", "2");
+                        return null;
+                      }));
+      assertThat(lost.reason()).isEqualTo(Failure.LOCK_LOST);
+      assertThat(store.txn(new Txn().guardedBy(lock).put("state", "3")).done()).isFalse();
     }
+    assertThat(store.get("state")).isEqualTo("1");
   }
 
   @Test
   void aChangeFeedGetsATransactionWhole() {
-    try (CairnNode node = TestNodes.start(directory);
-        DistributedKVStore store = connect(node, true);
-        Changes changes = store.client().watch(WatchOptions.prefix("k"))) {
+    start();
+    try (Changes changes = store.client().watch(WatchOptions.prefix("k"))) {
       Txn txn = new Txn();
       for (int i = 0; i < 20; i++) {
         txn.put("k" + i, "x".repeat(10_000)); // more than a message usually has

@@ -28,6 +28,7 @@ import io.cairn.client.Change;
 import io.cairn.client.Changes;
 import io.cairn.client.WatchOptions;
 import io.cairn.node.CairnNode;
+import io.cairn.node.TestNodes;
 import io.cairn.replication.core.command.Stage;
 import io.cairn.replication.core.position.Bound;
 import io.cairn.replication.core.position.Frontier;
@@ -73,11 +74,7 @@ class RestoreTest {
         TestNode.start(
             data,
             Map.of("split-keys", "c,t", "limits.max-keys", "100", "limits.max-value", "4KiB"));
-    client =
-        CairnClient.builder()
-            .endpoints(TestNode.address(node))
-            .deadline(Duration.ofMinutes(1))
-            .build();
+    client = TestNodes.clientOf(node).deadline(Duration.ofMinutes(1)).build();
     shell = TestNode.shell(node);
   }
 
@@ -542,7 +539,7 @@ class RestoreTest {
     assertThat(shell.run("restore", backups, "--prepare", data.toString()).err())
         .contains("is not empty");
     try (CairnNode prepared = TestNode.start(data);
-        CairnClient reader = CairnClient.connect(TestNode.address(prepared))) {
+        CairnClient reader = CairnClient.connect(TestNodes.address(prepared))) {
       TestShell.Result result = TestNode.shell(prepared).run("restore", backups);
       assertThat(result.exitCode()).as(result.err()).isZero();
       assertThat(Objects.requireNonNull(reader.get("x".getBytes(UTF_8))).version())

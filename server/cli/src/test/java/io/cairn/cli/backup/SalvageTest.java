@@ -1,5 +1,6 @@
 package io.cairn.cli.backup;
 
+import static io.cairn.replication.core.Utf8.key;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.HOURS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -13,8 +14,8 @@ import io.cairn.cli.shell.ExitCode;
 import io.cairn.client.CairnClient;
 import io.cairn.client.VersionedValue;
 import io.cairn.node.CairnNode;
+import io.cairn.node.TestNodes;
 import io.cairn.replication.core.log.ReplicaLog;
-import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
@@ -158,7 +159,7 @@ class SalvageTest {
   /** Restores the backup, and returns its entries. */
   private String salvaged() {
     try (CairnNode node = TestNode.start(own.resolve("restored"), SMALL);
-        CairnClient client = CairnClient.builder().endpoints(TestNode.address(node)).build()) {
+        CairnClient client = TestNodes.clientOf(node).build()) {
       run(node, "restore", backup(), "--lower-versions");
       VersionedValue lease = client.get("lease".getBytes(UTF_8));
       if (lease != null) {
@@ -197,10 +198,6 @@ class SalvageTest {
 
   private static byte[] put(String key, String value) {
     return Operation.put(key(key), key(value), 0, 0);
-  }
-
-  private static Key key(String text) {
-    return Key.of(text.getBytes(UTF_8));
   }
 
   private static Path copy(Path from, Path to) throws IOException {

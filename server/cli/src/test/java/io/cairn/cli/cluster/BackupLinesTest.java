@@ -7,6 +7,7 @@ import io.cairn.cli.TestShell;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.client.CairnClient;
 import io.cairn.node.CairnNode;
+import io.cairn.node.TestNodes;
 import io.cairn.node.config.NodeConfigLoader;
 import io.cairn.v1.BackupsRequest;
 import io.cairn.v1.LastCut;
@@ -30,11 +31,7 @@ class BackupLinesTest {
         Map.of(
             "data-dir", data.toString(), "listen", "127.0.0.1:0", "metrics-listen", "127.0.0.1:0");
     try (CairnNode node = CairnNode.start(NodeConfigLoader.load(flags, Map.of(), null).config());
-        CairnClient client =
-            CairnClient.builder()
-                .endpoints("127.0.0.1:" + node.ports().client())
-                .deadline(Duration.ofMinutes(1))
-                .build()) {
+        CairnClient client = TestNodes.clientOf(node).deadline(Duration.ofMinutes(1)).build()) {
       long ageMillis = Duration.ofDays(2).toMillis();
       client.backups(
           BackupsRequest.newBuilder()

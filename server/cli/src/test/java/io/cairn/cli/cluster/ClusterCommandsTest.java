@@ -10,6 +10,7 @@ import io.cairn.cli.TestShell.Result;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.client.CairnClient;
 import io.cairn.node.CairnNode;
+import io.cairn.node.TestNodes;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.StoreBatch;
 import java.io.IOException;
@@ -115,10 +116,7 @@ class ClusterCommandsTest {
         CompletableFuture.runAsync(
             () -> {
               try (CairnClient client =
-                  CairnClient.builder()
-                      .endpoints("127.0.0.1:" + members.node(1).ports().client())
-                      .deadline(Duration.ofSeconds(60))
-                      .build()) {
+                  TestNodes.clientOf(members.node(1)).deadline(Duration.ofSeconds(60)).build()) {
                 for (int i = 0; isBusy.get(); i++) {
                   client.put(new byte[] {'b', (byte) i}, new byte[] {1});
                 }

@@ -1,9 +1,10 @@
 package io.cairn.cli.data;
 
+import static io.cairn.replication.core.Utf8.bytes;
+import static io.cairn.replication.core.Utf8.text;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.cli.rows.Row;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -91,13 +92,5 @@ class PutPipelineTest {
     assertThat(sent).containsExactly("same=1");
     assertThat(failedLines).containsExactly(1L);
     assertThat(pipeline.confirmedRows()).isZero();
-  }
-
-  private static byte[] bytes(String text) {
-    return text.getBytes(StandardCharsets.UTF_8);
-  }
-
-  private static String text(byte[] bytes) {
-    return new String(bytes, StandardCharsets.UTF_8);
   }
 }

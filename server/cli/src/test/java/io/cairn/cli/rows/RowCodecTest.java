@@ -1,5 +1,6 @@
 package io.cairn.cli.rows;
 
+import static io.cairn.replication.core.Utf8.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -149,9 +150,5 @@ class RowCodecTest {
   private static String encode(RowFormat format, byte[] key, byte[] value) throws Exception {
     byte[] file = TestFiles.write(format, Notation.PLAIN, List.of(new Row(key, value)));
     return new String(file, StandardCharsets.UTF_8);
-  }
-
-  private static byte[] bytes(String text) {
-    return text.getBytes(StandardCharsets.UTF_8);
   }
 }

@@ -6,6 +6,7 @@ import io.cairn.cli.TestNode;
 import io.cairn.cli.TestShell;
 import io.cairn.cli.TestShell.Result;
 import io.cairn.node.CairnNode;
+import io.cairn.node.TestNodes;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -91,7 +92,7 @@ class TlsTest {
 
   private static Result run(Map<String, String> environment, String... args) {
     Map<String, String> all = new HashMap<>(environment);
-    all.put("CAIRN_ENDPOINTS", TestNode.address(node));
+    all.put("CAIRN_ENDPOINTS", TestNodes.address(node));
     return new TestShell(all).run(args);
   }
 

@@ -7,6 +7,7 @@ import io.cairn.cli.TestNode;
 import io.cairn.cli.TestShell;
 import io.cairn.cli.TestShell.Result;
 import io.cairn.node.CairnNode;
+import io.cairn.node.TestNodes;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -42,7 +43,7 @@ class TokenTest {
                 .formatted(hash));
     try (CairnNode node =
         TestNode.start(folder.resolve("data"), Map.of("access.file", access.toString()))) {
-      String address = TestNode.address(node);
+      String address = TestNodes.address(node);
       TestShell stranger = new TestShell(Map.of("CAIRN_ENDPOINTS", address));
       TestShell billing =
           new TestShell(

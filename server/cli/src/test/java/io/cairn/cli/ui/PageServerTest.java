@@ -12,6 +12,7 @@ import io.cairn.cli.TestShell;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.client.CairnClient;
 import io.cairn.node.CairnNode;
+import io.cairn.node.TestNodes;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
@@ -37,8 +38,8 @@ class PageServerTest {
   @BeforeAll
   void start(@TempDir Path folder) {
     node = TestNode.start(folder, Map.of("split-keys", "paged/25"));
-    client = CairnClient.connect(TestNode.address(node));
-    server = PageServer.start(0, client, address -> CairnClient.connect(TestNode.address(node)));
+    client = CairnClient.connect(TestNodes.address(node));
+    server = PageServer.start(0, client, address -> CairnClient.connect(TestNodes.address(node)));
     page = URI.create(server.address());
   }
 
@@ -137,7 +138,7 @@ class PageServerTest {
             TestNode.start(
                 folder.resolve("data"),
                 Map.of("access.file", users.toString(), "split-keys", "c"));
-        CairnClient user = CairnClient.connect(TestNode.address(guarded))) {
+        CairnClient user = CairnClient.connect(TestNodes.address(guarded))) {
       for (int i = 10; i < 25; i++) {
         user.put(("b/" + i).getBytes(UTF_8), new byte[0]);
         user.put(("d/" + i).getBytes(UTF_8), new byte[0]);

@@ -1,6 +1,6 @@
 package io.cairn.node.access;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static io.cairn.replication.core.Utf8.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -123,11 +123,7 @@ class RightsTest {
   }
 
   private CairnClient client(String user) {
-    CairnClient client =
-        CairnClient.builder()
-            .endpoints("127.0.0.1:" + node.ports().client())
-            .token("token-of-" + user + "\n")
-            .build();
+    CairnClient client = TestNodes.clientOf(node).token("token-of-" + user + "\n").build();
     toClose.add(client::close);
     return client;
   }
@@ -142,10 +138,6 @@ class RightsTest {
             .build();
     toClose.add(channel::shutdownNow);
     return channel;
-  }
-
-  private static byte[] bytes(String text) {
-    return text.getBytes(UTF_8);
   }
 
   private static KeyRange prefix(String prefix) {

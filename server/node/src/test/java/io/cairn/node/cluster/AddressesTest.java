@@ -43,9 +43,7 @@ class AddressesTest {
   /** The other nodes keep running, configured with the moved node's old address. */
   @Test
   void aNodeMovesWhileTheOthersRun() {
-    try (TestCluster cluster = new TestCluster(directory, 3, Map.of())) {
-      cluster.startAll();
-      cluster.awaitInSync(3);
+    try (TestCluster cluster = TestCluster.started(directory, 3, Map.of())) {
       int moving = cluster.leader();
       cluster.stop(moving);
       cluster.awaitInSync(2);
@@ -66,9 +64,7 @@ class AddressesTest {
   /** At first, a call to the old address of either node reaches the other node. */
   @Test
   void twoNodesExchangeTheirAddressesWhileTheThirdRuns() {
-    try (TestCluster cluster = new TestCluster(directory, 3, Map.of())) {
-      cluster.startAll();
-      cluster.awaitInSync(3);
+    try (TestCluster cluster = TestCluster.started(directory, 3, Map.of())) {
       cluster.stop(1);
       cluster.stop(2);
       String exchanged = cluster.membersWith(1, cluster.place(2));

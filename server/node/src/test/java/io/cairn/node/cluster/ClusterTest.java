@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.cairn.client.DistributedKVStore;
 import io.cairn.node.CairnNode;
+import io.cairn.node.TestNodes;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ChangeSetting;
 import io.cairn.replication.core.metadata.ClusterSetting;
@@ -20,12 +21,7 @@ import io.cairn.v1.KvGrpc;
 import io.cairn.v1.ScanRequest;
 import io.cairn.v1.ScanResponse;
 import io.grpc.ManagedChannel;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -55,9 +51,7 @@ class ClusterTest {
 
   @Test
   void whatIsConfirmedAsStrongOutlivesTheLeader() {
-    try (TestCluster cluster = new TestCluster(directory, 3, Map.of())) {
-      cluster.startAll();
-      cluster.awaitInSync(3);
+    try (TestCluster cluster = TestCluster.started(directory, 3, Map.of())) {
       for (int i = 0; i < 100; i++) {
         TestCalls.put(cluster, "key" + i, "value" + i);
       }
@@ -68,13 +62,8 @@ class ClusterTest {
       int leader = cluster.leader();
       cluster.stop(leader);
       await().until(() -> cluster.leader() != leader && cluster.leader() != 0);
-      await()
-          .ignoreExceptionsMatching(TestCalls::isTransient)
-          .until(
-              () ->
-                  TestCalls.get(
-                          cluster.node(cluster.leader()), "key99", Consistency.CONSISTENCY_STRONG)
-                      .equals("value99"));
+      TestCalls.awaitValue(
+          () -> cluster.node(cluster.leader()), "key99", Consistency.CONSISTENCY_STRONG, "value99");
       TestCalls.put(cluster, "key99", "other");
       cluster.start(leader);
       cluster.awaitInSync(3);
@@ -89,20 +78,14 @@ class ClusterTest {
   @Test
   void aNodeWhosePartOfTheQuorumLearnsNothingStillTakesTheLead() throws Exception {
     try (TestCluster cluster =
-        new TestCluster(directory, 3, TestCluster.withLongTimeouts(Map.of()))) {
-      cluster.startAll();
-      cluster.awaitInSync(3);
+        TestCluster.started(directory, 3, TestCluster.withLongTimeouts(Map.of()))) {
       int deaf = cluster.leader() % 3 + 1;
       cluster.makeController(cluster.leader());
       TestCalls.put(cluster, "key", "value");
       cluster.node(deaf).metadataQuorum().close();
       cluster.propose(new IsrChange.Transfer(0, cluster.epoch(), deaf));
-      await()
-          .ignoreExceptionsMatching(TestCalls::isTransient)
-          .until(
-              () ->
-                  TestCalls.get(cluster.node(deaf), "key", Consistency.CONSISTENCY_STRONG)
-                      .equals("value"));
+      TestCalls.awaitValue(
+          () -> cluster.node(deaf), "key", Consistency.CONSISTENCY_STRONG, "value");
     }
   }
 
@@ -113,9 +96,7 @@ class ClusterTest {
       cluster.start(2);
       cluster.start(3, "metrics-listen", "127.0.0.1:0");
       cluster.awaitInSync(3);
-      if (cluster.leader() != 3) {
-        cluster.propose(new IsrChange.Transfer(0, cluster.epoch(), 3));
-      }
+      cluster.transfer(0, 3);
       await().until(() -> followers(scrape(cluster.node(3))).equals(Set.of("1", "2")));
       cluster.stop(1);
       TestCalls.put(cluster, "key", "value");
@@ -140,10 +121,7 @@ class ClusterTest {
   }
 
   private static String scrape(CairnNode node) throws Exception {
-    URI page = URI.create("http://127.0.0.1:" + node.ports().metrics() + "/metrics");
-    return HttpClient.newHttpClient()
-        .send(HttpRequest.newBuilder(page).build(), HttpResponse.BodyHandlers.ofString())
-        .body();
+    return TestNodes.http(node, "/metrics").body();
   }
 
   /** The leader has trimmed the log that the follower needs, so the store is copied. */
@@ -155,9 +133,7 @@ class ClusterTest {
             "storage.flush-after", "1MiB",
             "retry-window-bytes", "1MiB",
             "retry-window", "10");
-    try (TestCluster cluster = new TestCluster(directory, 3, small)) {
-      cluster.startAll();
-      cluster.awaitInSync(3);
+    try (TestCluster cluster = TestCluster.started(directory, 3, small)) {
       int away = cluster.leader() % 3 + 1;
       TestCalls.put(cluster, "first", "1");
       cluster.stop(away);
@@ -183,9 +159,7 @@ class ClusterTest {
    */
   @Test
   void whatAFailoverHasCutOffIsOfferedToTheNewLeader() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory, 3, Map.of())) {
-      cluster.startAll();
-      cluster.awaitInSync(3);
+    try (TestCluster cluster = TestCluster.started(directory, 3, Map.of())) {
       int old = cluster.leader();
       TestCalls.put(cluster.node(old), "key", "1");
       cluster.stop(old);
@@ -221,30 +195,9 @@ class ClusterTest {
     return operation;
   }
 
-  /** A node with a new disk is a new member and starts from nothing. */
-  @Test
-  void aNodeWhoseDirectoryIsWipedCopiesAll() throws IOException {
-    try (TestCluster cluster = new TestCluster(directory, 3, Map.of())) {
-      cluster.startAll();
-      cluster.awaitInSync(3);
-      int wiped = cluster.leader() % 3 + 1;
-      for (int i = 0; i < 20; i++) {
-        TestCalls.put(cluster, "key" + i, "value" + i);
-      }
-      cluster.stop(wiped);
-      cluster.wipe(wiped);
-      cluster.start(wiped);
-      cluster.awaitInSync(3);
-      assertThat(TestCalls.get(cluster.node(wiped), "key19", Consistency.CONSISTENCY_EVENTUAL))
-          .isEqualTo("value19");
-    }
-  }
-
   @Test
   void aFourthNodeTakesThePlaceOfAnother() {
-    try (TestCluster cluster = new TestCluster(directory, 3, Map.of())) {
-      cluster.startAll();
-      cluster.awaitInSync(3);
+    try (TestCluster cluster = TestCluster.started(directory, 3, Map.of())) {
       for (int i = 0; i < 20; i++) {
         TestCalls.put(cluster, "key" + i, "value" + i);
       }
@@ -258,20 +211,13 @@ class ClusterTest {
           .untilAsserted(
               () -> assertThat(cluster.replicas()).contains(4).doesNotContain(replaced).hasSize(3));
       // The node may be the last to learn that it is a replica.
-      await()
-          .ignoreExceptionsMatching(TestCalls::isTransient)
-          .untilAsserted(
-              () ->
-                  assertThat(TestCalls.get(fourth, "key19", Consistency.CONSISTENCY_EVENTUAL))
-                      .isEqualTo("value19"));
+      TestCalls.awaitValue(() -> fourth, "key19", Consistency.CONSISTENCY_EVENTUAL, "value19");
     }
   }
 
   @Test
   void aLeaderReadsByALeaseAndTheNextOneToo() {
-    try (TestCluster cluster = new TestCluster(directory, 3, Map.of())) {
-      cluster.startAll();
-      cluster.awaitInSync(3);
+    try (TestCluster cluster = TestCluster.started(directory, 3, Map.of())) {
       cluster.propose(new ChangeSetting(ClusterSetting.READ_LEASE, 400));
       int first = cluster.leader();
       awaitLease(cluster, first);
@@ -295,17 +241,9 @@ class ClusterTest {
 
   @Test
   void aControllerThatStopsHandsOverWhatItLeads() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory, 3, Map.of())) {
-      cluster.startAll();
-      cluster.awaitInSync(3);
+    try (TestCluster cluster = TestCluster.started(directory, 3, Map.of())) {
       int controller = cluster.node(1).metadataQuorum().controllerOrNone();
-      if (cluster.leader() != controller) {
-        cluster
-            .node(1)
-            .metadataQuorum()
-            .propose(new IsrChange.Transfer(0, cluster.epoch(), controller))
-            .get();
-      }
+      cluster.transfer(0, controller);
       await().until(() -> cluster.leader() == controller);
       CairnNode other = cluster.node(controller % 3 + 1);
       CairnNode leaving = cluster.node(controller);
@@ -325,19 +263,14 @@ class ClusterTest {
 
   @Test
   void othersLeadWhileAStoppingNodeWaitsForAScanThatNobodyReads() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory, 3, Map.of("drain-timeout", "15s"))) {
-      cluster.startAll();
-      cluster.awaitInSync(3);
+    try (TestCluster cluster = TestCluster.started(directory, 3, Map.of("drain-timeout", "15s"))) {
       for (int i = 0; i < 16; i++) {
         TestCalls.put(cluster, "key" + i, "v".repeat(512 << 10));
       }
       int leader = cluster.leader();
       CairnNode leaving = cluster.node(leader);
       CairnNode other = cluster.node(leader % 3 + 1);
-      ManagedChannel client =
-          NettyChannelBuilder.forAddress("127.0.0.1", leaving.ports().client())
-              .usePlaintext()
-              .build();
+      ManagedChannel client = TestNodes.channel(leaving);
       Iterator<ScanResponse> scan =
           KvGrpc.newBlockingStub(client).scan(ScanRequest.getDefaultInstance());
       assertThat(scan.hasNext()).isTrue();
@@ -359,9 +292,7 @@ class ClusterTest {
   /** The controller is running, so it is replaced only because the others report it as lost. */
   @Test
   void aControllerThatAllOthersSayIsLostIsReplaced() {
-    try (TestCluster cluster = new TestCluster(directory, 3, Map.of())) {
-      cluster.startAll();
-      cluster.awaitInSync(3);
+    try (TestCluster cluster = TestCluster.started(directory, 3, Map.of())) {
       AtomicInteger lost = new AtomicInteger(NodeMetadata.NONE);
       await()
           .until(
@@ -406,8 +337,7 @@ class ClusterTest {
       cluster.awaitInSync(3);
       await().until(() -> cluster.leader() > 1);
       long epoch = cluster.epoch();
-      try (DistributedKVStore store =
-          DistributedKVStore.connect("127.0.0.1:" + full.ports().client())) {
+      try (DistributedKVStore store = DistributedKVStore.connect(TestNodes.address(full))) {
         store.put("key", "before");
         full.metadataQuorum().propose(new IsrChange.Transfer(0, epoch, 1)).get();
         while (cluster.epoch() <= epoch + 1) {

@@ -29,9 +29,7 @@ class DamagedMetadataTest {
 
   @Test
   void aMemberWaitsForAMajorityWithoutItAndThenHeals() throws IOException {
-    try (TestCluster cluster = new TestCluster(directory, 3, Map.of())) {
-      cluster.startAll();
-      cluster.awaitInSync(3);
+    try (TestCluster cluster = TestCluster.started(directory, 3, Map.of())) {
       TestCalls.put(cluster, "before", "all");
       cluster.stopAll();
       DurableFiles.delete(cluster.dataDirectory(3).resolve("metadata-quorum"));
@@ -66,9 +64,7 @@ class DamagedMetadataTest {
    */
   @Test
   void aReplacedDiskWaitsForAMajorityWithoutIt() throws IOException {
-    try (TestCluster cluster = new TestCluster(directory, 3, Map.of())) {
-      cluster.startAll();
-      cluster.awaitInSync(3);
+    try (TestCluster cluster = TestCluster.started(directory, 3, Map.of())) {
       awaitRegistered(cluster);
       cluster.stop(3);
       Path former = Files.move(cluster.dataDirectory(3), directory.resolve("former"));
@@ -89,13 +85,11 @@ class DamagedMetadataTest {
 
       cluster.start(2);
       awaitHealed(cluster, 3);
-      await()
-          .ignoreExceptionsMatching(TestCalls::isTransient)
-          .until(
-              () ->
-                  TestCalls.get(
-                      cluster.node(cluster.leader()), "precious", Consistency.CONSISTENCY_STRONG),
-              "value"::equals);
+      TestCalls.awaitValue(
+          () -> cluster.node(cluster.leader()),
+          "precious",
+          Consistency.CONSISTENCY_STRONG,
+          "value");
     }
   }
 
@@ -119,9 +113,7 @@ class DamagedMetadataTest {
 
   @Test
   void theOnlyMemberDoesNotFoundASecondQuorum() throws IOException {
-    try (TestCluster cluster = new TestCluster(directory, 1, Map.of())) {
-      cluster.startAll();
-      cluster.awaitInSync(1);
+    try (TestCluster cluster = TestCluster.started(directory, 1, Map.of())) {
       cluster.stopAll();
       Path quorum = cluster.dataDirectory(1).resolve("metadata-quorum");
       DurableFiles.delete(quorum);

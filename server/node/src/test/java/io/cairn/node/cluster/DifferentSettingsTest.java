@@ -88,9 +88,7 @@ class DifferentSettingsTest {
    * at a time.
    */
   private static void awaitValue(CairnNode node, String key, String value) {
-    await()
-        .ignoreExceptionsMatching(TestCalls::isTransient)
-        .until(() -> TestCalls.get(node, key, Consistency.CONSISTENCY_EVENTUAL).equals(value));
+    TestCalls.awaitValue(() -> node, key, Consistency.CONSISTENCY_EVENTUAL, value);
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.cairn.node.cluster;
 
+import static io.cairn.replication.core.Utf8.text;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -12,7 +13,6 @@ import io.cairn.client.DistributedKVStore;
 import io.cairn.client.Watch;
 import io.cairn.client.WatchOptions;
 import io.cairn.replication.core.metadata.ShardMetadata;
-import io.cairn.replication.core.metadata.SplitChange;
 import io.cairn.replication.core.record.Key;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -32,7 +32,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -54,12 +53,6 @@ class DivisionTest {
     return String.format(Locale.ROOT, "k%02d", number);
   }
 
-  private static String endpoints(TestCluster cluster, int... nodes) {
-    return IntStream.of(nodes)
-        .mapToObj(id -> "127.0.0.1:" + cluster.node(id).ports().client())
-        .collect(Collectors.joining(","));
-  }
-
   /** Divides the shard that contains this key at the key, and waits until that is done. */
   private static void divide(TestCluster cluster, String at) {
     Key key = Key.of(at.getBytes(UTF_8));
@@ -69,12 +62,7 @@ class DivisionTest {
             .map(ShardMetadata::shard)
             .findFirst()
             .orElseThrow();
-    cluster.propose(new SplitChange.PlanSplit(shard, key));
-    await()
-        .until(
-            () ->
-                cluster.metadata().shards().values().stream()
-                    .anyMatch(each -> each.start().equals(key)));
+    cluster.split(shard, at);
   }
 
   /** Each writer counts up in its own keys, reads them back, and increments shared counters. */
@@ -95,10 +83,8 @@ class DivisionTest {
 
   @Test
   void programsNoticeNothing() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory, 3, Map.of())) {
-      cluster.startAll();
-      cluster.awaitInSync(3);
-      String all = endpoints(cluster, 1, 2, 3);
+    try (TestCluster cluster = TestCluster.started(directory, 3, Map.of())) {
+      String all = cluster.endpoints();
       ExecutorService writers = Executors.newFixedThreadPool(4);
       try (CairnClient client = CairnClient.connect(all);
           DistributedKVStore store = DistributedKVStore.connect(all)) {
@@ -149,14 +135,10 @@ class DivisionTest {
       cluster.stop(2);
       cluster.start(2);
       cluster.awaitInSync(3);
-      try (DistributedKVStore second = DistributedKVStore.connect(endpoints(cluster, 2))) {
+      try (DistributedKVStore second = cluster.store(2)) {
         assertThat(second.keys()).hasSize(2 * KEYS);
       }
     }
-  }
-
-  private static String text(byte[] bytes) {
-    return new String(bytes, UTF_8);
   }
 
   private static void take(
@@ -177,11 +159,9 @@ class DivisionTest {
   /** The feed's cursor was saved before the division, and nothing was written in between. */
   @Test
   void aFeedThatHadEverythingGetsTheChangesOfBothParts() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory, 1, Map.of())) {
-      cluster.startAll();
-      cluster.awaitInSync(1);
-      try (CairnClient client = CairnClient.connect(endpoints(cluster, 1));
-          DistributedKVStore store = DistributedKVStore.connect(endpoints(cluster, 1))) {
+    try (TestCluster cluster = TestCluster.started(directory, 1, Map.of())) {
+      try (CairnClient client = CairnClient.connect(cluster.endpoints());
+          DistributedKVStore store = cluster.store(1)) {
         AtomicReference<byte[]> cursor = new AtomicReference<>();
         Map<String, String> copy = new ConcurrentHashMap<>();
         Consumer<ChangeBatch> take =
@@ -209,10 +189,8 @@ class DivisionTest {
 
   @Test
   void aNodeThatWasDownCopiesWhatItMissed() {
-    try (TestCluster cluster = new TestCluster(directory, 3, Map.of())) {
-      cluster.startAll();
-      cluster.awaitInSync(3);
-      try (DistributedKVStore store = DistributedKVStore.connect(endpoints(cluster, 1, 2))) {
+    try (TestCluster cluster = TestCluster.started(directory, 3, Map.of())) {
+      try (DistributedKVStore store = cluster.store(1, 2)) {
         for (int i = 0; i < KEYS; i++) {
           store.put(key(i), "old");
         }
@@ -226,7 +204,7 @@ class DivisionTest {
       cluster.awaitInSync(3);
       cluster.stop(1);
       cluster.awaitInSync(2);
-      try (DistributedKVStore store = DistributedKVStore.connect(endpoints(cluster, 3))) {
+      try (DistributedKVStore store = cluster.store(3)) {
         for (int i = 0; i < KEYS; i++) {
           String expected = i == 50 || i == 51 ? "new" : "old";
           assertThat(store.get(key(i), ConsistencyLevel.EVENTUAL)).isEqualTo(expected);

@@ -1,5 +1,6 @@
 package io.cairn.node.cluster;
 
+import static io.cairn.replication.core.Utf8.bytes;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -18,24 +19,17 @@ import io.cairn.client.Mirror;
 import io.cairn.client.WatchOptions;
 import io.cairn.replication.core.metadata.ChangeSetting;
 import io.cairn.replication.core.metadata.ClusterSetting;
-import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.replication.core.metadata.MergeChange;
 import io.cairn.replication.core.metadata.ReplicaChange;
 import io.cairn.replication.core.metadata.ShardKeys.MergePlan;
-import io.cairn.replication.core.metadata.ShardMetadata;
-import io.cairn.replication.core.metadata.SplitChange;
-import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.v1.FeedCursor;
 import io.cairn.v1.FeedPlace;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -45,7 +39,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("cluster")
 @Timeout(180)
 class FeedAcrossShardsTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   /** A watch that sends this many batches in a row without a change makes no progress. */
   private static final int EMPTY_BATCHES = 30;
@@ -56,8 +49,8 @@ class FeedAcrossShardsTest {
   @Test
   void aReplicaThatCameAfterAMergeDoesNotContinueFromBeforeIt() throws Exception {
     try (TestCluster cluster = start(1);
-        CairnClient client = connect(cluster, 1)) {
-      split(cluster, 0, "f"); // the log of shard 2 lacks its beginning, so learners copy its store
+        CairnClient client = cluster.patientClient()) {
+      cluster.split(0, "f"); // the log of shard 2 lacks its beginning, so learners copy its store
       WatchOptions keys = WatchOptions.prefix("z");
       byte[] cursor = cursorAfterPut(client, keys, "z0");
       merge(cluster, client, 1, 2, "g");
@@ -65,7 +58,7 @@ class FeedAcrossShardsTest {
       cluster.startNew(2);
       cluster.awaitAlive(2, true);
       cluster.propose(new ReplicaChange.AddReplica(2, 2, 1));
-      await().until(() -> shard(cluster, 2).replicas().equals(List.of(2)));
+      await().until(() -> cluster.metadataOf(2).replicas().equals(List.of(2)));
       put(client, "z4");
 
       assertTrimmed(client, keys.from(cursor));
@@ -76,13 +69,11 @@ class FeedAcrossShardsTest {
   @Test
   void aClientWhoseMapIsOlderThanAMergeHasEveryChangeOnce() {
     try (TestCluster cluster = start(3);
-        CairnClient writer = connect(cluster, 3)) {
+        CairnClient writer = cluster.patientClient()) {
       int other = cluster.leader() % 3 + 1;
-      if (shard(cluster, 1).leader() != other) {
-        cluster.propose(new IsrChange.Transfer(1, shard(cluster, 1).epoch(), other));
-      }
+      cluster.transfer(1, other);
       put(writer, "z");
-      try (CairnClient stale = connect(cluster, 3)) {
+      try (CairnClient stale = cluster.patientClient()) {
         put(stale, "z");
         merge(cluster, writer, 1, 0, "a");
         put(writer, "z");
@@ -115,15 +106,15 @@ class FeedAcrossShardsTest {
   @Test
   void keysThatWentThroughAShardThatIsGoneEndTheWatch() throws Exception {
     try (TestCluster cluster = start(1);
-        CairnClient client = connect(cluster, 1)) {
+        CairnClient client = cluster.patientClient()) {
       WatchOptions keys = WatchOptions.in(KeyRange.between(bytes("g"), bytes("zz")));
       byte[] cursor = cursorAfterPut(client, keys, "g");
-      split(cluster, 0, "f");
+      cluster.split(0, "f");
       put(client, "h");
       merge(cluster, client, 2, 1, "zzz");
 
       for (byte[] saved : List.of(cursor, withoutRanges(cursor))) {
-        try (CairnClient later = connect(cluster, 1)) {
+        try (CairnClient later = cluster.patientClient()) {
           assertTrimmed(later, keys.from(saved));
         }
       }
@@ -133,11 +124,11 @@ class FeedAcrossShardsTest {
   @Test
   void aMirrorIsAsCurrentAsItsAgeSays() {
     try (TestCluster cluster = start(1);
-        CairnClient client = connect(cluster, 1)) {
+        CairnClient client = cluster.patientClient()) {
       DistributedKVStore store = DistributedKVStore.over(client);
       Mirror<String, String> mirror = store.mirror("z", Codec.TEXT, Codec.TEXT);
       List<Runnable> steps =
-          List.of(() -> split(cluster, 1, "z5"), () -> merge(cluster, client, 2, 1, "z1"));
+          List.of(() -> cluster.split(1, "z5"), () -> merge(cluster, client, 2, 1, "z1"));
       for (Runnable step : steps) {
         step.run();
         String low = Long.toString(store.increment("z1", 1));
@@ -153,11 +144,9 @@ class FeedAcrossShardsTest {
   @Test
   void aWatchFollowsTheMergeOfShardsWithDifferentLeaders() {
     try (TestCluster cluster = start(3);
-        CairnClient client = connect(cluster, 3)) {
+        CairnClient client = cluster.patientClient()) {
       int other = cluster.leader() % 3 + 1;
-      if (shard(cluster, 1).leader() != other) {
-        cluster.propose(new IsrChange.Transfer(1, shard(cluster, 1).epoch(), other));
-      }
+      cluster.transfer(1, other);
       put(client, "z");
       try (Changes changes = client.watch(WatchOptions.in(KeyRange.from(bytes("b"))))) {
         put(client, "z1");
@@ -171,29 +160,9 @@ class FeedAcrossShardsTest {
   }
 
   private TestCluster start(int nodes) {
-    TestCluster cluster = new TestCluster(directory, nodes, Map.of("split-keys", "m"));
-    cluster.startAll();
-    cluster.awaitInSync(nodes);
+    TestCluster cluster = TestCluster.started(directory, nodes, Map.of("split-keys", "m"));
     cluster.propose(new ChangeSetting(ClusterSetting.PLACEMENT_HOLD, 1));
     return cluster;
-  }
-
-  private static CairnClient connect(TestCluster cluster, int nodes) {
-    String endpoints =
-        IntStream.rangeClosed(1, nodes)
-            .mapToObj(id -> "127.0.0.1:" + cluster.node(id).ports().client())
-            .collect(Collectors.joining(","));
-    return CairnClient.builder().endpoints(endpoints).deadline(PATIENCE).build();
-  }
-
-  private static ShardMetadata shard(TestCluster cluster, int number) {
-    return Objects.requireNonNull(cluster.metadata().shards().get(number));
-  }
-
-  private static void split(TestCluster cluster, int shard, String at) {
-    int number = cluster.metadata().nextNumber();
-    cluster.propose(new SplitChange.PlanSplit(shard, Key.of(bytes(at))));
-    await().until(() -> cluster.metadata().shards().containsKey(number));
   }
 
   /** Writes a key of the neighbour first, because its log must be the longer one. */
@@ -203,7 +172,7 @@ class FeedAcrossShardsTest {
     while (committed < 30) {
       committed = put(client, keyOfNeighbour);
     }
-    MergePlan plan = MergePlan.of(shard(cluster, shard), shard(cluster, into), committed);
+    MergePlan plan = MergePlan.of(cluster.metadataOf(shard), cluster.metadataOf(into), committed);
     cluster.propose(new MergeChange.PlanMerge(shard, plan));
     await().until(() -> cluster.metadata().isMerged(shard));
   }
@@ -263,9 +232,5 @@ class FeedAcrossShardsTest {
 
   private static long put(CairnClient client, String key) {
     return client.put(bytes(key), bytes("1"));
-  }
-
-  private static byte[] bytes(String text) {
-    return text.getBytes(UTF_8);
   }
 }

@@ -28,16 +28,9 @@ class FeedFailoverTest {
 
   @Test
   void aWatchOutlivesEachNodeInTurn() {
-    try (TestCluster cluster = new TestCluster(directory, 3, Map.of("split-keys", "k3"))) {
-      cluster.startAll();
-      cluster.awaitInSync(3);
-      String endpoints =
-          String.join(
-              ",",
-              IntStream.of(1, 2, 3)
-                  .mapToObj(id -> "127.0.0.1:" + cluster.node(id).ports().client())
-                  .toList());
-      try (CairnClient client = CairnClient.connect(endpoints)) {
+    try (TestCluster cluster = TestCluster.started(directory, 3, Map.of("split-keys", "k3"))) {
+
+      try (CairnClient client = CairnClient.connect(cluster.endpoints())) {
         List<Long> strong = new CopyOnWriteArrayList<>();
         List<Long> eventual = new CopyOnWriteArrayList<>();
         Watch atLeaders = watch(client, ConsistencyLevel.STRONG, strong);

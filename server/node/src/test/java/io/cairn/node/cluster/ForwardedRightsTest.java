@@ -11,9 +11,7 @@ import io.cairn.node.access.RawCall;
 import io.cairn.node.tls.TestCertificate;
 import io.cairn.replication.core.metadata.ChangeSetting;
 import io.cairn.replication.core.metadata.ClusterSetting;
-import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.replication.core.metadata.ReplicaChange;
-import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.v1.ChangeFeedGrpc;
 import io.cairn.v1.ClusterGrpc;
 import io.cairn.v1.KvGrpc;
@@ -174,12 +172,8 @@ class ForwardedRightsTest {
     cluster.start(3);
     cluster.awaitInSync(3);
     cluster.propose(new ChangeSetting(ClusterSetting.PLACEMENT_HOLD, 1));
-    for (ShardMetadata shard : cluster.metadata().shards().values()) {
-      int leader = shard.shard() == 0 ? 3 : 1;
-      if (shard.leader() != leader) {
-        cluster.propose(new IsrChange.Transfer(shard.shard(), shard.epoch(), leader));
-      }
-    }
+    cluster.transfer(0, 3);
+    cluster.transfer(1, 1);
     cluster.propose(new ReplicaChange.RemoveReplica(1, 3));
     await().until(() -> cluster.node(3).shards().size() == 1);
   }

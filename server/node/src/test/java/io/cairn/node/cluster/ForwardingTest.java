@@ -1,5 +1,6 @@
 package io.cairn.node.cluster;
 
+import static io.cairn.node.TestNodes.bytes;
 import static io.cairn.node.TestNodes.failureOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
@@ -63,7 +64,6 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -103,9 +103,7 @@ class ForwardingTest {
   void start(@TempDir Path directory) {
     Map<String, String> settings = Map.of("split-keys", "g,n,t", "limits.max-message", "1MiB");
     // No call is repeated here, so a starved machine must not take replicas out.
-    cluster = new TestCluster(directory, 3, TestCluster.withLongTimeouts(settings));
-    cluster.startAll();
-    cluster.awaitInSync(3);
+    cluster = TestCluster.started(directory, 3, TestCluster.withLongTimeouts(settings));
     cluster.propose(new ChangeSetting(ClusterSetting.PLACEMENT_HOLD, 1));
     CairnNode empty =
         cluster.start(
@@ -121,7 +119,7 @@ class ForwardingTest {
     for (int node = 1; node <= EMPTY; node++) {
       channels.put(node, TestNodes.channel(cluster.node(node)));
     }
-    operator = CairnClient.builder().endpoints(address(1)).deadline(PATIENCE).build();
+    operator = cluster.patientClient(1);
     for (int shard = 0; shard < 4; shard++) {
       lead(shard, shard % 3 + 1);
     }
@@ -244,7 +242,8 @@ class ForwardingTest {
                       .getTrailers();
               assertThat(trailer(trailers, "cairn-reason")).isEqualTo("NOT_LEADER");
               assertThat(trailer(trailers, "cairn-outcome")).isEqualTo("NOT_APPLIED");
-              assertThat(trailer(trailers, "cairn-leader")).isEqualTo(address(leaderOf(1)));
+              assertThat(trailer(trailers, "cairn-leader"))
+                  .isEqualTo(cluster.endpoints(leaderOf(1)));
             });
     ScanRequest partial = ScanRequest.newBuilder().setPartial(true).build();
     assertThat(failureOf(() -> keys(kv(EMPTY).scan(partial))).failure())
@@ -306,7 +305,7 @@ class ForwardingTest {
     double before = TestNodes.metric(cluster.node(EMPTY), "cairn_calls_forwarded_total");
     try (CairnClient client =
             CairnClient.builder()
-                .endpoints(address(EMPTY))
+                .endpoints(cluster.endpoints(EMPTY))
                 .onlyEndpoints(true)
                 .deadline(PATIENCE)
                 .build();
@@ -480,7 +479,7 @@ class ForwardingTest {
   }
 
   private int leaderOf(int shard) {
-    return Objects.requireNonNull(cluster.metadata().shards().get(shard)).leader();
+    return cluster.metadataOf(shard).leader();
   }
 
   private void lead(int shard, int node) {
@@ -511,10 +510,6 @@ class ForwardingTest {
             });
   }
 
-  private String address(int node) {
-    return "127.0.0.1:" + cluster.node(node).ports().client();
-  }
-
   private static String trailer(Metadata trailers, String name) {
     return trailers.get(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER));
   }
@@ -536,15 +531,11 @@ class ForwardingTest {
 
   private static MultiGetRequest multiGet(List<String> keys) {
     return MultiGetRequest.newBuilder()
-        .addAllKeys(keys.stream().map(ForwardingTest::bytes).toList())
+        .addAllKeys(keys.stream().map(TestNodes::bytes).toList())
         .build();
   }
 
   private static KeyRange range(String start, String end) {
     return KeyRange.newBuilder().setStart(bytes(start)).setEnd(bytes(end)).build();
-  }
-
-  private static ByteString bytes(String text) {
-    return ByteString.copyFromUtf8(text);
   }
 }

@@ -31,9 +31,7 @@ class IdleClusterTest {
   @Test
   void itSeldomWakesAndStillFailsOver() {
     Map<String, String> settings = TestCluster.withLongTimeouts(Map.of("split-keys", "h,p"));
-    try (TestCluster cluster = new TestCluster(folder, 3, settings)) {
-      cluster.startAll();
-      cluster.awaitInSync(3);
+    try (TestCluster cluster = TestCluster.started(folder, 3, settings)) {
       wakeUpsASecond();
 
       await()

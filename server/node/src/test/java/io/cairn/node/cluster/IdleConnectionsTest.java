@@ -12,7 +12,6 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -64,11 +63,7 @@ class IdleConnectionsTest {
       cluster.stop(2);
       cluster.start(2);
       cluster.awaitInSync(3);
-      try (CairnClient client =
-          CairnClient.builder()
-              .endpoints("127.0.0.1:" + node.ports().client())
-              .deadline(Duration.ofMinutes(1))
-              .build()) {
+      try (CairnClient client = cluster.patientClient(1)) {
         assertThat(client.put(new byte[1], new byte[1])).isPositive();
       }
     }

@@ -8,7 +8,6 @@ import io.cairn.files.DurableFiles;
 import io.cairn.node.shard.CommitMarks;
 import io.cairn.replication.core.metadata.ChangeSetting;
 import io.cairn.replication.core.metadata.ClusterSetting;
-import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.replication.core.metadata.ReplicaChange;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import java.io.IOException;
@@ -35,9 +34,7 @@ class LastCopyTest {
 
   @BeforeEach
   void start() {
-    cluster = new TestCluster(directory, 3, Map.of("cluster.failure-timeout", "500ms"));
-    cluster.startAll();
-    cluster.awaitInSync(3);
+    cluster = TestCluster.started(directory, 3, Map.of("cluster.failure-timeout", "500ms"));
     TestCalls.put(cluster, "early", "on all nodes");
   }
 
@@ -146,9 +143,7 @@ class LastCopyTest {
         .ignoreExceptionsInstanceOf(AssertionError.class)
         .until(
             () -> {
-              if (cluster.leader() != node) {
-                cluster.propose(new IsrChange.Transfer(0, cluster.epoch(), node));
-              }
+              cluster.transfer(0, node);
               return cluster.leader() == node;
             });
   }

@@ -1,5 +1,6 @@
 package io.cairn.node.cluster;
 
+import static io.cairn.replication.core.Utf8.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -10,9 +11,7 @@ import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ClusterSetting;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.TransferLeadership;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -25,21 +24,14 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("cluster")
 @Timeout(240)
 class ManyMovesTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final List<String> KEYS = List.of("a", "b", "c", "d", "e", "f");
 
   @Test
   void anOperatorMovesAllLeadersWithOneVersionOfTheMetadata(@TempDir Path directory) {
     Map<String, String> settings = TestCluster.withLongTimeouts(Map.of("split-keys", "b,c,d,e,f"));
-    try (TestCluster cluster = new TestCluster(directory, 3, settings)) {
-      cluster.startAll();
-      cluster.awaitInSync(3);
+    try (TestCluster cluster = TestCluster.started(directory, 3, settings)) {
       cluster.propose(new ChangeSetting(ClusterSetting.PLACEMENT_HOLD, 1));
-      try (CairnClient client =
-          CairnClient.builder()
-              .endpoints("127.0.0.1:" + cluster.node(1).ports().client())
-              .deadline(PATIENCE)
-              .build()) {
+      try (CairnClient client = cluster.patientClient(1)) {
         KEYS.forEach(key -> client.put(bytes(key), bytes(key), ConsistencyLevel.STRONG));
         long before = ledByThree(cluster.metadata());
         assertThat(before).isLessThan(KEYS.size() - 1);
@@ -60,9 +52,5 @@ class ManyMovesTest {
 
   private static long ledByThree(ClusterMetadata metadata) {
     return metadata.shards().values().stream().filter(shard -> shard.leader() == 3).count();
-  }
-
-  private static byte[] bytes(String text) {
-    return text.getBytes(StandardCharsets.UTF_8);
   }
 }

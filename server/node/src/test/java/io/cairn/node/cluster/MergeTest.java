@@ -1,5 +1,6 @@
 package io.cairn.node.cluster;
 
+import static io.cairn.replication.core.Utf8.bytes;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -19,8 +20,6 @@ import io.cairn.client.WatchOptions;
 import io.cairn.client.WriteOption;
 import io.cairn.replication.core.metadata.ChangeSetting;
 import io.cairn.replication.core.metadata.ClusterSetting;
-import io.cairn.replication.core.metadata.SplitChange;
-import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.record.Operation.ByteSource;
@@ -58,21 +57,6 @@ class MergeTest {
 
   @TempDir Path directory;
 
-  private static String endpoints(TestCluster cluster, int nodes) {
-    StringBuilder endpoints = new StringBuilder();
-    for (int id = 1; id <= nodes; id++) {
-      endpoints.append(id == 1 ? "" : ",");
-      endpoints.append("127.0.0.1:").append(cluster.node(id).ports().client());
-    }
-    return endpoints.toString();
-  }
-
-  private static void divide(TestCluster cluster, int shard, String at) {
-    int before = cluster.metadata().shards().size();
-    cluster.propose(new SplitChange.PlanSplit(shard, Key.of(at.getBytes(UTF_8))));
-    await().until(() -> cluster.metadata().shards().size() > before);
-  }
-
   private static void mergeSoon(TestCluster cluster) {
     cluster.propose(new ChangeSetting(ClusterSetting.MERGE_AFTER, 1_000));
   }
@@ -98,16 +82,14 @@ class MergeTest {
   /** One shard is busy, the other one is emptied, and a program watches both. */
   @Test
   void programsNoticeNothing() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory, 3, Map.of())) {
-      cluster.startAll();
-      cluster.awaitInSync(3);
+    try (TestCluster cluster = TestCluster.started(directory, 3, Map.of())) {
       ExecutorService writer = Executors.newSingleThreadExecutor();
-      try (CairnClient client = CairnClient.connect(endpoints(cluster, 3));
-          DistributedKVStore store = DistributedKVStore.connect(endpoints(cluster, 3))) {
+      try (CairnClient client = CairnClient.connect(cluster.endpoints());
+          DistributedKVStore store = cluster.store()) {
         List<String> seen = new CopyOnWriteArrayList<>();
         Consumer<ChangeBatch> take = batch -> seen.addAll(List.of(text(batch).split(" ", -1)));
         AtomicBoolean end = new AtomicBoolean();
-        divide(cluster, 0, "m");
+        cluster.split(0, "m");
         try (Watch all = client.watch(WatchOptions.all(), take);
             Watch right = client.watch(WatchOptions.prefix("x"), take)) {
           store.put("x", "1");
@@ -146,10 +128,8 @@ class MergeTest {
   /** The merged shard's keys are copied in several slices, and go to another node. */
   @Test
   void keysKeepTheirVersionsAndTimes() {
-    try (TestCluster cluster = new TestCluster(directory, 3, Map.of("split-keys", "m"))) {
-      cluster.startAll();
-      cluster.awaitInSync(3);
-      try (CairnClient client = CairnClient.connect(endpoints(cluster, 3))) {
+    try (TestCluster cluster = TestCluster.started(directory, 3, Map.of("split-keys", "m"))) {
+      try (CairnClient client = CairnClient.connect(cluster.endpoints())) {
         Map<String, VersionedValue> before = new TreeMap<>();
         for (String key : List.of("x1", "x2", "x3")) {
           client.put(bytes(key), bytes(key.repeat(200_000)));
@@ -168,10 +148,6 @@ class MergeTest {
     }
   }
 
-  private static byte[] bytes(String text) {
-    return text.getBytes(UTF_8);
-  }
-
   /** Writes to the first shard, because a shard is merged only into one with a longer log. */
   private static void lengthenFirstLog(CairnClient client) {
     for (int i = 0; i < 20; i++) {
@@ -182,11 +158,8 @@ class MergeTest {
   /** The conflicting put was in the merged shard's log, which is gone by the time of the commit. */
   @Test
   void aTransactionNoticesAChangeInAShardThatWasMergedSinceItsScan() {
-    try (TestCluster cluster = new TestCluster(directory, 1, Map.of("split-keys", "m"))) {
-      cluster.startAll();
-      cluster.awaitInSync(1);
-      try (CairnClient client =
-          CairnClient.builder().endpoints(endpoints(cluster, 1)).deadline(PATIENCE).build()) {
+    try (TestCluster cluster = TestCluster.started(directory, 1, Map.of("split-keys", "m"))) {
+      try (CairnClient client = cluster.patientClient()) {
         lengthenFirstLog(client);
         AtomicBoolean first = new AtomicBoolean(true);
         int keys =
@@ -218,18 +191,16 @@ class MergeTest {
 
   @Test
   void theNumberOfAMergedShardIsNotGivenAgain() {
-    try (TestCluster cluster = new TestCluster(directory, 1, Map.of())) {
-      cluster.startAll();
-      cluster.awaitInSync(1);
-      try (DistributedKVStore store = DistributedKVStore.connect(endpoints(cluster, 1))) {
-        divide(cluster, 0, "h");
-        divide(cluster, 1, "p");
+    try (TestCluster cluster = TestCluster.started(directory, 1, Map.of())) {
+      try (DistributedKVStore store = cluster.store()) {
+        cluster.split(0, "h");
+        cluster.split(1, "p");
         for (int i = 0; i < 20; i++) {
           store.put("z", "1"); // its log must be the longest
         }
         mergeSoon(cluster);
         awaitShards(cluster, 2);
-        divide(cluster, 2, "c");
+        cluster.split(2, "c");
         assertThat(cluster.metadata().shards().keySet()).containsExactly(2, 3);
         assertThat(store.get("z")).isEqualTo("1");
       }
@@ -239,11 +210,9 @@ class MergeTest {
   /** A feed resumes from its old cursor, if it had read all changes of the merged shard. */
   @Test
   void aCursorFromBeforeTheMergeIsStillValid() {
-    try (TestCluster cluster = new TestCluster(directory, 1, Map.of())) {
-      cluster.startAll();
-      cluster.awaitInSync(1);
-      try (CairnClient client = CairnClient.connect(endpoints(cluster, 1));
-          DistributedKVStore store = DistributedKVStore.connect(endpoints(cluster, 1))) {
+    try (TestCluster cluster = TestCluster.started(directory, 1, Map.of())) {
+      try (CairnClient client = CairnClient.connect(cluster.endpoints());
+          DistributedKVStore store = cluster.store()) {
         List<String> seen = new CopyOnWriteArrayList<>();
         AtomicReference<byte[]> newest = new AtomicReference<>();
         Consumer<ChangeBatch> take =
@@ -251,7 +220,7 @@ class MergeTest {
               newest.set(batch.cursor());
               seen.add(text(batch));
             };
-        divide(cluster, 0, "m");
+        cluster.split(0, "m");
         byte[] early;
         try (Watch first = client.watch(WatchOptions.all(), take)) {
           store.put("z", "1");
@@ -285,14 +254,12 @@ class MergeTest {
    */
   @Test
   void aFeedFromBeforeADivisionNoticesThatAPartIsGone() {
-    try (TestCluster cluster = new TestCluster(directory, 1, Map.of())) {
-      cluster.startAll();
-      cluster.awaitInSync(1);
-      try (CairnClient client = CairnClient.connect(endpoints(cluster, 1))) {
+    try (TestCluster cluster = TestCluster.started(directory, 1, Map.of())) {
+      try (CairnClient client = CairnClient.connect(cluster.endpoints())) {
         client.put(bytes("z"), bytes("1"));
         List<ChangeBatch> snapshot = snapshot(client, WatchOptions.all().snapshotFirst());
         client.put(bytes("z"), bytes("2"));
-        divide(cluster, 0, "m");
+        cluster.split(0, "m");
         client.put(bytes("z"), bytes("3"));
         lengthenFirstLog(client);
         mergeSoon(cluster);
@@ -327,10 +294,8 @@ class MergeTest {
 
   @Test
   void aSnapshotContinuesInTheNeighbour() {
-    try (TestCluster cluster = new TestCluster(directory, 1, Map.of("split-keys", "m"))) {
-      cluster.startAll();
-      cluster.awaitInSync(1);
-      try (CairnClient client = CairnClient.connect(endpoints(cluster, 1))) {
+    try (TestCluster cluster = TestCluster.started(directory, 1, Map.of("split-keys", "m"))) {
+      try (CairnClient client = CairnClient.connect(cluster.endpoints())) {
         List<String> keys = List.of("x1", "x2", "x3", "x4");
         keys.forEach(key -> client.put(bytes(key), new byte[400_000]));
         ChangeBatch first =
@@ -355,10 +320,8 @@ class MergeTest {
   /** A transaction may be prepared after the shard that decides its outcome was merged away. */
   @Test
   void theLastShardEndsWhatAMergedOneHasLeftPrepared() {
-    try (TestCluster cluster = new TestCluster(directory, 1, Map.of("split-keys", "m"))) {
-      cluster.startAll();
-      cluster.awaitInSync(1);
-      try (CairnClient client = CairnClient.connect(endpoints(cluster, 1))) {
+    try (TestCluster cluster = TestCluster.started(directory, 1, Map.of("split-keys", "m"))) {
+      try (CairnClient client = CairnClient.connect(cluster.endpoints())) {
         lengthenFirstLog(client);
         mergeSoon(cluster);
         awaitShards(cluster, 0);
@@ -372,8 +335,7 @@ class MergeTest {
       cluster.start(1);
       cluster.awaitInSync(1);
 
-      try (CairnClient client =
-          CairnClient.builder().endpoints(endpoints(cluster, 1)).deadline(PATIENCE).build()) {
+      try (CairnClient client = cluster.patientClient()) {
         assertThat(Objects.requireNonNull(client.get(bytes("a"))).value()).isEqualTo(bytes("kept"));
       }
     }

@@ -70,9 +70,7 @@ class NoteExchangeTest {
 
   @Test
   void nodesThatCannotWriteHoldUpARestoreButNoBackup() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory, 3, Map.of())) {
-      cluster.startAll();
-      cluster.awaitInSync(3);
+    try (TestCluster cluster = TestCluster.started(directory, 3, Map.of())) {
       for (int id = 1; id <= 3; id++) {
         Files.createDirectories(cluster.dataDirectory(id).resolve("backup-notes/obstacle"));
       }
@@ -89,9 +87,7 @@ class NoteExchangeTest {
 
   @Test
   void aRevokedLeaseWritesInNoShardAlsoIfANodeMissedTheRevocation() {
-    try (TestCluster cluster = new TestCluster(directory, 3, Map.of("split-keys", "m"))) {
-      cluster.startAll();
-      cluster.awaitInSync(3);
+    try (TestCluster cluster = TestCluster.started(directory, 3, Map.of("split-keys", "m"))) {
       askUntilAnswered(cluster.node(1), begin(1));
       await().until(() -> writes(cluster.node(2), 1, "a", "x"));
 

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.cairn.node.CairnNode;
-import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.v1.Consistency;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -35,17 +34,13 @@ class OldCopyTest {
    */
   @Test
   void anOldCopyOfTheLeaderEndsAndTheNewestDirectoryIsWelcome() throws IOException {
-    try (TestCluster cluster = new TestCluster(directory, 3, Map.of())) {
-      cluster.startAll();
-      cluster.awaitInSync(3);
+    try (TestCluster cluster = TestCluster.started(directory, 3, Map.of())) {
       TestCalls.put(cluster, "key", "old");
       cluster.stop(3);
       Path copy = cluster.copy(3);
       cluster.start(3);
       cluster.awaitInSync(3);
-      if (cluster.leader() != 3) {
-        cluster.propose(new IsrChange.Transfer(0, cluster.epoch(), 3));
-      }
+      cluster.transfer(0, 3);
       TestCalls.put(cluster, "key", "new");
       for (int nodeId = 1; nodeId <= 3; nodeId++) {
         cluster.stop(nodeId);
@@ -61,13 +56,8 @@ class OldCopyTest {
       Files.move(newest, cluster.dataDirectory(3));
       cluster.start(3);
       cluster.awaitInSync(3);
-      await()
-          .ignoreExceptionsMatching(TestCalls::isTransient)
-          .until(
-              () ->
-                  TestCalls.get(
-                          cluster.node(cluster.leader()), "key", Consistency.CONSISTENCY_STRONG)
-                      .equals("new"));
+      TestCalls.awaitValue(
+          () -> cluster.node(cluster.leader()), "key", Consistency.CONSISTENCY_STRONG, "new");
       assertThat(cluster.node(1).failureOrNull()).isNull();
       assertThat(cluster.node(2).failureOrNull()).isNull();
     }

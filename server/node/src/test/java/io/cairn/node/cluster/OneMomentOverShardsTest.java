@@ -17,12 +17,9 @@ import io.cairn.node.CairnNode;
 import io.cairn.node.TestNodes;
 import io.cairn.replication.core.metadata.ChangeSetting;
 import io.cairn.replication.core.metadata.ClusterSetting;
-import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.replication.core.metadata.MergeChange;
 import io.cairn.replication.core.metadata.ShardKeys;
 import io.cairn.replication.core.metadata.ShardMetadata;
-import io.cairn.replication.core.metadata.SplitChange;
-import io.cairn.replication.core.record.Key;
 import io.cairn.v1.Consistency;
 import io.cairn.v1.KvGrpc;
 import io.cairn.v1.ScanRequest;
@@ -35,7 +32,6 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -49,7 +45,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("cluster")
 @Timeout(240)
 class OneMomentOverShardsTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final ScanOptions ALL = ScanOptions.all().atOneMoment();
   private static final List<String> ACCOUNTS = List.of("a", "c", "h", "k", "p", "u", "z");
 
@@ -60,18 +55,12 @@ class OneMomentOverShardsTest {
   @Test
   void theSumIsNeverWrongAndALostMomentIsReported(@TempDir Path directory) {
     try (TestCluster cluster =
-        new TestCluster(
+        TestCluster.started(
             directory, 3, TestCluster.withLongTimeouts(Map.of("split-keys", "g,n,y")))) {
-      cluster.startAll();
-      cluster.awaitInSync(3);
       cluster.propose(new ChangeSetting(ClusterSetting.PLACEMENT_HOLD, 1));
       CairnNode first = cluster.node(1);
       ManagedChannel plain = TestNodes.channel(first);
-      try (CairnClient client =
-          CairnClient.builder()
-              .endpoints("127.0.0.1:" + first.ports().client())
-              .deadline(PATIENCE)
-              .build()) {
+      try (CairnClient client = cluster.patientClient(1)) {
         ACCOUNTS.forEach(account -> client.increment(account.getBytes(UTF_8), 0));
         for (int shard = 0; shard < 3; shard++) {
           lead(cluster, shard, shard + 1);
@@ -82,8 +71,7 @@ class OneMomentOverShardsTest {
         awaitProgress();
 
         CloseableIterator<KeyValue> slow = begin(client);
-        cluster.propose(new SplitChange.PlanSplit(2, Key.of("t".getBytes(UTF_8))));
-        await().until(() -> cluster.metadata().shards().size() == 5);
+        cluster.split(2, "t");
         lead(cluster, 1, 3);
         awaitProgress();
         requireSum(balances(slow)); // it has outlived the split and the new leader
@@ -108,15 +96,7 @@ class OneMomentOverShardsTest {
   }
 
   private static void lead(TestCluster cluster, int shard, int node) {
-    await()
-        .pollDelay(Duration.ZERO)
-        .untilAsserted(
-            () -> {
-              ShardMetadata now = Objects.requireNonNull(cluster.metadata().shards().get(shard));
-              if (now.leader() != node) {
-                cluster.propose(new IsrChange.Transfer(shard, now.epoch(), node));
-              }
-            });
+    await().pollDelay(Duration.ZERO).untilAsserted(() -> cluster.transfer(shard, node));
   }
 
   private static void mergeLastShard(TestCluster cluster, CairnClient client) {

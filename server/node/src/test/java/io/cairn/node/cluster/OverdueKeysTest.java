@@ -8,6 +8,7 @@ import io.cairn.client.CairnClient;
 import io.cairn.client.ConsistencyLevel;
 import io.cairn.client.KeyRange;
 import io.cairn.client.ScanOptions;
+import io.cairn.node.TestNodes;
 import io.cairn.node.kv.read.Lookup;
 import io.cairn.node.shard.Shard;
 import io.cairn.replication.core.record.Key;
@@ -34,9 +35,7 @@ class OverdueKeysTest {
   @Test
   void noReadShowsThemAndOnlyEventualReadsLeaveThemInTheStore() {
     try (TestCluster cluster =
-        new TestCluster(directory, 3, TestCluster.withLongTimeouts(Map.of()))) {
-      cluster.startAll();
-      cluster.awaitInSync(3);
+        TestCluster.started(directory, 3, TestCluster.withLongTimeouts(Map.of()))) {
       TestCalls.put(cluster, "first", "opens the epoch");
       Shard leader = cluster.node(cluster.leader()).shards().get(0);
       for (int id = 1; id <= 3; id++) {
@@ -45,8 +44,7 @@ class OverdueKeysTest {
                 TestCalls.get(cluster.node(id), "EVENTUAL/10001", Consistency.CONSISTENCY_EVENTUAL))
             .isNullOrEmpty();
       }
-      try (CairnClient client =
-          CairnClient.connect("127.0.0.1:" + cluster.node(1).ports().client())) {
+      try (CairnClient client = CairnClient.connect(TestNodes.address(cluster.node(1)))) {
         for (ConsistencyLevel level : ConsistencyLevel.values()) {
           String name = level.name();
           boolean stays = level == ConsistencyLevel.EVENTUAL;

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.cairn.client.ConsistencyLevel;
 import io.cairn.client.DistributedKVStore;
 import io.cairn.node.CairnNode;
+import io.cairn.node.TestNodes;
 import io.cairn.node.config.NodeConfigLoader;
 import io.cairn.replication.core.metadata.ChangeSetting;
 import io.cairn.replication.core.metadata.ClusterSetting;
@@ -37,10 +38,6 @@ class PlacementTest {
   private static final int KEYS = 40;
 
   @TempDir Path directory;
-
-  private static DistributedKVStore connect(TestCluster cluster, int nodeId) {
-    return DistributedKVStore.connect("127.0.0.1:" + cluster.node(nodeId).ports().client());
-  }
 
   private static String key(int number) {
     return (char) ('a' + number % 5) + "/" + number;
@@ -81,10 +78,8 @@ class PlacementTest {
 
   @Test
   void aNewNodeGetsItsShare() {
-    try (TestCluster cluster = new TestCluster(directory, 3, Map.of("split-keys", "b,c,d"))) {
-      cluster.startAll();
-      cluster.awaitInSync(3);
-      try (DistributedKVStore store = connect(cluster, 1)) {
+    try (TestCluster cluster = TestCluster.started(directory, 3, Map.of("split-keys", "b,c,d"))) {
+      try (DistributedKVStore store = cluster.store(1)) {
         for (int i = 0; i < KEYS; i++) {
           store.put(key(i), "before");
         }
@@ -98,7 +93,7 @@ class PlacementTest {
       awaitTidy(cluster, 1, 2, 3, 4);
       for (int nodeId = 1; nodeId <= 4; nodeId++) {
         assertThat(heldBy(cluster, nodeId)).hasSize(3);
-        try (DistributedKVStore store = connect(cluster, nodeId)) {
+        try (DistributedKVStore store = cluster.store(nodeId)) {
           assertThat(store.keys()).hasSize(KEYS);
           for (int i = 0; i < KEYS; i++) {
             assertThat(store.get(key(i), ConsistencyLevel.STRONG))
@@ -112,14 +107,12 @@ class PlacementTest {
   /** The node that was away finds that others have its replica. Later it gets one again. */
   @Test
   void aNodeThatStaysAwayIsReplaced() {
-    try (TestCluster cluster = new TestCluster(directory, 3, Map.of())) {
-      cluster.startAll();
-      cluster.awaitInSync(3);
+    try (TestCluster cluster = TestCluster.started(directory, 3, Map.of())) {
       cluster.startNew(4);
       cluster.awaitAlive(4, true);
       cluster.propose(new ChangeSetting(ClusterSetting.REPAIR_AFTER, 1_000));
       int away = cluster.leader() == 2 ? 3 : 2;
-      try (DistributedKVStore store = connect(cluster, 1)) {
+      try (DistributedKVStore store = cluster.store(1)) {
         store.put("key", "1");
         cluster.stop(away);
         await()
@@ -138,7 +131,7 @@ class PlacementTest {
         cluster.awaitInSync(3);
         store.put("key", "3");
       }
-      try (DistributedKVStore store = connect(cluster, away)) {
+      try (DistributedKVStore store = cluster.store(away)) {
         assertThat(store.get("key", ConsistencyLevel.EVENTUAL)).isEqualTo("3");
       }
     }
@@ -147,9 +140,7 @@ class PlacementTest {
   /** If the node joined, it would lose its data, which the cluster knows nothing about. */
   @Test
   void aNodeWithDataOfItsOwnIsRefused() throws InterruptedException {
-    try (TestCluster cluster = new TestCluster(directory, 1, Map.of())) {
-      cluster.startAll();
-      cluster.awaitInSync(1);
+    try (TestCluster cluster = TestCluster.started(directory, 1, Map.of())) {
       Map<String, String> alone =
           Map.of(
               "data-dir", cluster.dataDirectory(2).toString(),
@@ -157,8 +148,7 @@ class PlacementTest {
               "listen", "127.0.0.1:0",
               "metrics-listen", "off");
       try (CairnNode node = CairnNode.start(NodeConfigLoader.load(alone, Map.of(), null).config());
-          DistributedKVStore store =
-              DistributedKVStore.connect("127.0.0.1:" + node.ports().client())) {
+          DistributedKVStore store = DistributedKVStore.connect(TestNodes.address(node))) {
         store.put("own", "data");
       }
       CairnNode joining = cluster.startNew(2);

@@ -8,6 +8,7 @@ import io.cairn.replication.core.TestPorts;
 import io.cairn.replication.core.metadata.NodeChange;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ReplicaChange;
+import io.cairn.v1.Consistency;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,18 +35,21 @@ class QuorumMembershipTest {
   /** The member may have voted, but its new disk has no record of that. */
   @Test
   void aMemberOfTheQuorumWhoseDirectoryIsWipedJoinsItAnewAndCountsAgain() throws IOException {
-    try (TestCluster cluster = new TestCluster(directory, 3, Map.of())) {
-      cluster.startAll();
-      cluster.awaitInSync(3);
+    try (TestCluster cluster = TestCluster.started(directory, 3, Map.of())) {
       assertThat(cluster.founding(1).joined()).isFalse();
       assertThat(cluster.founding(1).stores()).containsOnlyKeys(2, 3);
       assertThatASecondNodeIsRefusedAs(
           cluster.node(1).metadataQuorum().controllerOrNone(), cluster);
       int wiped = cluster.leader() % 3 + 1;
+      for (int i = 0; i < 20; i++) {
+        TestCalls.put(cluster, "key" + i, "value" + i);
+      }
       cluster.stop(wiped);
       cluster.wipe(wiped);
       cluster.start(wiped);
       cluster.awaitInSync(3);
+      assertThat(TestCalls.get(cluster.node(wiped), "key19", Consistency.CONSISTENCY_EVENTUAL))
+          .isEqualTo("value19");
       assertThat(cluster.founding(wiped).joined()).isTrue();
       assertThat(cluster.node(wiped).identity().randomId())
           .isEqualTo(cluster.node(wiped % 3 + 1).identity().randomId());
@@ -83,9 +87,7 @@ class QuorumMembershipTest {
 
   @Test
   void aMemberOfTheQuorumWhoseVoteIsLostJoinsItAnew() throws IOException {
-    try (TestCluster cluster = new TestCluster(directory, 3, Map.of())) {
-      cluster.startAll();
-      cluster.awaitInSync(3);
+    try (TestCluster cluster = TestCluster.started(directory, 3, Map.of())) {
       int lost = cluster.leader();
       cluster.stop(lost);
       cluster.loseVote(lost);

@@ -1,5 +1,6 @@
 package io.cairn.node.cluster;
 
+import static io.cairn.replication.core.Utf8.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -18,16 +19,12 @@ import io.cairn.replication.core.metadata.IsrMember;
 import io.cairn.storage.KeyValueStore;
 import java.io.IOException;
 import java.io.RandomAccessFile;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -41,7 +38,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(240)
 @Tag("cluster")
 class RepairTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final int KEYS = 400;
 
   @TempDir Path directory;
@@ -49,10 +45,8 @@ class RepairTest {
 
   @BeforeEach
   void fill() {
-    cluster = new TestCluster(directory, 3, Map.of("split-keys", "m"));
-    cluster.startAll();
-    cluster.awaitInSync(3);
-    try (CairnClient client = client(1, 2, 3)) {
+    cluster = TestCluster.started(directory, 3, Map.of("split-keys", "m"));
+    try (CairnClient client = cluster.patientClient()) {
       IntStream.range(0, 2 * KEYS)
           .mapToObj(i -> client.async().put(i < KEYS ? key(i) : otherKey(i - KEYS), value(i)))
           .toList()
@@ -99,7 +93,7 @@ class RepairTest {
         .until(
             () -> {
               int other =
-                  Objects.requireNonNull(cluster.metadata().shards().get(0)).isr().stream()
+                  cluster.metadataOf(0).isr().stream()
                       .map(IsrMember::nodeId)
                       .filter(node -> shard(node).log().startOffset() > 0)
                       .findFirst()
@@ -136,7 +130,7 @@ class RepairTest {
     }
     cluster.startAll();
     List<byte[]> all = IntStream.range(0, KEYS).mapToObj(RepairTest::otherKey).toList();
-    try (CairnClient client = client(1, 2, 3)) {
+    try (CairnClient client = cluster.patientClient()) {
       await()
           .ignoreExceptionsInstanceOf(CairnException.class)
           .untilAsserted(
@@ -170,7 +164,7 @@ class RepairTest {
   }
 
   private void assertAllIsRead(int node) {
-    try (CairnClient client = client(node)) {
+    try (CairnClient client = cluster.patientClient(node)) {
       assertThat(count(client)).isEqualTo(KEYS);
     }
   }
@@ -222,16 +216,6 @@ class RepairTest {
         .orElseThrow(() -> new AssertionError("node " + node + " does not hold shard 0"));
   }
 
-  private CairnClient client(int... nodes) {
-    return CairnClient.builder()
-        .endpoints(
-            IntStream.of(nodes)
-                .mapToObj(node -> "127.0.0.1:" + cluster.node(node).ports().client())
-                .collect(Collectors.joining(",")))
-        .deadline(PATIENCE)
-        .build();
-  }
-
   private static byte[] key(int i) {
     return bytes("key" + (1000 + i));
   }
@@ -244,9 +228,5 @@ class RepairTest {
     byte[] value = new byte[500];
     new Random(i).nextBytes(value);
     return value;
-  }
-
-  private static byte[] bytes(String text) {
-    return text.getBytes(StandardCharsets.UTF_8);
   }
 }

@@ -1,19 +1,14 @@
 package io.cairn.node.cluster;
 
+import static io.cairn.node.TestNodes.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.cairn.node.CairnNode;
 import io.cairn.replication.core.metadata.IsrMember;
 import io.cairn.v1.Consistency;
-import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.Map;
-import java.util.Objects;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -41,9 +36,7 @@ class RestartTest {
         cluster.stop(nodeId);
         TestCalls.put(cluster, "while node " + nodeId, "was away");
         awaitReady(cluster.start(nodeId, WITH_PROBES));
-        assertThat(Objects.requireNonNull(cluster.metadata().shards().get(0)).isr())
-            .extracting(IsrMember::nodeId)
-            .contains(nodeId);
+        assertThat(cluster.metadataOf(0).isr()).extracting(IsrMember::nodeId).contains(nodeId);
       }
     }
   }
@@ -52,9 +45,7 @@ class RestartTest {
   @Test
   void theTwoNodesThatWereStoppedFirstServe() {
     try (TestCluster cluster =
-        new TestCluster(directory, 3, Map.of("cluster.failure-timeout", "400ms"))) {
-      cluster.startAll();
-      cluster.awaitInSync(3);
+        TestCluster.started(directory, 3, Map.of("cluster.failure-timeout", "400ms"))) {
       cluster.stop(1);
       cluster.awaitInSync(2);
       TestCalls.put(cluster, "after", "node 1");
@@ -89,23 +80,19 @@ class RestartTest {
   @Test
   void anEmptyMemberIsNotReadyForAStrictProbeNorInAnOlderCluster() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3, Map.of())) {
-      awaitReady(cluster.start(1, WITH_PROBES));
-      assertThat(
-              statusOf(
-                  URI.create(
-                      "http://127.0.0.1:" + cluster.node(1).ports().metrics() + "/readyz?strict")))
-          .isEqualTo(503);
-      URI servez = URI.create("http://127.0.0.1:" + cluster.node(1).ports().metrics() + "/servez");
-      assertThat(statusOf(servez)).isEqualTo(503);
+      CairnNode first = cluster.start(1, WITH_PROBES);
+      awaitReady(first);
+      assertThat(http(first, "/readyz?strict").statusCode()).isEqualTo(503);
+      assertThat(http(first, "/servez").statusCode()).isEqualTo(503);
       cluster.start(2);
       cluster.start(3);
       cluster.awaitInSync(3);
       await().until(() -> cluster.node(1).cluster().waitedForBecause(true).isEmpty());
-      await().until(() -> statusOf(servez) == 200);
+      await().until(() -> http(first, "/servez").statusCode() == 200);
 
       cluster.stop(3);
       cluster.stop(2);
-      await().until(() -> statusOf(servez) == 503);
+      await().until(() -> http(first, "/servez").statusCode() == 503);
       assertThat(cluster.node(1).cluster().waitedForBecause(true)).isNotEmpty();
       cluster.wipe(2);
       ClusterNode empty = cluster.start(2).cluster();
@@ -115,13 +102,6 @@ class RestartTest {
   }
 
   private static void awaitReady(CairnNode node) {
-    URI uri = URI.create("http://127.0.0.1:" + node.ports().metrics() + "/readyz");
-    await().until(() -> statusOf(uri) == 200);
-  }
-
-  private static int statusOf(URI uri) throws IOException, InterruptedException {
-    return HttpClient.newHttpClient()
-        .send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.discarding())
-        .statusCode();
+    await().until(() -> http(node, "/readyz").statusCode() == 200);
   }
 }

@@ -1,6 +1,6 @@
 package io.cairn.node.cluster;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static io.cairn.replication.core.Utf8.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -70,7 +70,7 @@ class SecuredClusterTest {
     write("clients.pem", people.pem());
     install(oldNode);
     cluster =
-        new TestCluster(
+        TestCluster.started(
             folder,
             3,
             // A starved machine must not take a second node out while the test restarts one.
@@ -86,8 +86,6 @@ class SecuredClusterTest {
                     path("peers.pem"),
                     "tls.client-ca",
                     path("clients.pem"))));
-    cluster.startAll();
-    cluster.awaitInSync(3);
     String both = old.pem() + next.pem();
     ChannelCredentials program = TestCertificate.client(both, people.sign("program"));
     CairnClient billing = client(builder(program).token("secret"));
@@ -258,9 +256,5 @@ class SecuredClusterTest {
 
   private String path(String name) {
     return folder.resolve(name).toString();
-  }
-
-  private static byte[] bytes(String text) {
-    return text.getBytes(UTF_8);
   }
 }

@@ -1,6 +1,7 @@
 package io.cairn.node.cluster;
 
 import static io.cairn.client.ConsistencyLevel.SESSION;
+import static io.cairn.replication.core.Utf8.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -13,13 +14,7 @@ import io.cairn.client.ScanOptions;
 import io.cairn.client.Txn;
 import io.cairn.client.VersionedValue;
 import io.cairn.node.CairnNode;
-import io.cairn.replication.core.metadata.SplitChange;
-import io.cairn.replication.core.record.Key;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.nio.charset.StandardCharsets;
+import io.cairn.node.TestNodes;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,7 +22,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -54,8 +48,7 @@ class SessionReadTest {
       start(nodeId);
     }
     cluster.awaitInSync(3);
-    cluster.propose(new SplitChange.PlanSplit(0, Key.of(bytes("p"))));
-    await().until(() -> cluster.metadata().shards().size() == 2);
+    cluster.split(0, "p");
   }
 
   private static void start(int nodeId) {
@@ -76,16 +69,9 @@ class SessionReadTest {
     return cluster.node(cluster.leader() % 3 + 1);
   }
 
-  private static byte[] bytes(String text) {
-    return text.getBytes(StandardCharsets.UTF_8);
-  }
-
   /** Only a new client certainly reads from its first endpoint: later it takes the fastest node. */
   private static CairnClient newClientAt(CairnNode near) {
-    return CairnClient.builder()
-        .endpoints("127.0.0.1:" + near.ports().client())
-        .defaultConsistency(SESSION)
-        .build();
+    return TestNodes.clientOf(near).defaultConsistency(SESSION).build();
   }
 
   @Test
@@ -122,7 +108,7 @@ class SessionReadTest {
   @Test
   void aFollowerAnswersWhenItsDataIsNewEnough() throws Exception {
     CairnNode near = aFollower();
-    String endpoints = "127.0.0.1:" + near.ports().client();
+    String endpoints = TestNodes.address(near);
     try (CairnClient writer = CairnClient.connect(endpoints);
         CairnClient reader =
             CairnClient.builder().endpoints(endpoints).maxStaleness(Duration.ofMinutes(1)).build();
@@ -155,7 +141,7 @@ class SessionReadTest {
   /** A scan reads the store, which on every replica lags behind the log. */
   @Test
   void aScanSeesTheProgramsOwnTransactionOverShards() {
-    try (CairnClient client = CairnClient.connect("127.0.0.1:" + aFollower().ports().client())) {
+    try (CairnClient client = CairnClient.connect(TestNodes.address(aFollower()))) {
       for (int i = 0; i < 100; i++) {
         String value = Integer.toString(i);
         client.txn(new Txn().put("l", value).put("z", value));
@@ -166,7 +152,7 @@ class SessionReadTest {
 
   @Test
   void anAnswerFromSeveralShardsAdvancesTheSession() {
-    String endpoints = "127.0.0.1:" + aFollower().ports().client();
+    String endpoints = TestNodes.address(aFollower());
     try (CairnClient writer = CairnClient.connect(endpoints);
         CairnClient client = CairnClient.connect(endpoints)) {
       for (int i = 0; i < 30; i++) {
@@ -190,11 +176,7 @@ class SessionReadTest {
 
   /** Returns how many gets a node has answered. */
   private static double answeredBy(CairnNode node) throws Exception {
-    URI page = URI.create("http://127.0.0.1:" + node.ports().metrics() + "/metrics");
-    String metrics =
-        HttpClient.newHttpClient()
-            .send(HttpRequest.newBuilder(page).build(), HttpResponse.BodyHandlers.ofString())
-            .body();
+    String metrics = TestNodes.http(node, "/metrics").body();
     Matcher count = GETS.matcher(metrics);
     assertThat(count.find()).as(metrics).isTrue();
     return Double.parseDouble(count.group(1));
@@ -202,13 +184,7 @@ class SessionReadTest {
 
   @Test
   void aFailoverDoesNotTakeAProgramBack() {
-    String endpoints =
-        String.join(
-            ",",
-            IntStream.of(1, 2, 3)
-                .mapToObj(id -> "127.0.0.1:" + cluster.node(id).ports().client())
-                .toList());
-    try (DistributedKVStore store = DistributedKVStore.connect(endpoints)) {
+    try (DistributedKVStore store = cluster.store()) {
       for (int nodeId = 1; nodeId <= 3; nodeId++) {
         for (int i = 0; i < 20; i++) {
           store.put("k", nodeId + "." + i);

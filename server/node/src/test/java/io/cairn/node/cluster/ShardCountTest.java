@@ -1,13 +1,11 @@
 package io.cairn.node.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.cairn.node.CairnNode;
 import io.cairn.node.config.NodeConfigLoader;
 import io.cairn.v1.Consistency;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -30,9 +28,7 @@ class ShardCountTest {
   @Test
   void aNodeWithSeveralShardsBecomesAClusterOfThree() {
     putAllOnANodeByItself();
-    try (TestCluster cluster = new TestCluster(directory, 3, Map.of())) {
-      cluster.startAll();
-      cluster.awaitInSync(3);
+    try (TestCluster cluster = TestCluster.started(directory, 3, Map.of())) {
       for (int nodeId = 1; nodeId <= 3; nodeId++) {
         awaitAllRead(cluster.node(nodeId));
       }
@@ -82,10 +78,7 @@ class ShardCountTest {
     for (int i = 0; i < KEYS; i++) {
       String key = "key-" + i;
       String value = "value-" + i;
-      await()
-          .pollDelay(Duration.ZERO)
-          .ignoreExceptionsMatching(TestCalls::isTransient)
-          .until(() -> TestCalls.get(node, key, Consistency.CONSISTENCY_EVENTUAL).equals(value));
+      TestCalls.awaitValue(() -> node, key, Consistency.CONSISTENCY_EVENTUAL, value);
     }
   }
 }

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.cairn.client.DistributedKVStore;
 import io.cairn.node.CairnNode;
+import io.cairn.node.TestNodes;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import java.io.IOException;
@@ -30,9 +31,7 @@ class StrangerTest {
 
   @Test
   void aClusterGetsAnIdWhileItRunsAndRefusesANodeOfAnother() throws IOException {
-    try (TestCluster cluster = new TestCluster(directory, 3, Map.of())) {
-      cluster.startAll();
-      cluster.awaitInSync(3);
+    try (TestCluster cluster = TestCluster.started(directory, 3, Map.of())) {
       List<String> foreign = ids(cluster);
       assertThat(foreign).singleElement().asString().hasSize(32);
       cluster.stopAll();
@@ -58,7 +57,8 @@ class StrangerTest {
         await().until(() -> stranger.misplacedOrNull() != null);
         assertThat(stranger.metadataQuorum().controllerOrNone()).isEqualTo(NodeMetadata.NONE);
         try (DistributedKVStore store =
-            DistributedKVStore.connect(endpoint(stranger) + "," + endpoint(second))) {
+            DistributedKVStore.connect(
+                TestNodes.address(stranger) + "," + TestNodes.address(second))) {
           await()
               .ignoreExceptionsMatching(TestCalls::isTransient)
               .until(() -> "ours".equals(store.get("key")));
@@ -85,9 +85,5 @@ class StrangerTest {
         .mapToObj(nodeId -> cluster.node(nodeId).identity().randomId())
         .distinct()
         .toList();
-  }
-
-  private static String endpoint(CairnNode node) {
-    return "127.0.0.1:" + node.ports().client();
   }
 }

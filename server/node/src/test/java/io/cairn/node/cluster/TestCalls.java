@@ -8,11 +8,11 @@ import io.cairn.api.FailureStatus;
 import io.cairn.api.Forwarding;
 import io.cairn.client.CairnException;
 import io.cairn.node.CairnNode;
+import io.cairn.node.TestNodes;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.v1.Consistency;
 import io.cairn.v1.GetRequest;
 import io.cairn.v1.KvGrpc;
-import io.cairn.v1.PutRequest;
 import io.cairn.v1.PutResponse;
 import io.cairn.v1.Value;
 import io.grpc.ManagedChannel;
@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Calls to the nodes of a test, which do not forward them. The first attempt skips the initial
@@ -81,14 +82,7 @@ public final class TestCalls {
 
   /** Puts in a single attempt. */
   static PutResponse putOnce(CairnNode node, String key, String value) {
-    return withStub(
-        node,
-        stub ->
-            stub.put(
-                PutRequest.newBuilder()
-                    .setKey(ByteString.copyFromUtf8(key))
-                    .setValue(ByteString.copyFromUtf8(value))
-                    .build()));
+    return withStub(node, stub -> stub.put(TestNodes.put(key, value)));
   }
 
   static String get(CairnNode node, String key, Consistency level) {
@@ -103,6 +97,14 @@ public final class TestCalls {
                             .build())
                     .getValue());
     return value.getData().toStringUtf8();
+  }
+
+  /** Waits until a read has this value. The node is chosen anew for each attempt. */
+  static void awaitValue(Supplier<CairnNode> node, String key, Consistency level, String value) {
+    await()
+        .pollDelay(Duration.ZERO)
+        .ignoreExceptionsMatching(TestCalls::isTransient)
+        .until(() -> get(node.get(), key, level), value::equals);
   }
 
   static <T> T withStub(CairnNode node, Function<KvGrpc.KvBlockingStub, T> call) {

@@ -2,24 +2,29 @@ package io.cairn.node.cluster;
 
 import static org.awaitility.Awaitility.await;
 
-import com.google.common.io.MoreFiles;
-import com.google.common.io.RecursiveDeleteOption;
+import io.cairn.client.CairnClient;
+import io.cairn.client.DistributedKVStore;
+import io.cairn.files.DurableFiles;
 import io.cairn.node.CairnNode;
+import io.cairn.node.TestNodes;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.config.NodeConfigLoader;
 import io.cairn.node.quorum.FoundingFile;
 import io.cairn.node.shard.Shard;
 import io.cairn.replication.core.AtOnce;
 import io.cairn.replication.core.TestPorts;
+import io.cairn.replication.core.Utf8;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.replication.core.metadata.NodeChange;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ReplicaChange;
 import io.cairn.replication.core.metadata.ShardMetadata;
+import io.cairn.replication.core.metadata.SplitChange;
 import io.cairn.replication.core.quorum.FoundingRecord;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.journal.ChronicleLog;
@@ -76,6 +81,19 @@ public final class TestCluster implements AutoCloseable {
       parts.add((i + 1) + "=127.0.0.1:" + ports.get(2 * i) + "/" + ports.get(2 * i + 1));
     }
     members = String.join(",", parts);
+  }
+
+  /** Starts all nodes, and waits until they are in sync. */
+  public static TestCluster started(Path directory, int size, Map<String, String> settings) {
+    TestCluster cluster = new TestCluster(directory, size, settings);
+    try {
+      cluster.startAll();
+      cluster.awaitInSync(size);
+      return cluster;
+    } catch (RuntimeException | Error failed) {
+      cluster.close();
+      throw failed;
+    }
   }
 
   /**
@@ -190,7 +208,7 @@ public final class TestCluster implements AutoCloseable {
 
   /** Deletes the data directory of a stopped node. */
   void wipe(int nodeId) throws IOException {
-    MoreFiles.deleteRecursively(dataDirectory(nodeId), RecursiveDeleteOption.ALLOW_INSECURE);
+    DurableFiles.delete(dataDirectory(nodeId));
   }
 
   /** Removes the vote of a member of the quorum, as a full disk may do. */
@@ -303,6 +321,25 @@ public final class TestCluster implements AutoCloseable {
     return members.split(",", -1)[nodeId - 1].replaceAll("^\\d+=|/\\d+$", "");
   }
 
+  /** Returns the client addresses of these nodes, or of all running nodes if none is named. */
+  public String endpoints(Integer... nodeIds) {
+    return (nodeIds.length == 0 ? nodes.keySet() : List.of(nodeIds))
+        .stream().map(id -> TestNodes.address(node(id))).collect(Collectors.joining(","));
+  }
+
+  /** Returns a client of the {@link #endpoints}, whose calls may take a minute. */
+  public CairnClient patientClient(Integer... nodeIds) {
+    return CairnClient.builder()
+        .endpoints(endpoints(nodeIds))
+        .deadline(Duration.ofMinutes(1))
+        .build();
+  }
+
+  /** Returns a store on the {@link #endpoints}. */
+  DistributedKVStore store(Integer... nodeIds) {
+    return DistributedKVStore.connect(endpoints(nodeIds));
+  }
+
   public CairnNode node(int nodeId) {
     return Objects.requireNonNull(nodes.get(nodeId));
   }
@@ -320,9 +357,13 @@ public final class TestCluster implements AutoCloseable {
     return shard == null ? 0 : shard.leader();
   }
 
+  public ShardMetadata metadataOf(int shard) {
+    return Objects.requireNonNull(metadata().shards().get(shard));
+  }
+
   /** Returns the epoch of shard 0. */
   long epoch() {
-    return Objects.requireNonNull(metadata().shards().get(0)).epoch();
+    return metadataOf(0).epoch();
   }
 
   /** Waits until every shard has a leader and this number of in-sync replicas. */
@@ -358,6 +399,21 @@ public final class TestCluster implements AutoCloseable {
               quorum.campaign();
               return quorum.isController();
             });
+  }
+
+  /** Splits a shard at the key, and waits until the metadata has the new shard. */
+  void split(int shard, String at) {
+    int number = metadata().nextNumber();
+    propose(new SplitChange.PlanSplit(shard, Utf8.key(at)));
+    await().until(() -> metadata().shards().containsKey(number));
+  }
+
+  /** Proposes the node as the shard's leader, unless it already leads. */
+  void transfer(int shard, int nodeId) {
+    ShardMetadata now = metadataOf(shard);
+    if (now.leader() != nodeId) {
+      propose(new IsrChange.Transfer(shard, now.epoch(), nodeId));
+    }
   }
 
   /** Proposes a change. The test fails if it is refused. */

@@ -1,6 +1,6 @@
 package io.cairn.node.cluster;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static io.cairn.replication.core.Utf8.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -9,9 +9,8 @@ import io.cairn.api.Positions;
 import io.cairn.client.CairnClient;
 import io.cairn.client.KeyRange;
 import io.cairn.client.Txn;
-import io.cairn.replication.core.metadata.SplitChange;
+import io.cairn.node.TestNodes;
 import io.cairn.replication.core.position.Frontier;
-import io.cairn.replication.core.record.Key;
 import io.cairn.v1.Condition;
 import io.cairn.v1.IncrementRequest;
 import io.cairn.v1.KvGrpc.KvBlockingStub;
@@ -51,11 +50,8 @@ class TransactionsAcrossSplitsTest {
 
   @BeforeEach
   void start() {
-    cluster = new TestCluster(directory, 1, Map.of());
-    cluster.startAll();
-    cluster.awaitInSync(1);
-    client =
-        CairnClient.builder().endpoints("127.0.0.1:" + cluster.node(1).ports().client()).build();
+    cluster = TestCluster.started(directory, 1, Map.of());
+    client = TestNodes.clientOf(cluster.node(1)).build();
   }
 
   @AfterEach
@@ -64,19 +60,13 @@ class TransactionsAcrossSplitsTest {
     cluster.close();
   }
 
-  private static byte[] bytes(String text) {
-    return text.getBytes(UTF_8);
-  }
-
   private static ByteString wire(String text) {
     return ByteString.copyFromUtf8(text);
   }
 
   /** Returns when both halves take writes. */
   private void split(int shard, String at) {
-    int before = cluster.metadata().shards().size();
-    cluster.propose(new SplitChange.PlanSplit(shard, Key.of(bytes(at))));
-    await().until(() -> cluster.metadata().shards().size() > before);
+    cluster.split(shard, at);
     client.txn(new Txn().delete(at).delete("0"));
   }
 

@@ -1,8 +1,8 @@
 package io.cairn.node.cluster;
 
+import static io.cairn.node.TestNodes.failureOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
@@ -16,10 +16,10 @@ import io.cairn.client.KeyRange;
 import io.cairn.client.Txn;
 import io.cairn.client.TxnResult;
 import io.cairn.node.CairnNode;
+import io.cairn.node.TestNodes;
 import io.cairn.replication.core.metadata.ChangeSetting;
 import io.cairn.replication.core.metadata.ClusterSetting;
 import io.cairn.v1.TxnRequest;
-import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -91,21 +91,10 @@ class TransactionsOverShardsTest {
         });
   }
 
-  private static DistributedKVStore connect(TestCluster cluster) {
-    return DistributedKVStore.connect(
-        String.join(
-            ",",
-            IntStream.of(1, 2, 3)
-                .mapToObj(id -> "127.0.0.1:" + cluster.node(id).ports().client())
-                .toList()));
-  }
-
   @Test
   void allShardsWriteOrNone() {
-    try (TestCluster cluster = new TestCluster(directory, 3, SPLIT)) {
-      cluster.startAll();
-      cluster.awaitInSync(3);
-      try (DistributedKVStore store = connect(cluster)) {
+    try (TestCluster cluster = TestCluster.started(directory, 3, SPLIT)) {
+      try (DistributedKVStore store = cluster.store()) {
         assertThat(store.txn(opening()).done()).isTrue();
         TxnResult again = store.txn(opening());
         assertThat(again.done()).isFalse();
@@ -142,20 +131,15 @@ class TransactionsOverShardsTest {
   /** Parts that are under way when the node stops are prepared on too few replicas. */
   @Test
   void anAbortedTransactionIsNeverReportedAsApplied() {
-    try (TestCluster cluster = new TestCluster(directory, 3, Map.of("split-keys", "m"))) {
-      cluster.startAll();
-      cluster.awaitInSync(3);
+    try (TestCluster cluster = TestCluster.started(directory, 3, Map.of("split-keys", "m"))) {
       cluster.propose(new ChangeSetting(ClusterSetting.PLACEMENT_HOLD, 1));
       cluster.propose(new ChangeSetting(ClusterSetting.MIN_INSYNC_REPLICAS, 3));
       Set<Integer> followers = new TreeSet<>(Set.of(1, 2, 3));
       cluster.metadata().shards().values().forEach(shard -> followers.remove(shard.leader()));
       int follower = followers.iterator().next();
-      try (DistributedKVStore store = connect(cluster);
+      try (DistributedKVStore store = cluster.store();
           CairnClient once =
-              CairnClient.builder()
-                  .endpoints("127.0.0.1:" + cluster.node(cluster.leader()).ports().client())
-                  .maxAttempts(1)
-                  .build()) {
+              TestNodes.clientOf(cluster.node(cluster.leader())).maxAttempts(1).build()) {
         AtomicInteger numbers = new AtomicInteger();
         AtomicBoolean stopped = new AtomicBoolean();
         Set<Integer> applied = ConcurrentHashMap.newKeySet();
@@ -191,9 +175,7 @@ class TransactionsOverShardsTest {
 
   @Test
   void aNodeWithoutTheDecidingShardNamesItsLeader() {
-    try (TestCluster cluster = new TestCluster(directory, 1, SPLIT)) {
-      cluster.startAll();
-      cluster.awaitInSync(1);
+    try (TestCluster cluster = TestCluster.started(directory, 1, SPLIT)) {
       cluster.propose(new ChangeSetting(ClusterSetting.PLACEMENT_HOLD, 1));
       CairnNode empty = cluster.start(2, "peer-listen", cluster.newPeerAddress(), "split-keys", "");
       TxnRequest overTwoShards =
@@ -207,7 +189,7 @@ class TransactionsOverShardsTest {
       FailureStatus refusal =
           await()
               .until(
-                  () -> refusalOf(empty, overTwoShards),
+                  () -> failureOf(() -> TestCalls.withStub(empty, kv -> kv.txn(overTwoShards))),
                   status -> status.failure() != Failure.NOT_SERVING);
 
       assertThat(refusal.failure()).isEqualTo(Failure.NOT_LEADER);
@@ -215,21 +197,11 @@ class TransactionsOverShardsTest {
     }
   }
 
-  private static FailureStatus refusalOf(CairnNode node, TxnRequest request) {
-    StatusRuntimeException refused =
-        catchThrowableOfType(
-            StatusRuntimeException.class,
-            () -> TestCalls.withStub(node, stub -> stub.txn(request)));
-    return FailureStatus.read(refused.getStatus(), refused.getTrailers());
-  }
-
   /** Each transaction replaces the one key that there is by another one, in any shard. */
   @Test
   void nobodyAddsAKeyToWhatATransactionHasScanned() {
-    try (TestCluster cluster = new TestCluster(directory, 3, SPLIT)) {
-      cluster.startAll();
-      cluster.awaitInSync(3);
-      try (DistributedKVStore store = connect(cluster)) {
+    try (TestCluster cluster = TestCluster.started(directory, 3, SPLIT)) {
+      try (DistributedKVStore store = cluster.store()) {
         store.put("seat/0", "");
         Runnable mover =
             () -> {
@@ -257,10 +229,8 @@ class TransactionsOverShardsTest {
 
   @Test
   void noMoneyIsLostWhileNodesRestart() {
-    try (TestCluster cluster = new TestCluster(directory, 3, SPLIT)) {
-      cluster.startAll();
-      cluster.awaitInSync(3);
-      try (DistributedKVStore store = connect(cluster)) {
+    try (TestCluster cluster = TestCluster.started(directory, 3, SPLIT)) {
+      try (DistributedKVStore store = cluster.store()) {
         store.txn(opening());
         AtomicInteger transfers = new AtomicInteger();
         AtomicInteger goal = new AtomicInteger(Integer.MAX_VALUE);

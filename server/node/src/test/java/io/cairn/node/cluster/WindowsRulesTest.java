@@ -1,6 +1,5 @@
 package io.cairn.node.cluster;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -9,8 +8,6 @@ import io.cairn.files.DurableFiles;
 import io.cairn.files.WindowsRules;
 import io.cairn.replication.core.metadata.ChangeSetting;
 import io.cairn.replication.core.metadata.ClusterSetting;
-import io.cairn.replication.core.metadata.SplitChange;
-import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.journal.ChronicleLog;
@@ -142,12 +139,9 @@ class WindowsRulesTest {
   @Test
   @Tag("cluster")
   void shardsAreSplitCopiedAndMerged() throws IOException {
-    try (TestCluster cluster = new TestCluster(directory, 3, Map.of())) {
-      cluster.startAll();
-      cluster.awaitInSync(3);
+    try (TestCluster cluster = TestCluster.started(directory, 3, Map.of())) {
       TestCalls.put(cluster, "x", "kept");
-      cluster.propose(new SplitChange.PlanSplit(0, Key.of("m".getBytes(UTF_8))));
-      await().until(() -> cluster.metadata().shards().size() == 2);
+      cluster.split(0, "m");
       cluster.awaitInSync(3);
 
       // The new shard's log begins after its key, so only a snapshot brings that back.
@@ -166,8 +160,7 @@ class WindowsRulesTest {
         Path shards = cluster.dataDirectory(id).resolve("shards");
         await().until(() -> DurableFiles.list(shards).size() == 1);
       }
-      try (DistributedKVStore store =
-          DistributedKVStore.connect("127.0.0.1:" + cluster.node(3).ports().client())) {
+      try (DistributedKVStore store = cluster.store(3)) {
         assertThat(store.get("x")).isEqualTo("kept");
       }
     }

@@ -58,9 +58,7 @@ final class Stores {
   }
 
   static String endpoints(List<CairnNode> nodes) {
-    return nodes.stream()
-        .map(node -> "127.0.0.1:" + node.ports().client())
-        .collect(Collectors.joining(","));
+    return nodes.stream().map(node -> TestNodes.address(node)).collect(Collectors.joining(","));
   }
 
   private static void delete(Path folder) throws IOException {

@@ -8,6 +8,7 @@ import io.cairn.client.CloseableIterator;
 import io.cairn.client.KeyValue;
 import io.cairn.client.ScanOptions;
 import io.cairn.node.CairnNode;
+import io.cairn.node.TestNodes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.RandomAccessFile;
@@ -128,9 +129,6 @@ public record Recording(Path folder) {
   }
 
   public static CairnClient client(CairnNode node) {
-    return CairnClient.builder()
-        .endpoints("127.0.0.1:" + node.ports().client())
-        .deadline(Duration.ofSeconds(60))
-        .build();
+    return TestNodes.clientOf(node).deadline(Duration.ofSeconds(60)).build();
   }
 }

@@ -1,9 +1,9 @@
 package io.cairn.node.shard;
 
+import static io.cairn.replication.core.Utf8.key;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.replication.core.record.Key;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -17,10 +17,6 @@ import org.junit.jupiter.api.Test;
 
 class RequestedKeysTest {
   private final RequestedKeys keys = new RequestedKeys();
-
-  private static Key key(String text) {
-    return Key.of(text.getBytes(StandardCharsets.UTF_8));
-  }
 
   /** Runs one period in which these keys are requested. Returns the middle as known at its end. */
   private @Nullable Key period(int from, int to) {

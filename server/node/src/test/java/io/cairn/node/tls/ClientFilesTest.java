@@ -152,7 +152,7 @@ class ClientFilesTest {
   }
 
   private static CairnClientBuilder to(CairnNode node) {
-    return CairnClient.builder().endpoints("127.0.0.1:" + node.ports().client()).deadline(PATIENCE);
+    return TestNodes.clientOf(node).deadline(PATIENCE);
   }
 
   private Path setting(String name) {

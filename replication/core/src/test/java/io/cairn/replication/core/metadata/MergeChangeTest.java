@@ -1,6 +1,6 @@
 package io.cairn.replication.core.metadata;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static io.cairn.replication.core.Utf8.key;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.replication.core.feed.Lineage;
@@ -19,10 +19,6 @@ class MergeChangeTest {
   void createShards() {
     cluster.apply(new ReplicaChange.CreateShard(1, key("h"), List.of(2, 3), 0));
     cluster.apply(new ReplicaChange.CreateShard(2, key("p"), List.of(3, 1), 0));
-  }
-
-  private static Key key(String text) {
-    return Key.of(text.getBytes(UTF_8));
   }
 
   private void plan(int shard, int into) {

@@ -1,19 +1,14 @@
 package io.cairn.replication.core.metadata;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static io.cairn.replication.core.Utf8.key;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.replication.core.metadata.ChangeResult.Refusal;
-import io.cairn.replication.core.record.Key;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class SplitChangeTest {
   private final MetadataFixture cluster = MetadataFixture.ofNodesWithShard(3);
-
-  private static Key key(String text) {
-    return Key.of(text.getBytes(UTF_8));
-  }
 
   private static SplitChange.PlanSplit plan(int shard, @Nullable String at) {
     return new SplitChange.PlanSplit(shard, at == null ? null : key(at));

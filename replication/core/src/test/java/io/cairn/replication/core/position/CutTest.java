@@ -1,12 +1,11 @@
 package io.cairn.replication.core.position;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static io.cairn.replication.core.Utf8.key;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.cairn.replication.core.position.CutArrival.State;
 import io.cairn.replication.core.position.Frontier.Span;
-import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection.Range;
 import java.util.Arrays;
 import java.util.List;
@@ -64,9 +63,5 @@ class CutTest {
 
   private static Span span(String start, String end, int shard, long epoch, long offset) {
     return new Span(new Range(key(start), key(end)), new Bound(shard, epoch, offset));
-  }
-
-  private static Key key(String text) {
-    return Key.of(text.getBytes(UTF_8));
   }
 }

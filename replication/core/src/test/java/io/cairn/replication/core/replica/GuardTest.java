@@ -1,6 +1,6 @@
 package io.cairn.replication.core.replica;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static io.cairn.replication.core.Utf8.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.replication.core.metadata.ProcessId;
@@ -33,10 +33,6 @@ class GuardTest {
   private void step(Input input) {
     effects.clear();
     replica.step(input, effects::add);
-  }
-
-  private static byte[] bytes(String text) {
-    return text.getBytes(UTF_8);
   }
 
   private static byte[] put(String key, String value, long client) {

@@ -1,8 +1,8 @@
 package io.cairn.replication.core.transaction;
 
+import static io.cairn.replication.core.Utf8.key;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.record.Operation.ByteSource;
@@ -15,10 +15,6 @@ class OpenTransactionsTest {
   private static final TransactionId ID = new TransactionId(1, 2, 3);
 
   private final OpenTransactions transactions = new OpenTransactions();
-
-  private static Key key(String text) {
-    return Key.of(text.getBytes(StandardCharsets.UTF_8));
-  }
 
   private static byte[] put(String key) {
     return Operation.put(source(key), source("v"), 0, Operation.NO_CLIENT, 0);
