@@ -10,6 +10,7 @@ import static io.cairn.storage.StoreTesting.text;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -488,9 +489,12 @@ abstract class KeyValueStoreContract {
 
   @Test
   void refusesABatchOfAnotherKind() {
-    try (StoreBatch other =
-        store instanceof InMemoryStore ? new RocksDbBatch(1) : new InMemoryStore().newBatch()) {
-      assertThatThrownBy(() -> store.apply(other, 1)).isInstanceOf(IllegalArgumentException.class);
-    }
+    StoreBatch other =
+        (StoreBatch)
+            Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {StoreBatch.class},
+                (batch, method, arguments) -> null);
+    assertThatThrownBy(() -> store.apply(other, 1)).isInstanceOf(IllegalArgumentException.class);
   }
 }

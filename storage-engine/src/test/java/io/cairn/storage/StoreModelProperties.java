@@ -2,6 +2,7 @@ package io.cairn.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.cairn.files.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -9,12 +10,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
@@ -47,24 +46,18 @@ class StoreModelProperties {
     try (StoreResources resources = StoreResources.open(StoreTesting.SMALL)) {
       new History(directory, resources, new Random(seed)).run(steps);
     } finally {
-      try (Stream<Path> files = Files.walk(directory)) {
-        for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-          Files.delete(file);
-        }
-      }
+      DurableFiles.delete(directory);
     }
   }
 
-  /** Applies one sequence of operations to RocksDB, the in-memory store and the map. */
+  /** Applies one sequence of operations to RocksDB and the map. */
   private static final class History {
     private final Path directory;
     private final StoreResources resources;
     private final Random random;
-    private final InMemoryStore.Disk disk = new InMemoryStore.Disk();
     private final NavigableMap<byte[], StoredRecord> model = newMap();
     private final NavigableMap<byte[], StoredRecord> flushedModel = newMap();
     private RocksDbStore store;
-    private InMemoryStore twin;
     private long offset;
     private long flushedOffset;
 
@@ -73,7 +66,6 @@ class StoreModelProperties {
       this.resources = resources;
       this.random = random;
       store = openStore();
-      twin = new InMemoryStore(disk);
     }
 
     private static NavigableMap<byte[], StoredRecord> newMap() {
@@ -101,7 +93,6 @@ class StoreModelProperties {
       compareScan(ScanRange.all());
       compareScan(ScanRange.all().inReverse());
       store.close();
-      twin.close();
     }
 
     private byte[] key() {
@@ -113,26 +104,23 @@ class StoreModelProperties {
     }
 
     private void apply() {
-      try (StoreBatch batch = store.newBatch();
-          StoreBatch twinBatch = twin.newBatch()) {
+      try (StoreBatch batch = store.newBatch()) {
         int count = random.nextInt(20);
         for (int i = 0; i < count; i++) {
-          change(batch, twinBatch);
+          change(batch);
           offset++;
         }
         store.apply(batch, offset);
-        twin.apply(twinBatch, offset);
       }
     }
 
-    private void change(StoreBatch batch, StoreBatch twinBatch) {
+    private void change(StoreBatch batch) {
       byte[] key = key();
       int kind = random.nextInt(20);
       if (kind == 0) {
         byte[] start = bound();
         byte[] end = bound();
         StoreTesting.deleteRange(batch, start, end);
-        StoreTesting.deleteRange(twinBatch, start, end);
         model
             .keySet()
             .removeIf(
@@ -141,7 +129,6 @@ class StoreModelProperties {
                         && (end.length == 0 || Arrays.compareUnsigned(each, end) < 0));
       } else if (kind < 5) {
         StoreTesting.delete(batch, key);
-        StoreTesting.delete(twinBatch, key);
         model.remove(key);
       } else {
         byte[] value = new byte[random.nextInt(10) == 0 ? random.nextInt(40_000) : kind];
@@ -149,14 +136,12 @@ class StoreModelProperties {
         long modified = random.nextLong();
         long expiry = random.nextInt(3) == 0 ? random.nextLong() : 0;
         StoreTesting.put(batch, key, value, offset, modified, expiry);
-        StoreTesting.put(twinBatch, key, value, offset, modified, expiry);
         model.put(key, new StoredRecord(value, offset, modified, expiry));
       }
     }
 
     private void flush() {
       store.flush();
-      twin.flush();
       rememberFlushed();
     }
 
@@ -168,35 +153,29 @@ class StoreModelProperties {
 
     private void reopen() {
       store.close();
-      twin.close();
       rememberFlushed();
       store = openStore();
-      twin = new InMemoryStore(disk);
     }
 
     private void crash() {
       store.crash();
-      twin.crash();
       store = openStore();
-      twin = new InMemoryStore(disk);
       offset = flushedOffset;
       model.clear();
       model.putAll(flushedModel);
     }
 
     private void comparePoints() {
-      for (KeyValueStore each : List.of(store, twin)) {
-        assertThat(each.appliedOffset()).isEqualTo(offset);
-        assertThat(each.flushedOffset()).isEqualTo(flushedOffset);
-        List<byte[]> keys = List.of(key(), key(), key());
-        List<StoredRecord> found = each.multiGet(keys);
-        for (int i = 0; i < keys.size(); i++) {
-          assertSame(found.get(i), model.get(keys.get(i)));
-          assertSame(each.get(keys.get(i)), model.get(keys.get(i)));
-          StoredRecord cached = each.getCached(keys.get(i));
-          if (cached == null || !cached.isNotCached()) {
-            assertSame(cached, model.get(keys.get(i)));
-          }
+      assertThat(store.appliedOffset()).isEqualTo(offset);
+      assertThat(store.flushedOffset()).isEqualTo(flushedOffset);
+      List<byte[]> keys = List.of(key(), key(), key());
+      List<StoredRecord> found = store.multiGet(keys);
+      for (int i = 0; i < keys.size(); i++) {
+        assertSame(found.get(i), model.get(keys.get(i)));
+        assertSame(store.get(keys.get(i)), model.get(keys.get(i)));
+        StoredRecord cached = store.getCached(keys.get(i));
+        if (cached == null || !cached.isNotCached()) {
+          assertSame(cached, model.get(keys.get(i)));
         }
       }
     }
@@ -229,26 +208,21 @@ class StoreModelProperties {
       if (range.reverse()) {
         Collections.reverse(expected);
       }
-      for (KeyValueStore each : List.of(store, twin)) {
-        try (StoreCursor cursor = each.scan(range)) {
-          assertThat(cursor.appliedOffset()).isEqualTo(offset);
-          for (byte[] key : expected) {
-            assertThat(cursor.next()).isTrue();
-            assertThat(cursor.key()).isEqualTo(key);
-            StoredRecord record = model.get(key);
-            assertThat(record).isNotNull();
-            assertSame(
-                cursor.record(),
-                range.keysOnly()
-                    ? new StoredRecord(
-                        new byte[0],
-                        record.version(),
-                        record.modifiedMillis(),
-                        record.expiryMillis())
-                    : record);
-          }
-          assertThat(cursor.next()).isFalse();
+      try (StoreCursor cursor = store.scan(range)) {
+        assertThat(cursor.appliedOffset()).isEqualTo(offset);
+        for (byte[] key : expected) {
+          assertThat(cursor.next()).isTrue();
+          assertThat(cursor.key()).isEqualTo(key);
+          StoredRecord record = model.get(key);
+          assertThat(record).isNotNull();
+          assertSame(
+              cursor.record(),
+              range.keysOnly()
+                  ? new StoredRecord(
+                      new byte[0], record.version(), record.modifiedMillis(), record.expiryMillis())
+                  : record);
         }
+        assertThat(cursor.next()).isFalse();
       }
     }
   }

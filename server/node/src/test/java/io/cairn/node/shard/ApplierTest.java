@@ -16,7 +16,6 @@ import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.record.Operation.ByteSource;
 import io.cairn.replication.core.replica.Input;
-import io.cairn.storage.InMemoryStore;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.ScanRange;
 import io.cairn.storage.StoreCursor;
@@ -36,13 +35,15 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A record reaches the store only after all records before it in the log. */
 @Timeout(60)
 class ApplierTest {
   private static final int MORE_THAN_A_BATCH = (int) StoreWriter.BATCH_BYTES + 1;
 
-  private final InMemoryStore store = new InMemoryStore();
+  @RegisterExtension final TestStores stores = new TestStores();
+  private final KeyValueStore store = stores.open();
   private final NodeMetrics metrics = new NodeMetrics();
   private final FailStop failStop = new FailStop(failure -> {});
   private final Queue<Input> reports = new ConcurrentLinkedQueue<>();
@@ -70,7 +71,7 @@ class ApplierTest {
     AtomicInteger batches = new AtomicInteger();
     for (int i = 1; i <= 4; i++) {
       Applier applier =
-          applier(TestEngines.before(new InMemoryStore(), "newBatch", batches::incrementAndGet));
+          applier(TestEngines.before(stores.open(), "newBatch", batches::incrementAndGet));
       applier.put(record(0, 1 << 20));
       applier.wake();
     }
@@ -111,7 +112,7 @@ class ApplierTest {
     LogRecord large = record(0, MORE_THAN_A_BATCH);
     List<KeyValueStore> behind = new ArrayList<>();
     for (int i = 0; i < Math.min(16, Runtime.getRuntime().availableProcessors() + 1); i++) {
-      behind.add(busy(new InMemoryStore()));
+      behind.add(busy(stores.open()));
       Applier waiting = applier(behind.get(i));
       waiting.put(large);
       waiting.put(record(1, 10));

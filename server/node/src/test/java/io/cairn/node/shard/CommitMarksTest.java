@@ -10,7 +10,6 @@ import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.replica.CommitMark;
 import io.cairn.replication.core.replica.TestMetadata;
-import io.cairn.storage.InMemoryStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,11 +17,13 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class CommitMarksTest {
+  @RegisterExtension final TestStores stores = new TestStores();
   @TempDir Path directory;
 
   @Test
@@ -61,7 +62,7 @@ class CommitMarksTest {
   @CsvSource({"1, 3, 3", "1, 5, 5", "2, 3, 0", "1, 6, 0"})
   void aMemberReplaysAsFarAsAMarkOfItsOwnLog(long epoch, long endOffset, long applied) {
     Engines engines =
-        new TestEngines(directory, new InMemoryStore()) {
+        new TestEngines(directory, stores.open()) {
           @Override
           public CommitMark commitMark(int shard) {
             return new CommitMark(epoch, endOffset);

@@ -14,7 +14,6 @@ import io.cairn.replication.core.replica.Input;
 import io.cairn.replication.journal.ChronicleLog;
 import io.cairn.replication.journal.JournalOptions;
 import io.cairn.replication.journal.SharedJournal;
-import io.cairn.storage.InMemoryStore;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
@@ -68,7 +67,7 @@ class LogWriterTest {
               number,
               faults.apply(log),
               writer,
-              new TestEngines(directory, new InMemoryStore()),
+              new TestEngines(directory, TestStores.UNUSED),
               failStop,
               metrics.shard(number),
               this::onReport);
@@ -115,7 +114,7 @@ class LogWriterTest {
     journal = SharedJournal.open(directory.resolve("journal"), paths, OPTIONS);
     writer =
         new LogWriter(
-            new TestEngines(directory, new InMemoryStore()) {
+            new TestEngines(directory, TestStores.UNUSED) {
               @Override
               public void force(List<ReplicaLog> together) {
                 groups.add(together.size());

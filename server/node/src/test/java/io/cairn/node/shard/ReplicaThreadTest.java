@@ -9,7 +9,6 @@ import io.cairn.replication.core.record.Operation.ByteSource;
 import io.cairn.replication.core.replica.Consistency;
 import io.cairn.replication.core.replica.Proposal;
 import io.cairn.replication.core.replica.WriteResult;
-import io.cairn.storage.InMemoryStore;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,11 +17,13 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(60)
 class ReplicaThreadTest {
 
+  @RegisterExtension final TestStores stores = new TestStores();
   @TempDir Path directory;
   @TempDir Path data;
 
@@ -35,7 +36,7 @@ class ReplicaThreadTest {
     ReplyLane lane = new ReplyLane(tasks::add);
     List<Object> answers = new ArrayList<>();
     OneShard one =
-        OneShard.open(data, Map.of(), new TestEngines(directory, new InMemoryStore()), failStop);
+        OneShard.open(data, Map.of(), new TestEngines(directory, stores.open()), failStop);
     Shard shard = one.shards().all().get(0);
 
     shard.propose(
@@ -46,7 +47,7 @@ class ReplicaThreadTest {
             0,
             0,
             true,
-            new Write(lane, answers)),
+            new OwnWrite(lane, System.nanoTime(), Long.MAX_VALUE, answers::add, () -> {})),
         lane);
     await().until(() -> tasks.size() == 1);
     shard.whenApplied(new Read(new ReplyLane(tasks::add), answers));
@@ -59,35 +60,6 @@ class ReplicaThreadTest {
             new WriteResult.Unknown(WriteResult.UnknownReason.STOPPED),
             WriteResult.Refusal.NOT_SERVING);
     one.stop(0);
-  }
-
-  private static final class Write extends PendingWrite {
-    private final List<Object> answers;
-
-    Write(ReplyLane lane, List<Object> answers) {
-      super(lane, System.nanoTime());
-      this.answers = answers;
-    }
-
-    @Override
-    public void onConfirmed(WriteResult.Confirmed confirmed) {
-      answers.add(confirmed);
-    }
-
-    @Override
-    public void onRefused(WriteResult.Refused refused) {
-      answers.add(refused);
-    }
-
-    @Override
-    public void onBelowLevel(WriteResult.BelowLevel below) {
-      answers.add(below);
-    }
-
-    @Override
-    public void onUnknown(WriteResult.Unknown unknown) {
-      answers.add(unknown);
-    }
   }
 
   private static final class Read extends PendingRead {

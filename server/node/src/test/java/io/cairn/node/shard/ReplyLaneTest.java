@@ -20,7 +20,6 @@ import io.cairn.replication.core.replica.Consistency;
 import io.cairn.replication.core.replica.Proposal;
 import io.cairn.replication.core.replica.TestMetadata;
 import io.cairn.replication.core.replica.WriteResult;
-import io.cairn.storage.InMemoryStore;
 import io.cairn.storage.KeyValueStore;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -36,6 +35,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two shards with real logs get their writes on one lane, and the first one stalls. */
@@ -43,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ReplyLaneTest {
   private static final ProcessId SELF = TestMetadata.process(1);
 
+  @RegisterExtension final TestStores stores = new TestStores();
   private final FailStop failStop = new FailStop(failure -> {});
   private final NodeThread loop = new NodeThread("cairn-loop", failStop);
   private final ReplyLane lane = new ReplyLane(loop, loop::isCurrent);
@@ -172,12 +173,13 @@ class ReplyLaneTest {
   private Future<WriteResult> put(Shard shard, long arrivedNanos) throws Exception {
     ByteSource key = ByteSource.of(new byte[] {(byte) shard.number()});
     byte[] operation = Operation.put(key, key, Operation.NO_CLIENT, 0);
-    Write write = new Write(lane, arrivedNanos);
+    CompletableFuture<WriteResult> result = new CompletableFuture<>();
+    OwnWrite write = new OwnWrite(lane, arrivedNanos, Long.MAX_VALUE, result::complete, () -> {});
     Proposal proposal =
         new Proposal(operation, Consistency.STRONG, Operation.NO_CLIENT, 0, 0, true, write);
     loop.submit(() -> shard.propose(proposal, lane)).get();
     loop.submit(() -> {}).get();
-    return write.result;
+    return result;
   }
 
   private static ClusterMetadata twoShards() {
@@ -189,48 +191,20 @@ class ReplyLaneTest {
     return new ClusterMetadata(1, one.level(), one.settings(), one.nodes(), both, one.forgotten());
   }
 
-  private static Engines enginesIn(Path folder) {
+  private Engines enginesIn(Path folder) {
     return new Engines() {
       @Override
       public KeyValueStore openStore(int shard) {
-        return new InMemoryStore();
+        return stores.open();
       }
 
       @Override
       public ReplicaLog openLog(int shard) {
-        return new TestEngines(folder.resolve("log-" + shard), new InMemoryStore()).openLog(shard);
+        return new TestEngines(folder.resolve("log-" + shard), TestStores.UNUSED).openLog(shard);
       }
 
       @Override
       public void close() {}
     };
-  }
-
-  private static final class Write extends PendingWrite {
-    final CompletableFuture<WriteResult> result = new CompletableFuture<>();
-
-    Write(ReplyLane lane, long arrivedNanos) {
-      super(lane, arrivedNanos);
-    }
-
-    @Override
-    public void onConfirmed(WriteResult.Confirmed confirmed) {
-      result.complete(confirmed);
-    }
-
-    @Override
-    public void onRefused(WriteResult.Refused refused) {
-      result.complete(refused);
-    }
-
-    @Override
-    public void onBelowLevel(WriteResult.BelowLevel below) {
-      result.complete(below);
-    }
-
-    @Override
-    public void onUnknown(WriteResult.Unknown unknown) {
-      result.complete(unknown);
-    }
   }
 }

@@ -29,8 +29,6 @@ import io.cairn.replication.core.record.Operation.ByteSource;
 import io.cairn.replication.core.replica.Consistency;
 import io.cairn.replication.core.replica.Proposal;
 import io.cairn.replication.core.replica.TestMetadata;
-import io.cairn.replication.core.replica.WriteResult;
-import io.cairn.storage.InMemoryStore;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.StoreException;
 import java.nio.file.Path;
@@ -46,6 +44,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
@@ -69,6 +68,7 @@ class ShardsTest {
         }
       };
 
+  @RegisterExtension final TestStores stores = new TestStores();
   @TempDir Path directory;
   @TempDir Path data;
 
@@ -86,7 +86,7 @@ class ShardsTest {
   @Test
   void theWriterOfAStoreWithABacklogIsSlowedDownButNotStopped() throws InterruptedException {
     AtomicInteger measured = new AtomicInteger();
-    KeyValueStore store = TestEngines.withBacklog(new InMemoryStore(), 150);
+    KeyValueStore store = TestEngines.withBacklog(stores.open(), 150);
     Shards shards =
         open(
             new TestEngines(
@@ -115,7 +115,7 @@ class ShardsTest {
     AtomicInteger flushes = new AtomicInteger();
     KeyValueStore store =
         TestEngines.before(
-            new InMemoryStore(),
+            stores.open(),
             "flush",
             () -> {
               if (flushes.incrementAndGet() <= 3) {
@@ -145,8 +145,7 @@ class ShardsTest {
   @Test
   void smallWritesGoToTheStoreTogether() throws Exception {
     AtomicInteger batches = new AtomicInteger();
-    KeyValueStore store =
-        TestEngines.before(new InMemoryStore(), "apply", batches::incrementAndGet);
+    KeyValueStore store = TestEngines.before(stores.open(), "apply", batches::incrementAndGet);
     Shards shards = open(new TestEngines(directory, store));
     int writes = 1_000;
     for (int i = 0; i < writes; i++) {
@@ -165,7 +164,7 @@ class ShardsTest {
   void theFirstHeartbeatTellsTheSizeOfTheDisk() {
     Placement.Disk disk = new Placement.Disk(100, 40);
     open(
-        new TestEngines(directory, new InMemoryStore()) {
+        new TestEngines(directory, stores.open()) {
           @Override
           public Placement.Disk disk() {
             return disk;
@@ -180,7 +179,7 @@ class ShardsTest {
   @Test
   void whatFailsToOpenIsClosedAgain() {
     AtomicInteger closed = new AtomicInteger();
-    KeyValueStore store = TestEngines.before(new InMemoryStore(), "close", closed::incrementAndGet);
+    KeyValueStore store = TestEngines.before(stores.open(), "close", closed::incrementAndGet);
     TestEngines failing =
         new TestEngines(directory, store) {
           @Override
@@ -223,17 +222,17 @@ class ShardsTest {
   /** Opens shard 0, with engines that can also open shard 1. */
   private Shards openWithAnother() {
     return open(
-        new TestEngines(directory.resolve("0"), new InMemoryStore()) {
+        new TestEngines(directory.resolve("0"), stores.open()) {
           @Override
           public KeyValueStore openStore(int shard) {
-            return shard == 0 ? super.openStore(shard) : new InMemoryStore();
+            return shard == 0 ? super.openStore(shard) : stores.open();
           }
 
           @Override
           public ReplicaLog openLog(int shard) {
             return shard == 0
                 ? super.openLog(shard)
-                : new TestEngines(directory.resolve("1"), new InMemoryStore()).openLog(shard);
+                : new TestEngines(directory.resolve("1"), TestStores.UNUSED).openLog(shard);
           }
         });
   }
@@ -329,27 +328,7 @@ class ShardsTest {
             0,
             0,
             true,
-            new PendingWrite(lane, System.nanoTime()) {
-              @Override
-              public void onConfirmed(WriteResult.Confirmed confirmed) {
-                then.run();
-              }
-
-              @Override
-              public void onRefused(WriteResult.Refused refused) {
-                then.run();
-              }
-
-              @Override
-              public void onBelowLevel(WriteResult.BelowLevel below) {
-                then.run();
-              }
-
-              @Override
-              public void onUnknown(WriteResult.Unknown unknown) {
-                then.run();
-              }
-            }),
+            new OwnWrite(lane, System.nanoTime(), Long.MAX_VALUE, result -> then.run(), () -> {})),
         lane);
   }
 }

@@ -5,17 +5,16 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.cairn.node.config.NodeConfigLoader;
 import io.cairn.node.metrics.NodeMetrics;
-import io.cairn.node.shard.Engines;
 import io.cairn.node.shard.HeapAccount;
 import io.cairn.node.shard.ReplicaLinks;
 import io.cairn.node.shard.Shards;
+import io.cairn.node.shard.TestEngines;
+import io.cairn.node.shard.TestStores;
 import io.cairn.node.thread.FailStop;
 import io.cairn.peer.v1.FetchSnapshotRequest;
 import io.cairn.peer.v1.PeerGrpc;
 import io.cairn.peer.v1.SnapshotPart;
-import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ProcessId;
-import io.cairn.storage.KeyValueStore;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.Status;
@@ -42,7 +41,7 @@ class SnapshotSourceTest {
         Shards.open(
             List.of(),
             HeapAccount.ofThisProcess(NodeConfigLoader.load(Map.of(), Map.of(), null).config()),
-            new NoEngines(),
+            new TestEngines(Path.of(""), TestStores.UNUSED),
             failStop,
             new NodeMetrics(),
             ReplicaLinks.NONE,
@@ -80,21 +79,5 @@ class SnapshotSourceTest {
         source.send(request, (ServerCallStreamObserver<SnapshotPart>) observer);
       }
     };
-  }
-
-  /** For a node without shards. */
-  private static final class NoEngines implements Engines {
-    @Override
-    public KeyValueStore openStore(int shard) {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public ReplicaLog openLog(int shard) {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public void close() {}
   }
 }

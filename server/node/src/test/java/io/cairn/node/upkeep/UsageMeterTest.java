@@ -3,13 +3,13 @@ package io.cairn.node.upkeep;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.node.shard.TestEngines;
+import io.cairn.node.shard.TestStores;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.replica.Replica;
 import io.cairn.replication.core.replica.ReplicaOptions;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.Start;
-import io.cairn.storage.InMemoryStore;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
@@ -22,7 +22,7 @@ class UsageMeterTest {
   /** No shard is split for such a node to lead, because two shards cost more time than one. */
   @Test
   void aNodeIsBusyIfOtherProcessesUseMostOfItsMachineForAWhile() {
-    UsageMeter meter = new UsageMeter(new TestEngines(directory, new InMemoryStore()), () -> 0.8);
+    UsageMeter meter = new UsageMeter(new TestEngines(directory, TestStores.UNUSED), () -> 0.8);
     meter.measure(List.of(), ClusterMetadata.empty());
     assertThat(meter.usage().busy()).isFalse();
     for (int second = 0; second < 3 * Rate.SECONDS; second++) {
