@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.collect.Lists;
-import com.google.common.io.Closer;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.cairn.backup.files.DirectoryTarget;
 import io.cairn.backup.files.Gap;
@@ -18,12 +17,12 @@ import io.cairn.client.CairnClientBuilder;
 import io.cairn.node.CairnNode;
 import io.cairn.node.TestNodes;
 import io.cairn.node.releases.Recording;
+import io.cairn.replication.core.TestFolders;
+import io.cairn.replication.core.TestPorts;
 import io.cairn.v1.BackupsRequest;
 import io.cairn.v1.UnfinishedRestore;
 import io.grpc.ManagedChannelBuilder;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -32,7 +31,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -166,11 +164,7 @@ class ContinuousBackupTest {
     directory.keepAtLeast(1);
     node.close();
     Path data = folder.resolve("data");
-    try (Stream<Path> files = Files.walk(data)) {
-      for (Path file : files.toList()) {
-        Files.copy(file, folder.resolve("copy").resolve(data.relativize(file)));
-      }
-    }
+    TestFolders.copy(data, folder.resolve("copy"));
     follow.step();
     assertThat(said).anyMatch(line -> line.startsWith("Waiting for the cluster"));
     startOn("data");
@@ -205,17 +199,9 @@ class ContinuousBackupTest {
     }
   }
 
-  private static String threeMembers() throws IOException {
-    try (Closer sockets = Closer.create()) {
-      Object[] ports = new Object[6];
-      for (int i = 0; i < ports.length; i++) {
-        ports[i] =
-            sockets
-                .register(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()))
-                .getLocalPort();
-      }
-      return String.format("1=127.0.0.1:%s/%s,2=127.0.0.1:%s/%s,3=127.0.0.1:%s/%s", ports);
-    }
+  private static String threeMembers() {
+    return String.format(
+        "1=127.0.0.1:%s/%s,2=127.0.0.1:%s/%s,3=127.0.0.1:%s/%s", TestPorts.take(6).toArray());
   }
 
   private CairnNode startMember(int id, String data, int clientPort, String members) {

@@ -4,29 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.cli.TestShell.Result;
 import io.cairn.cli.shell.ExitCode;
+import io.cairn.node.releases.Recording;
 import java.io.IOException;
-import java.nio.file.FileSystem;
-import java.nio.file.FileSystems;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class MigrateCommandTest {
-  private static final Path RECORDING =
-      Path.of("../node/src/test/resources/releases/149962e/hashed.zip");
 
   @TempDir Path folder;
 
   @Test
   void itReportsEachStepAndWhatToDoNext() throws IOException {
-    try (FileSystem zip = FileSystems.newFileSystem(RECORDING);
-        Stream<Path> files = Files.walk(zip.getPath("node-1"))) {
-      for (Path file : files.toList()) {
-        Files.copy(file, folder.resolve(file.toString()));
-      }
-    }
+    Recording.unpack("149962e", "hashed", folder);
     String[] command = {"migrate", "--data-dir", folder + "/node-1", "--to", folder + "/new"};
 
     Result result = new TestShell().run(command);

@@ -1,5 +1,7 @@
 package io.cairn.cli;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.cairn.cli.shell.DataOut;
 import io.cairn.cli.shell.Shell;
 import java.io.ByteArrayInputStream;
@@ -28,6 +30,12 @@ public final class TestShell {
   public record Result(int exitCode, byte[] outBytes, String err) {
     public String out() {
       return new String(outBytes, StandardCharsets.UTF_8);
+    }
+
+    /** Returns the output of a command that must have succeeded. */
+    public String ok() {
+      assertThat(exitCode).as(err).isZero();
+      return out();
     }
   }
 

@@ -17,6 +17,7 @@ import io.cairn.client.InvalidRequestException;
 import io.cairn.client.KeyRange;
 import io.cairn.client.Watch;
 import io.cairn.client.WatchOptions;
+import io.cairn.replication.core.TestFolders;
 import io.cairn.v1.ChangeFeedGrpc;
 import io.cairn.v1.FeedCursor;
 import io.cairn.v1.FeedPlace;
@@ -27,7 +28,6 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,7 +38,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -149,11 +148,7 @@ class ChangeFeedTest extends OwnNodeTest {
     Path original = directory.resolve("original");
     Path backup = directory.resolve("backup");
     TestNodes.start(original).close();
-    try (Stream<Path> files = Files.walk(original)) {
-      for (Path file : files.toList()) {
-        Files.copy(file, backup.resolve(original.relativize(file)));
-      }
-    }
+    TestFolders.copy(original, backup);
     byte[] cursor = {};
     use(TestNodes.start(original));
     try (Changes changes = client.watch(WatchOptions.all())) {

@@ -14,12 +14,10 @@ import io.cairn.client.KeyRange;
 import io.cairn.client.KeyValue;
 import io.cairn.client.ScanOptions;
 import io.cairn.client.VersionedValue;
+import io.cairn.replication.core.TestJvm;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
-import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -28,7 +26,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /** Tests the Java client with a node, over the network and embedded. */
@@ -79,26 +76,10 @@ class ClientOnNodeTest extends OwnNodeTest {
 
   @Test
   void theSampleEndsByItselfAndLosesNothing() throws Exception {
-    List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
-        .filter(argument -> !argument.startsWith("-javaagent"))
-        .forEach(command::add);
-    command.addAll(
-        List.of("-cp", System.getProperty("java.class.path"), "-Dcairn.data.dir=" + directory));
-    command.add(Sample.class.getName());
-    Path output = directory.resolveSibling(directory.getFileName() + "-output.txt");
-    ProcessBuilder builder =
-        new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output.toFile());
-    builder.environment().remove("CAIRN_DATA_DIR");
-    Process process = builder.start();
-    try {
-      assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();
-      assertThat(process.exitValue()).as(Files.readString(output)).isZero();
-    } finally {
-      process.destroyForcibly();
-      Files.delete(output);
-    }
+    ProcessBuilder sample =
+        TestJvm.command(TestJvm.ownFlags("-Dcairn.data.dir=" + directory), Sample.class);
+    sample.environment().remove("CAIRN_DATA_DIR");
+    TestJvm.run(sample, 60).assertSucceeded();
 
     try (DistributedKVStore store = DistributedKVStore.open(directory)) {
       assertThat(store.get("key1")).isNull();

@@ -3,9 +3,9 @@ package io.cairn.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.client.DistributedKVStore;
-import java.nio.file.Files;
+import io.cairn.replication.core.TestJvm;
 import java.nio.file.Path;
-import java.util.concurrent.TimeUnit;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledForJreRange;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,25 +30,8 @@ class JvmRequirementsTest {
   }
 
   private String openWith(String flag) throws Exception {
-    String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-    Path output = folder.resolve("output");
-    Process process =
-        new ProcessBuilder(
-                java,
-                flag,
-                "-cp",
-                System.getProperty("java.class.path"),
-                Program.class.getName(),
-                folder.resolve("data").toString())
-            .redirectErrorStream(true)
-            .redirectOutput(output.toFile())
-            .start();
-    try {
-      assertThat(process.waitFor(120, TimeUnit.SECONDS)).isTrue();
-      return Files.readString(output);
-    } finally {
-      process.destroyForcibly();
-    }
+    String data = folder.resolve("data").toString();
+    return TestJvm.run(TestJvm.command(List.of(flag), Program.class, data), 120).output();
   }
 
   /** Opens a store. */

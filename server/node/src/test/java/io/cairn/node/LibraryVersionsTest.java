@@ -3,16 +3,14 @@ package io.cairn.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.client.DistributedKVStore;
+import io.cairn.replication.core.TestJvm;
 import java.io.File;
 import java.io.InputStream;
-import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 import org.junit.jupiter.api.Tag;
@@ -56,26 +54,10 @@ class LibraryVersionsTest {
       zip.putNextEntry(new ZipEntry("META-INF/maven/" + pom + "/pom.properties"));
       zip.write(("version=" + version).getBytes(StandardCharsets.UTF_8));
     }
-    List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
-        .filter(argument -> !argument.startsWith("-javaagent"))
-        .forEach(command::add);
-    command.addAll(
-        List.of("-cp", jar + File.pathSeparator + System.getProperty("java.class.path")));
-    command.addAll(List.of(Program.class.getName(), folder.resolve("data").toString()));
-    Path output = folder.resolve("output");
-    Process process =
-        new ProcessBuilder(command)
-            .redirectErrorStream(true)
-            .redirectOutput(output.toFile())
-            .start();
-    try {
-      assertThat(process.waitFor(120, TimeUnit.SECONDS)).isTrue();
-      return Files.readString(output);
-    } finally {
-      process.destroyForcibly();
-    }
+    List<String> flags =
+        TestJvm.ownFlags("-cp", jar + File.pathSeparator + System.getProperty("java.class.path"));
+    String data = folder.resolve("data").toString();
+    return TestJvm.run(TestJvm.command(flags, Program.class, data), 120).output();
   }
 
   /** Opens an embedded store. */

@@ -6,12 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.common.collect.Iterables;
-import com.google.common.io.MoreFiles;
-import com.google.common.io.RecursiveDeleteOption;
 import io.cairn.client.CairnClient;
 import io.cairn.client.Codec;
 import io.cairn.client.DistributedKVStore;
 import io.cairn.client.InvalidRequestException;
+import io.cairn.files.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -66,7 +65,7 @@ class MapProperties {
   static void stop() throws IOException {
     store.close();
     node.close();
-    MoreFiles.deleteRecursively(directory, RecursiveDeleteOption.ALLOW_INSECURE);
+    DurableFiles.delete(directory);
   }
 
   enum Method {

@@ -9,18 +9,17 @@ import io.cairn.client.spi.EmbeddedNode;
 import io.cairn.client.spi.EmbeddedNodeProvider;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.data.NodeStartException;
+import io.cairn.replication.core.TestFolders;
 import io.cairn.replication.core.metadata.FeatureLevel;
 import io.cairn.v1.KvGrpc;
 import io.cairn.v1.NodeHealth;
 import io.grpc.ManagedChannel;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.ServiceLoader;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -97,10 +96,10 @@ class NodeLifeTest {
     Files.createDirectory(shard);
     assertRefused(data, "is missing or empty");
     Files.delete(shard);
-    copy(old, shard);
+    TestFolders.copy(old, shard);
     write(data, "new");
     Files.move(shard, newest);
-    copy(old, shard);
+    TestFolders.copy(old, shard);
     assertRefused(data, "is an old copy");
     Files.writeString(shard.resolve("owner"), "a".repeat(32) + "\n");
     assertRefused(data, "belongs to another data directory");
@@ -139,14 +138,6 @@ class NodeLifeTest {
         .isInstanceOf(NodeStartException.class)
         .hasMessageContaining(data.resolve("shards/0").toString())
         .hasMessageContaining(reason);
-  }
-
-  private static void copy(Path from, Path to) throws IOException {
-    try (Stream<Path> all = Files.walk(from)) {
-      for (Path each : all.toList()) {
-        Files.copy(each, to.resolve(from.relativize(each).toString()));
-      }
-    }
   }
 
   @Test

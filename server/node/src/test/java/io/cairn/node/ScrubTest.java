@@ -4,18 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.cairn.client.CairnClient;
-import io.cairn.node.config.NodeConfigLoader;
+import io.cairn.node.releases.Recording;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.upkeep.FileCheck;
+import io.cairn.replication.core.TestFolders;
 import java.io.IOException;
-import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.Random;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,29 +24,25 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(120)
 class ScrubTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   @TempDir Path directory;
 
   private CairnNode start(String every) {
     return CairnNode.start(
-        NodeConfigLoader.load(
-                Map.of(
-                    "data-dir",
-                    directory.toString(),
-                    "listen",
-                    "127.0.0.1:0",
-                    "metrics-listen",
-                    "off",
-                    "storage.scrub-every",
-                    every),
-                Map.of(),
-                null)
-            .config());
+        TestNodes.load(
+            Map.of(
+                "data-dir",
+                directory.toString(),
+                "listen",
+                "127.0.0.1:0",
+                "metrics-listen",
+                "off",
+                "storage.scrub-every",
+                every)));
   }
 
   private static void fill(CairnNode node) {
-    try (CairnClient client = TestNodes.clientOf(node).deadline(PATIENCE).build()) {
+    try (CairnClient client = Recording.client(node)) {
       byte[] value = new byte[200_000];
       new Random(1).nextBytes(value);
       client.put(new byte[] {1}, value);
@@ -82,14 +77,9 @@ class ScrubTest {
   void damageInTheLogIsFoundThoughItsRecordIsInMemory() throws IOException {
     try (CairnNode node = start("1s")) {
       fill(node);
-      Path segment;
-      try (Stream<Path> files = Files.walk(directory.resolve("shards/0/log"))) {
-        segment =
-            files
-                .filter(file -> file.toString().matches(".*/seg[^/]*/[^/]*\\.cq4"))
-                .max(Comparator.naturalOrder())
-                .orElseThrow();
-      }
+      Path segment =
+          Collections.max(
+              TestFolders.files(directory.resolve("shards/0/log"), "seg[^/]*/[^/]*\\.cq4"));
       flip(segment);
       awaitDamage(node, segment);
       assertThat(node.failureOrNull()).isNull();
@@ -119,21 +109,13 @@ class ScrubTest {
   }
 
   private Path largestTable() throws IOException {
-    try (Stream<Path> files = Files.list(directory.resolve("shards/0/store"))) {
-      return files
-          .filter(file -> file.toString().endsWith(".sst"))
-          .max(Comparator.comparingLong(file -> file.toFile().length()))
-          .orElseThrow();
-    }
+    return Collections.max(
+        TestFolders.files(directory.resolve("shards/0/store"), ".*\\.sst"),
+        Comparator.comparingLong(file -> file.toFile().length()));
   }
 
   /** Flips a bit of the large value. */
   private static void flip(Path file) throws IOException {
-    try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "rw")) {
-      bytes.seek(150_000);
-      int old = bytes.read();
-      bytes.seek(150_000);
-      bytes.write(old ^ 1);
-    }
+    TestFolders.flipBit(file, 150_000);
   }
 }

@@ -7,6 +7,7 @@ import io.cairn.files.DurableFiles;
 import io.cairn.node.data.Advice;
 import io.cairn.node.data.NodeStartException;
 import io.cairn.node.shard.Damage;
+import io.cairn.replication.core.TestFolders;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.journal.ChronicleLog;
 import io.cairn.replication.journal.JournalOptions;
@@ -16,7 +17,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -40,9 +40,9 @@ class ShardFilesTest extends OwnNodeTest {
   }
 
   private List<Path> files(String part) throws IOException {
-    try (Stream<Path> all = Files.walk(file(""))) {
-      return all.filter(path -> path.toString().contains(part)).sorted().toList();
-    }
+    return TestFolders.all(file("")).stream()
+        .filter(path -> path.toString().contains(part))
+        .toList();
   }
 
   private void damageRecord(String key) throws IOException {

@@ -9,6 +9,7 @@ import io.cairn.client.CairnClient;
 import io.cairn.client.CairnClientBuilder;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.config.NodeConfigLoader;
+import io.cairn.node.data.DataDirectory;
 import io.cairn.node.tls.TlsFiles;
 import io.cairn.v1.GetRequest;
 import io.cairn.v1.KvGrpc;
@@ -51,7 +52,17 @@ public final class TestNodes {
     flags.put("storage.write-buffer", "4MiB");
     flags.put("storage.write-memory", "8MiB");
     flags.putAll(others);
+    return load(flags);
+  }
+
+  /** The defaults, and these flags. */
+  public static NodeConfig load(Map<String, String> flags) {
     return NodeConfigLoader.load(flags, Map.of(), null).config();
+  }
+
+  /** Opens a data directory with the default settings, without a node. */
+  public static DataDirectory openDirectory(Path path) {
+    return DataDirectory.open(load(Map.of("data-dir", path.toString())));
   }
 
   public static CairnNode start(Path directory) {

@@ -202,10 +202,6 @@ public final class LogRemains {
     return isEndKnown;
   }
 
-  public long startOffset() {
-    return startOffset;
-  }
-
   /** The end of the records that the log is known to have had, readable or not. */
   public long endOffset() {
     return epochEnds.lastEntry().getValue();

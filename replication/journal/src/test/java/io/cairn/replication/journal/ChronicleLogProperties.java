@@ -33,19 +33,8 @@ final class ChronicleLogProperties {
       }
       life.reopen(Life.End.POWER_CUT);
     } finally {
-      deleteTree(directory);
+      DurableFiles.delete(directory);
     }
-  }
-
-  private static void deleteTree(Path directory) throws IOException {
-    for (Path path : DurableFiles.list(directory)) {
-      if (Files.isDirectory(path)) {
-        deleteTree(path);
-      } else {
-        Files.delete(path);
-      }
-    }
-    Files.delete(directory);
   }
 
   private static final class Life implements AutoCloseable {
@@ -188,7 +177,7 @@ final class ChronicleLogProperties {
           // The disk is dead.
         }
         disk.close();
-        deleteTree(directory);
+        DurableFiles.delete(directory);
         directory = next;
         disk = CrashDisk.of(directory);
       } else if (how == End.CLOSE) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.cairn.files.DurableFiles;
 import io.cairn.replication.core.log.ReplicaLog.EpochStart;
 import io.cairn.replication.core.log.ReplicaLog.LogCorruptedException;
 import io.cairn.replication.core.log.ReplicaLog.LogFailedException;
@@ -243,8 +244,8 @@ final class CutsTest {
           goOn(after);
         }
       }
-      TestLogs.delete(directory);
-      TestLogs.delete(left);
+      DurableFiles.delete(directory);
+      DurableFiles.delete(left);
     }
     assertThat(uses).isGreaterThan(atLeast);
   }

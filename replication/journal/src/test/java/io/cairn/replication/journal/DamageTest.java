@@ -54,19 +54,13 @@ final class DamageTest {
     }
     for (Path path : DurableFiles.list(killed)) {
       if (path.getFileName().toString().startsWith(ChronicleLog.PREPARED_PREFIX)) {
-        TestLogs.delete(path);
+        DurableFiles.delete(path);
       }
     }
-    LogInspector.inspect(
-        killed,
-        null,
-        new LogInspector.Visitor() {
-          @Override
-          public void onRecord(LogInspector.RecordFound record) {
-            positions.add(record.position());
-            end = Entry.end(record.position(), Entry.PREFIX_BYTES + record.record().lengthBytes());
-          }
-        });
+    for (LogInspector.RecordFound record : TestLogs.found(killed)) {
+      positions.add(record.position());
+      end = Entry.end(record.position(), Entry.PREFIX_BYTES + record.record().lengthBytes());
+    }
     assertThat(positions).hasSize(RECORDS);
   }
 
@@ -109,7 +103,7 @@ final class DamageTest {
               });
       assertThat(summary.corruptions()).isZero();
     } finally {
-      TestLogs.delete(copy);
+      DurableFiles.delete(copy);
     }
     for (int i = 0; i < found.size(); i++) {
       assertThat(Arrays.equals(found.get(i).bytes(), written.get(i).bytes())).isTrue();
@@ -186,15 +180,7 @@ final class DamageTest {
     }
     Segment segment = log.segments().get(0);
     List<Long> starts = new ArrayList<>();
-    LogInspector.inspect(
-        directory,
-        null,
-        new LogInspector.Visitor() {
-          @Override
-          public void onRecord(LogInspector.RecordFound record) {
-            starts.add(record.position());
-          }
-        });
+    TestLogs.found(directory).forEach(record -> starts.add(record.position()));
     try (FileChannel file = FileChannel.open(segment.file(), StandardOpenOption.WRITE)) {
       Disk.SYSTEM.write(file, segment.file(), ByteBuffer.allocate(4096), starts.get(1));
     }
@@ -232,19 +218,11 @@ final class DamageTest {
   }
 
   private static long positionOf(Path log, long offset) {
-    List<Long> found = new ArrayList<>();
-    LogInspector.inspect(
-        log,
-        null,
-        new LogInspector.Visitor() {
-          @Override
-          public void onRecord(LogInspector.RecordFound record) {
-            if (record.record().baseOffset() == offset) {
-              found.add(record.position());
-            }
-          }
-        });
-    return found.get(0);
+    return TestLogs.found(log).stream()
+        .filter(found -> found.record().baseOffset() == offset)
+        .findFirst()
+        .orElseThrow()
+        .position();
   }
 
   @Test

@@ -2,6 +2,7 @@ package io.cairn.replication.journal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.cairn.replication.core.TestFolders;
 import io.cairn.replication.core.log.ReplicaLog.LogCorruptedException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -83,19 +84,7 @@ final class JournalRecoveryTest {
   }
 
   private void damageGroup(int number) throws IOException {
-    List<Long> positions = new ArrayList<>();
-    LogInspector.inspect(
-        queue,
-        null,
-        new LogInspector.Visitor() {
-          @Override
-          public void onRecord(LogInspector.RecordFound record) {
-            positions.add(record.position());
-          }
-        });
-    byte[] bytes = Files.readAllBytes(fileOf(queue));
-    bytes[(int) (positions.get(number) + 500)] ^= 1;
-    Files.write(fileOf(queue), bytes);
+    TestFolders.flipBit(fileOf(queue), TestLogs.found(queue).get(number).position() + 500);
   }
 
   @Test

@@ -39,15 +39,7 @@ final class RecoveryTest {
       }
       TestLogs.copy(directory, killed);
     }
-    LogInspector.inspect(
-        killed,
-        null,
-        new LogInspector.Visitor() {
-          @Override
-          public void onRecord(LogInspector.RecordFound record) {
-            records.add(record);
-          }
-        });
+    records.addAll(TestLogs.found(killed));
     assertThat(records).hasSize(RECORDS);
   }
 

@@ -93,6 +93,21 @@ final class TestLogs {
     return record;
   }
 
+  /** Returns the records that the inspector finds in the files of a log. */
+  static List<LogInspector.RecordFound> found(Path log) {
+    List<LogInspector.RecordFound> found = new ArrayList<>();
+    LogInspector.inspect(
+        log,
+        null,
+        new LogInspector.Visitor() {
+          @Override
+          public void onRecord(LogInspector.RecordFound record) {
+            found.add(record);
+          }
+        });
+    return found;
+  }
+
   static List<LogRecord> read(ReplicaLog log, long fromOffset) {
     List<LogRecord> records = new ArrayList<>();
     try (ReplicaLog.Reader reader = log.read(fromOffset)) {
@@ -113,16 +128,5 @@ final class TestLogs {
         Files.copy(path, target);
       }
     }
-  }
-
-  static void delete(Path directory) throws IOException {
-    for (Path path : DurableFiles.list(directory)) {
-      if (Files.isDirectory(path)) {
-        delete(path);
-      } else {
-        Files.delete(path);
-      }
-    }
-    Files.delete(directory);
   }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.cairn.files.DurableFiles;
+import io.cairn.replication.core.TestFolders;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import java.io.File;
 import java.io.IOException;
@@ -15,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -155,10 +155,8 @@ class DamagedFilesTest {
 
   private Map<Path, byte[]> files() throws IOException {
     Map<Path, byte[]> files = new TreeMap<>();
-    try (Stream<Path> all = Files.walk(root)) {
-      for (Path file : all.filter(Files::isRegularFile).toList()) {
-        files.put(file, Files.readAllBytes(file));
-      }
+    for (Path file : TestFolders.files(root, ".*")) {
+      files.put(file, Files.readAllBytes(file));
     }
     return files;
   }

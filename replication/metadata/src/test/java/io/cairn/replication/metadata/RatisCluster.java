@@ -2,6 +2,7 @@ package io.cairn.replication.metadata;
 
 import static org.awaitility.Awaitility.await;
 
+import io.cairn.files.DurableFiles;
 import io.cairn.replication.core.AtOnce;
 import io.cairn.replication.core.TestPorts;
 import io.cairn.replication.core.metadata.ChangeResult.Applied;
@@ -15,7 +16,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -115,11 +115,7 @@ final class RatisCluster implements AutoCloseable {
   }
 
   void wipe(int nodeId) throws IOException {
-    try (Stream<Path> files = Files.walk(directory.resolve("n" + nodeId))) {
-      for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(file);
-      }
-    }
+    DurableFiles.delete(directory.resolve("n" + nodeId));
   }
 
   void startAll(int... nodeIds) throws IOException {

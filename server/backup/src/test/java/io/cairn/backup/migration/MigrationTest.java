@@ -10,17 +10,15 @@ import io.cairn.node.TestNodes;
 import io.cairn.node.cluster.TestCluster;
 import io.cairn.node.data.NodeStartException;
 import io.cairn.node.releases.Recording;
+import io.cairn.replication.core.TestFolders;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -61,7 +59,7 @@ class MigrationTest {
   @Test
   void aStandaloneNodeKeepsKeysAndVersionsThoughTheMigrationWasInterrupted() throws IOException {
     Recording old = unpack("hashed");
-    Map<Path, Integer> before = files(old.folder());
+    Map<Path, Long> before = TestFolders.checksums(old.folder());
     assertThatThrownBy(() -> TestNodes.start(old.node(1)))
         .isInstanceOf(NodeStartException.class)
         .hasMessageContaining("cairn migrate --data-dir " + old.node(1) + " --to ");
@@ -76,7 +74,7 @@ class MigrationTest {
     Files.move(target().resolve("unfinished-migration/result/shards"), target().resolve("shards"));
     assertThat(migrate(old.node(1)).keys()).isEqualTo(old.expected().size());
 
-    assertThat(files(old.folder())).isEqualTo(before);
+    assertThat(TestFolders.checksums(old.folder())).isEqualTo(before);
     assertThatThrownBy(() -> migrate(old.node(1))).hasMessageContaining("is not empty");
     try (CairnNode node = TestNodes.start(target(), Map.of("split-keys", "m"));
         CairnClient client = Recording.client(node)) {
@@ -135,7 +133,7 @@ class MigrationTest {
     for (String damaged : List.of("0/store/.*sst", "1/log/seg-2.*cq4")) {
       Recording old =
           Recording.unpack("149962e", "hashed", Files.createTempDirectory(folder, "old"));
-      for (Path file : files(old.node(1)).keySet()) {
+      for (Path file : TestFolders.checksums(old.node(1)).keySet()) {
         if (file.toString().matches(".*/shards/" + damaged)) {
           try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "rw")) {
             bytes.write(new byte[damaged.endsWith("sst") ? 8 : (int) bytes.length()]);
@@ -145,16 +143,5 @@ class MigrationTest {
       assertThatThrownBy(() -> migrate(old.node(1))).as(damaged).isInstanceOf(IOException.class);
       assertThatThrownBy(() -> TestNodes.start(target())).hasMessageContaining("has not finished");
     }
-  }
-
-  /** Returns a hash of each file's content. */
-  private static Map<Path, Integer> files(Path directory) throws IOException {
-    Map<Path, Integer> files = new TreeMap<>();
-    try (Stream<Path> all = Files.walk(directory)) {
-      for (Path file : all.filter(Files::isRegularFile).toList()) {
-        files.put(file, Arrays.hashCode(Files.readAllBytes(file)));
-      }
-    }
-    return files;
   }
 }

@@ -1,5 +1,6 @@
 package io.cairn.backup.stopped;
 
+import static io.cairn.replication.core.TestFolders.files;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -272,15 +273,6 @@ class SalvageDamageTest {
       }
     }
     throw new AssertionError("no file has " + text);
-  }
-
-  private static List<Path> files(Path directory, String pattern) throws IOException {
-    try (Stream<Path> all = Files.walk(directory)) {
-      return all.filter(Files::isRegularFile)
-          .filter(file -> directory.relativize(file).toString().matches(pattern))
-          .sorted()
-          .toList();
-    }
   }
 
   /** Leaves out the segments that an open log prepares in the background. */

@@ -1,7 +1,6 @@
 package io.cairn.backup.year;
 
-import com.google.common.io.MoreFiles;
-import com.google.common.io.RecursiveDeleteOption;
+import io.cairn.files.DurableFiles;
 import io.cairn.node.random.Seeds;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -46,7 +45,7 @@ class OperatorYearProperties {
           failed);
     } finally {
       Files.write(transcript, model.transcript);
-      MoreFiles.deleteRecursively(folder, RecursiveDeleteOption.ALLOW_INSECURE);
+      DurableFiles.delete(folder);
     }
   }
 }

@@ -72,10 +72,6 @@ final class Tally {
     return unknownOutcomes;
   }
 
-  long failed() {
-    return sum(failures) + sum(unknownOutcomes);
-  }
-
   private static long sum(Map<String, Long> counts) {
     return counts.values().stream().mapToLong(Long::longValue).sum();
   }

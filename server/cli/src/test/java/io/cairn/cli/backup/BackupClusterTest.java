@@ -54,7 +54,7 @@ class BackupClusterTest {
       CairnClient client = cluster.client();
       Path first = folder.resolve("first");
       TestRuns.cut(RunWriter.begin(new DirectoryTarget(first), 0), 1, 1, 1);
-      ok(shell.run("restore", first.toString(), "--lower-versions"));
+      shell.run("restore", first.toString(), "--lower-versions").ok();
       Awaitility.await("the split at the ranges of that cut")
           .atMost(Duration.ofMinutes(2))
           .ignoreExceptionsInstanceOf(CairnException.class)
@@ -121,21 +121,18 @@ class BackupClusterTest {
 
   private static void assertRestores(TestShell shell, Path backups, Moment moment) {
     String time = Times.text(moment.cut.timeMillis());
-    ok(
-        shell.run(
-            "restore", backups.toString(), "--to-time", time, "--replace", "--lower-versions"));
+    shell
+        .run("restore", backups.toString(), "--to-time", time, "--replace", "--lower-versions")
+        .ok();
     long[] balances =
-        ok(shell.run("scan", "--timeout=1m"))
+        shell
+            .run("scan", "--timeout=1m")
+            .ok()
             .lines()
             .mapToLong(row -> Long.parseLong(row.substring(2)))
             .toArray();
     assertThat(Arrays.stream(balances).sum()).isZero();
     assertThat(Arrays.stream(balances).filter(balance -> balance > 0).sum())
         .isGreaterThanOrEqualTo(moment.transfers);
-  }
-
-  private static String ok(TestShell.Result result) {
-    assertThat(result.exitCode()).as(result.err()).isZero();
-    return result.out();
   }
 }

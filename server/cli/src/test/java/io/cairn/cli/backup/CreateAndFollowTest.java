@@ -48,10 +48,9 @@ class CreateAndFollowTest {
   }
 
   private String ok(String... args) {
-    TestShell.Result result =
-        shell.run(Stream.concat(Stream.of(args), Stream.of("--timeout=1m")).toArray(String[]::new));
-    assertThat(result.exitCode()).as(result.err()).isZero();
-    return result.out();
+    return shell
+        .run(Stream.concat(Stream.of(args), Stream.of("--timeout=1m")).toArray(String[]::new))
+        .ok();
   }
 
   private List<Run> runs() throws IOException {

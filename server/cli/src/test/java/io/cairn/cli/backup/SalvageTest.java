@@ -5,16 +5,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.HOURS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.common.hash.Hashing;
-import com.google.common.io.MoreFiles;
-import com.google.common.io.RecursiveDeleteOption;
 import io.cairn.cli.TestNode;
 import io.cairn.cli.TestShell;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.client.CairnClient;
 import io.cairn.client.VersionedValue;
+import io.cairn.files.DurableFiles;
 import io.cairn.node.CairnNode;
 import io.cairn.node.TestNodes;
+import io.cairn.replication.core.TestFolders;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.LogRecord;
@@ -29,7 +28,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -64,7 +62,7 @@ class SalvageTest {
         run(node, "put", key, "old");
       }
     }
-    copy(newest, beforeSplit);
+    TestFolders.copy(newest, beforeSplit);
     try (CairnNode node = TestNode.start(newest, SMALL)) {
       run(node, "cluster", "split", "m");
       run(node, "put", "a", "1");
@@ -85,12 +83,12 @@ class SalvageTest {
 
   @Test
   void aDecidedTransactionIsWholeAndNothingInTheDirectoryChanges() throws IOException {
-    Map<Path, String> files = hashes(newest);
+    Map<Path, Long> files = TestFolders.checksums(newest);
 
     assertThat(salvage(newest).exitCode()).isZero();
 
     assertThat(salvaged()).isEqualTo(WHOLE);
-    assertThat(hashes(newest)).isEqualTo(files);
+    assertThat(TestFolders.checksums(newest)).isEqualTo(files);
   }
 
   @Test
@@ -101,8 +99,8 @@ class SalvageTest {
 
   @Test
   void aMissingRangeAndItsTransactionsAreNamed() throws IOException {
-    Path part = copy(newest, own.resolve("part"));
-    MoreFiles.deleteRecursively(part.resolve("shards/0"), RecursiveDeleteOption.ALLOW_INSECURE);
+    Path part = TestFolders.copy(newest, own.resolve("part"));
+    DurableFiles.delete(part.resolve("shards/0"));
 
     TestShell.Result result = salvage(part);
 
@@ -116,7 +114,7 @@ class SalvageTest {
 
   @Test
   void anotherReplicaStandsInForADamagedOne() throws IOException {
-    Path damaged = copy(newest, own.resolve("damaged"));
+    Path damaged = TestFolders.copy(newest, own.resolve("damaged"));
     try (Stream<Path> files = Files.list(damaged.resolve("shards/1/store"))) {
       for (Path table : files.filter(file -> file.toString().endsWith(".sst")).toList()) {
         Files.write(table, new byte[(int) Files.size(table)]);
@@ -170,9 +168,7 @@ class SalvageTest {
   }
 
   private static String run(CairnNode node, String... arguments) {
-    TestShell.Result result = TestNode.shell(node).run(arguments);
-    assertThat(result.exitCode()).as(result.err()).isZero();
-    return result.out();
+    return TestNode.shell(node).run(arguments).ok();
   }
 
   private static void append(int shard, byte[]... operations) {
@@ -198,24 +194,5 @@ class SalvageTest {
 
   private static byte[] put(String key, String value) {
     return Operation.put(key(key), key(value), 0, 0);
-  }
-
-  private static Path copy(Path from, Path to) throws IOException {
-    try (Stream<Path> all = Files.walk(from)) {
-      for (Path path : all.toList()) {
-        Files.copy(path, to.resolve(from.relativize(path)));
-      }
-    }
-    return to;
-  }
-
-  private static Map<Path, String> hashes(Path directory) throws IOException {
-    Map<Path, String> hashes = new TreeMap<>();
-    try (Stream<Path> all = Files.walk(directory)) {
-      for (Path file : all.filter(Files::isRegularFile).toList()) {
-        hashes.put(file, MoreFiles.asByteSource(file).hash(Hashing.crc32c()).toString());
-      }
-    }
-    return hashes;
   }
 }

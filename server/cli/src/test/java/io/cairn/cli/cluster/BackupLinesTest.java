@@ -12,10 +12,6 @@ import io.cairn.node.config.NodeConfigLoader;
 import io.cairn.v1.BackupsRequest;
 import io.cairn.v1.LastCut;
 import io.cairn.v1.UnfinishedRestore;
-import java.io.IOException;
-import java.io.InputStream;
-import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -26,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 class BackupLinesTest {
 
   @Test
-  void theNotesAreShownUntilTheyAreDismissed(@TempDir Path data) throws IOException {
+  void theNotesAreShownUntilTheyAreDismissed(@TempDir Path data) throws Exception {
     Map<String, String> flags =
         Map.of(
             "data-dir", data.toString(), "listen", "127.0.0.1:0", "metrics-listen", "127.0.0.1:0");
@@ -50,7 +46,7 @@ class BackupLinesTest {
       }
       assertThat(ClusterReport.json(ClusterView.askWith(client.describe(), address -> client)))
           .contains("backupAgeMillis", "restore is unfinished");
-      assertThat(metrics(node))
+      assertThat(TestNodes.http(node, "/metrics").body())
           .contains("\ncairn_backup_overdue 1", "\ncairn_restores_unfinished 1");
 
       assertThat(run(node, "backup dismiss restore --prefix a").err()).contains("1 before, 1 now");
@@ -58,21 +54,12 @@ class BackupLinesTest {
       assertThat(run(node, "backup dismiss cut --prefix a").exitCode()).isEqualTo(ExitCode.USAGE);
       assertThat(run(node, "backup dismiss cut").exitCode()).isZero();
       assertThat(run(node, "cluster status").out()).doesNotContain("backup", "restore");
-      assertThat(metrics(node))
+      assertThat(TestNodes.http(node, "/metrics").body())
           .contains("\ncairn_backup_age_seconds NaN", "\ncairn_restores_unfinished 0");
     }
   }
 
   private static TestShell.Result run(CairnNode node, String command) {
     return TestNode.shell(node).run((command + " --timeout=1m").split(" ", -1));
-  }
-
-  private static String metrics(CairnNode node) throws IOException {
-    try (InputStream in =
-        URI.create("http://127.0.0.1:" + node.ports().metrics() + "/metrics")
-            .toURL()
-            .openStream()) {
-      return new String(in.readAllBytes(), StandardCharsets.UTF_8);
-    }
   }
 }

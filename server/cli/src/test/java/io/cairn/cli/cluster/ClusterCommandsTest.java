@@ -6,17 +6,21 @@ import static org.awaitility.Awaitility.await;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.cairn.cli.TestNode;
+import io.cairn.cli.TestShell;
 import io.cairn.cli.TestShell.Result;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.client.CairnClient;
-import io.cairn.node.CairnNode;
 import io.cairn.node.TestNodes;
+import io.cairn.node.cluster.TestCluster;
+import io.cairn.replication.core.TestPorts;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.StoreBatch;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterAll;
@@ -32,14 +36,15 @@ import org.junit.jupiter.api.io.TempDir;
 class ClusterCommandsTest {
 
   @TempDir static Path directory;
-  private static TestMembers members;
+  private static TestCluster members;
 
   @BeforeAll
   static void startNodes() throws IOException {
-    members = new TestMembers(directory);
+    members = TestCluster.started(directory, 3, Map.of("split-keys", "m"));
+    await().until(() -> run("status").exitCode() == ExitCode.OK);
     // Set before node 4 starts, which would otherwise be given replicas at once.
     assertThat(ok("set", "placement-hold", "on")).contains("move only by command");
-    members.start(4);
+    members.startNew(4);
     await().atMost(Duration.ofSeconds(30)).until(() -> run("status").out().contains("\n  4 "));
   }
 
@@ -49,17 +54,19 @@ class ClusterCommandsTest {
   }
 
   /** Runs {@code cairn cluster} with these arguments. */
+  private static TestShell shell() {
+    return TestNode.shell(members.node(1));
+  }
+
   private static Result run(String... args) {
     String[] all = new String[args.length + 1];
     all[0] = "cluster";
     System.arraycopy(args, 0, all, 1, args.length);
-    return members.shell().run(all);
+    return shell().run(all);
   }
 
   private static String ok(String... args) {
-    Result result = run(args);
-    assertThat(result.exitCode()).as(result.err()).isZero();
-    return result.out();
+    return run(args).ok();
   }
 
   private static void awaitHealthy() {
@@ -93,7 +100,7 @@ class ClusterCommandsTest {
     assertThat(ok("describe")).startsWith("All is well.\n");
     assertThat(ok("status", "-o", "json")).contains("\"verdict\":\"WELL\"", "\"problems\":[]");
 
-    String one = members.shell().run("status").out();
+    String one = shell().run("status").out();
     assertThat(one).containsPattern("shard +role +leader +in sync +epoch");
     assertThat(one).containsAnyOf("LEADER", "FOLLOWER");
   }
@@ -145,13 +152,13 @@ class ClusterCommandsTest {
     Result differing = run("verify", "--shards", "1");
     assertThat(differing.exitCode()).isEqualTo(ExitCode.UNHEALTHY);
     assertThat(differing.out()).contains("DIFFER", "`cairn cluster remove " + odd + " --shards 1`");
-    assertThat(members.shell().run("delete", "zz").exitCode()).isZero();
+    assertThat(shell().run("delete", "zz").exitCode()).isZero();
   }
 
   @Test
   void aNodeIsAddedAndRemovedWhileOthersServe() {
     awaitHealthy();
-    assertThat(members.shell().run("put", "greeting", "hello").exitCode()).isZero();
+    assertThat(shell().run("put", "greeting", "hello").exitCode()).isZero();
 
     assertThat(ok("add", "4"))
         .containsPattern("Shard 0: nodes .*4.* hold it instead of ")
@@ -269,13 +276,16 @@ class ClusterCommandsTest {
 
   @Test
   void aNodeThatIsGoneIsForgotten() {
-    CairnNode fifth = members.start(5);
+    List<Integer> ports = TestPorts.take(2);
+    members.start(
+        5,
+        Map.of("listen", "127.0.0.1:" + ports.get(0), "peer-listen", "127.0.0.1:" + ports.get(1)));
     await().atMost(Duration.ofSeconds(30)).until(() -> run("status").out().contains("\n  5 "));
     awaitHealthy();
     Result running = run("forget", "5");
     assertThat(running.exitCode()).isEqualTo(ExitCode.FAILED);
     assertThat(running.err()).contains("node 5 is running");
-    fifth.close();
+    members.stop(5);
     await()
         .atMost(Duration.ofSeconds(30))
         .until(() -> run("status").out().contains("Node 5 is not alive."));

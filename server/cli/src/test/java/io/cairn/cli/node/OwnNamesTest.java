@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.cairn.cli.Main;
+import io.cairn.replication.core.TestJvm;
 import io.cairn.replication.core.TestPorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,15 +23,14 @@ class OwnNamesTest {
     Path log = folder.resolve("log");
     List<Integer> ports = TestPorts.take(2);
     Process node =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
-                "--add-opens=java.base/java.lang.reflect=ALL-UNNAMED",
-                "--add-exports=java.base/sun.nio.ch=ALL-UNNAMED",
-                "-Djava.io.tmpdir=" + folder,
-                "-Djdk.net.hosts.file=" + hosts,
-                "--class-path=" + System.getProperty("java.class.path"),
-                Main.class.getName(),
+        TestJvm.command(
+                List.of(
+                    "-XX:TieredStopAtLevel=1",
+                    "--add-opens=java.base/java.lang.reflect=ALL-UNNAMED",
+                    "--add-exports=java.base/sun.nio.ch=ALL-UNNAMED",
+                    "-Djava.io.tmpdir=" + folder,
+                    "-Djdk.net.hosts.file=" + hosts),
+                Main.class,
                 "start",
                 "--data-dir=" + folder.resolve("data"),
                 "--listen=late.test:0",
@@ -39,7 +39,6 @@ class OwnNamesTest {
                 "--node-id=1",
                 "--cluster.name=test",
                 "--cluster.members=1=late.test:" + ports.get(0) + "/" + ports.get(1))
-            .redirectErrorStream(true)
             .redirectOutput(log.toFile())
             .start();
     try {

@@ -2,8 +2,9 @@ package io.cairn.cli.shell;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.cairn.replication.core.TestJvm;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class LineEndsTest {
@@ -16,12 +17,8 @@ class LineEndsTest {
   @Test
   void theLineEndOfWindowsIsNotEscapedButALoneReturnIs() throws Exception {
     Process java =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Dline.separator=\r\n",
-                "-cp",
-                System.getProperty("java.class.path"),
-                Message.class.getName())
+        TestJvm.command(List.of("-Dline.separator=\r\n"), Message.class)
+            .redirectErrorStream(false)
             .start();
     assertThat(new String(java.getErrorStream().readAllBytes(), StandardCharsets.UTF_8))
         .endsWith("one\ntwo\\x0dthree\n");

@@ -7,11 +7,9 @@ import io.cairn.cli.TestShell;
 import io.cairn.cli.TestShell.Result;
 import io.cairn.node.CairnNode;
 import io.cairn.node.TestNodes;
-import java.io.InputStream;
+import io.cairn.node.tls.TestCertificate;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.KeyStore;
-import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,15 +21,15 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs commands on a node with TLS that accepts only clients with a certificate. */
 class TlsTest {
 
-  private static final char[] PASSWORD = "changeit".toCharArray();
-
   @TempDir static Path folder;
   private static CairnNode node;
 
   @BeforeAll
   static void startNode() throws Exception {
-    makeCertificate("node");
-    makeCertificate("client");
+    for (String name : List.of("node", "client")) {
+      TestCertificate.selfSigned(name)
+          .writeTo(folder.resolve(name + ".crt"), folder.resolve(name + ".key"));
+    }
     node =
         TestNode.start(
             folder.resolve("data"),
@@ -48,46 +46,6 @@ class TlsTest {
 
   private static String file(String name) {
     return folder.resolve(name).toString();
-  }
-
-  /** Makes a self-signed certificate with the JDK's keytool. It is its own authority. */
-  private static void makeCertificate(String name) throws Exception {
-    Path store = folder.resolve(name + ".p12");
-    Process keytool =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
-                "-genkeypair",
-                "-alias",
-                name,
-                "-keyalg",
-                "EC",
-                "-dname",
-                "CN=" + name,
-                "-ext",
-                "san=ip:127.0.0.1",
-                "-storetype",
-                "PKCS12",
-                "-keystore",
-                store.toString(),
-                "-storepass",
-                new String(PASSWORD))
-            .redirectErrorStream(true)
-            .start();
-    List<String> output = keytool.inputReader().lines().toList();
-    assertThat(keytool.waitFor()).as("%s", output).isZero();
-    KeyStore keys = KeyStore.getInstance("PKCS12");
-    try (InputStream in = Files.newInputStream(store)) {
-      keys.load(in, PASSWORD);
-    }
-    writePem(name + ".crt", "CERTIFICATE", keys.getCertificate(name).getEncoded());
-    writePem(name + ".key", "PRIVATE KEY", keys.getKey(name, PASSWORD).getEncoded());
-  }
-
-  private static void writePem(String name, String type, byte[] bytes) throws Exception {
-    Files.writeString(
-        folder.resolve(name),
-        "-----BEGIN %s-----\n%s\n-----END %s-----\n"
-            .formatted(type, Base64.getMimeEncoder().encodeToString(bytes), type));
   }
 
   private static Result run(Map<String, String> environment, String... args) {

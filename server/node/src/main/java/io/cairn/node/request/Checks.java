@@ -407,16 +407,6 @@ public final class Checks {
                 Integer.toString(limits.maxKeysPerRequest())));
   }
 
-  /** Returns what a client has seen of a shard; the default instance if it sent nothing for it. */
-  public static Seen seen(List<Seen> all, int shard) {
-    for (Seen seen : all) {
-      if (seen.getShard() == shard) {
-        return seen;
-      }
-    }
-    return Seen.getDefaultInstance();
-  }
-
   private @Nullable FailureStatus writeConsistency(Consistency consistency) {
     return consistency == Consistency.CONSISTENCY_SESSION
         ? FailureStatus.ofRead(

@@ -68,10 +68,6 @@ public final class ReplyLane {
     return isCurrent.getAsBoolean();
   }
 
-  public Executor executor() {
-    return executor;
-  }
-
   /** Hands a proposal or a read barrier to a shard's replica. */
   void submit(Shard shard, Object item) {
     if (!isCurrent()) {

@@ -96,10 +96,6 @@ public abstract class Worker<T> {
     }
   }
 
-  public final boolean isStopping() {
-    return stopping;
-  }
-
   /** Adds an item. Any thread may do so, and calls {@link #wake} after the last one. */
   public final void put(T item) {
     queue.add(item);

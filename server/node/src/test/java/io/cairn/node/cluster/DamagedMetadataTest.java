@@ -8,13 +8,13 @@ import io.cairn.files.DurableFiles;
 import io.cairn.node.CairnNode;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.config.NodeConfigLoader;
+import io.cairn.replication.core.TestFolders;
 import io.cairn.v1.Consistency;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -45,11 +45,8 @@ class DamagedMetadataTest {
 
       cluster.stop(2);
       Path quorum = cluster.dataDirectory(2).resolve("metadata-quorum");
-      try (Stream<Path> files = Files.walk(quorum)) {
-        for (Path file :
-            files.filter(f -> f.toFile().getName().matches("(log_|snapshot).*")).toList()) {
-          Files.writeString(file, "rot");
-        }
+      for (Path file : TestFolders.files(quorum, "(.*/)?(log_|snapshot)[^/]*")) {
+        Files.writeString(file, "rot");
       }
       cluster.start(2);
       awaitHealed(cluster, 2);

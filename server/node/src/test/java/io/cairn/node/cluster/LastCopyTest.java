@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.cairn.files.DurableFiles;
 import io.cairn.node.shard.CommitMarks;
+import io.cairn.replication.core.TestFolders;
 import io.cairn.replication.core.metadata.ChangeSetting;
 import io.cairn.replication.core.metadata.ClusterSetting;
 import io.cairn.replication.core.metadata.ReplicaChange;
@@ -15,7 +16,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -235,10 +235,8 @@ class LastCopyTest {
                     .singleElement()
                     .asString()
                     .contains("cairn backup salvage", "--data-dir " + folder));
-    try (Stream<Path> files = Files.walk(folder)) {
-      assertThat(files.filter(file -> file.toString().endsWith(".cq4")))
-          .anySatisfy(file -> assertThat(file).content(ISO_8859_1).contains(LATE));
-    }
+    assertThat(TestFolders.files(folder, ".*\\.cq4"))
+        .anySatisfy(file -> assertThat(file).content(ISO_8859_1).contains(LATE));
     return folder;
   }
 

@@ -13,12 +13,13 @@ import io.cairn.client.CloseableIterator;
 import io.cairn.client.KeyRange;
 import io.cairn.client.KeyValue;
 import io.cairn.client.ScanOptions;
+import io.cairn.files.DurableFiles;
 import io.cairn.node.shard.Shard;
+import io.cairn.replication.core.TestFolders;
 import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.replication.core.metadata.IsrMember;
 import io.cairn.storage.KeyValueStore;
 import java.io.IOException;
-import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -26,7 +27,6 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -190,23 +190,16 @@ class RepairTest {
 
   /** Flips a bit in each table file that has the keys. A compaction may have left a second one. */
   private void damageTables(int node, int number) throws IOException {
-    try (Stream<Path> files =
-        Files.list(cluster.dataDirectory(node).resolve("shards/" + number + "/store"))) {
-      for (Path file : files.toList()) {
-        if (file.toString().endsWith(".sst") && file.toFile().length() > 100L * KEYS) {
-          flip(file);
-        }
+    for (Path file :
+        DurableFiles.list(cluster.dataDirectory(node).resolve("shards/" + number + "/store"))) {
+      if (file.toString().endsWith(".sst") && file.toFile().length() > 100L * KEYS) {
+        flip(file);
       }
     }
   }
 
   private static void flip(Path file) throws IOException {
-    try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "rw")) {
-      bytes.seek(bytes.length() / 3);
-      int old = bytes.read();
-      bytes.seek(bytes.length() / 3);
-      bytes.write(old ^ 1);
-    }
+    TestFolders.flipBit(file, Files.size(file) / 3);
   }
 
   private Shard shard(int node) {

@@ -3,7 +3,7 @@ package io.cairn.node.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.node.CairnNode;
-import io.cairn.node.config.NodeConfigLoader;
+import io.cairn.node.TestNodes;
 import io.cairn.v1.Consistency;
 import java.nio.file.Path;
 import java.util.Map;
@@ -47,27 +47,8 @@ class ShardCountTest {
   }
 
   private void putAllOnANodeByItself() {
-    Map<String, String> flags =
-        Map.of(
-            "data-dir",
-            directory.resolve("node-1").toString(),
-            "listen",
-            "127.0.0.1:0",
-            "metrics-listen",
-            "off",
-            "split-keys",
-            "key-1,key-2,key-3",
-            "log.segment-size",
-            "4MiB",
-            "log.max-record",
-            "1MiB",
-            "limits.max-value",
-            "512KiB",
-            "limits.max-unapplied",
-            "4MiB",
-            "log.disk-reserve",
-            "16MiB");
-    try (CairnNode alone = CairnNode.start(NodeConfigLoader.load(flags, Map.of(), null).config())) {
+    try (CairnNode alone =
+        TestNodes.start(directory.resolve("node-1"), Map.of("split-keys", "key-1,key-2,key-3"))) {
       for (int i = 0; i < KEYS; i++) {
         TestCalls.put(alone, "key-" + i, "value-" + i);
       }

@@ -12,6 +12,7 @@ import io.cairn.node.config.NodeConfigLoader;
 import io.cairn.node.quorum.FoundingFile;
 import io.cairn.node.shard.Shard;
 import io.cairn.replication.core.AtOnce;
+import io.cairn.replication.core.TestFolders;
 import io.cairn.replication.core.TestPorts;
 import io.cairn.replication.core.Utf8;
 import io.cairn.replication.core.log.ReplicaLog;
@@ -49,7 +50,6 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** Several nodes in this process, on free loopback ports. */
 public final class TestCluster implements AutoCloseable {
@@ -147,7 +147,7 @@ public final class TestCluster implements AutoCloseable {
   }
 
   /** Starts a node outside the metadata quorum. */
-  CairnNode startNew(int nodeId) {
+  public CairnNode startNew(int nodeId) {
     return start(nodeId, "peer-listen", newPeerAddress());
   }
 
@@ -213,11 +213,8 @@ public final class TestCluster implements AutoCloseable {
 
   /** Removes the vote of a member of the quorum, as a full disk may do. */
   void loseVote(int nodeId) throws IOException {
-    try (Stream<Path> files =
-        Files.walk(directory.resolve("node-" + nodeId + "/metadata-quorum"))) {
-      Path meta = files.filter(path -> path.endsWith("raft-meta")).findFirst().orElseThrow();
-      Files.write(meta, new byte[0]);
-    }
+    Path quorum = dataDirectory(nodeId).resolve("metadata-quorum");
+    Files.write(TestFolders.files(quorum, ".*/raft-meta").get(0), new byte[0]);
   }
 
   /**

@@ -4,7 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.cairn.files.DurableFiles;
-import io.cairn.node.config.NodeConfigLoader;
+import io.cairn.node.TestNodes;
+import io.cairn.replication.core.TestFolders;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.log.ReplicaLog.EpochStart;
 import io.cairn.replication.core.record.LogRecord;
@@ -22,7 +23,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -50,10 +50,7 @@ class DamagedReplicaTest {
 
   @BeforeEach
   void write() {
-    directory =
-        DataDirectory.open(
-            NodeConfigLoader.load(Map.of("data-dir", temporary + "/data"), Map.of(), null)
-                .config());
+    directory = TestNodes.openDirectory(temporary.resolve("data"));
     directory.checkShard(0);
     folder = directory.shards().folder(0);
     fill();
@@ -100,11 +97,9 @@ class DamagedReplicaTest {
         "log/manifest.*|log/.*cq4|store"
       })
   void onlyASuccessorThatLacksWritesMakesTheFilesStay(String lost) throws IOException {
-    try (Stream<Path> files = Files.walk(folder)) {
-      for (Path file : files.toList()) {
-        if (folder.relativize(file).toString().replace('\\', '/').matches(lost)) {
-          DurableFiles.delete(file);
-        }
+    for (Path file : TestFolders.all(folder)) {
+      if (folder.relativize(file).toString().replace('\\', '/').matches(lost)) {
+        DurableFiles.delete(file);
       }
     }
     assertThat(problemsAfter(WHOLE)).isEmpty();

@@ -9,6 +9,7 @@ import ch.qos.logback.core.read.ListAppender;
 import io.cairn.files.CheckedText;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.config.NodeConfigLoader;
+import io.cairn.replication.core.TestJvm;
 import java.io.File;
 import java.io.IOException;
 import java.lang.reflect.Method;
@@ -20,7 +21,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
@@ -197,17 +197,8 @@ class DataDirectoryTest {
   }
 
   private int exitCodeOfAnotherProcess() throws Exception {
-    Process process =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-cp",
-                System.getProperty("java.class.path"),
-                Opener.class.getName(),
-                temporary.resolve("data").toString())
-            .inheritIO()
-            .start();
-    assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();
-    return process.exitValue();
+    String data = temporary.resolve("data").toString();
+    return TestJvm.run(TestJvm.command(List.of(), Opener.class, data), 60).exitCode();
   }
 
   /** Opens a data directory in its own process. */

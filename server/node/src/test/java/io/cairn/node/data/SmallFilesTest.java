@@ -5,13 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.cairn.files.CheckedText;
 import io.cairn.files.DurableFiles;
-import io.cairn.node.config.NodeConfigLoader;
+import io.cairn.node.TestNodes;
 import io.cairn.replication.core.metadata.ProcessId;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -22,9 +21,7 @@ class SmallFilesTest {
   @TempDir Path data;
 
   private DataDirectory open() {
-    DataDirectory directory =
-        DataDirectory.open(
-            NodeConfigLoader.load(Map.of("data-dir", data.toString()), Map.of(), null).config());
+    DataDirectory directory = TestNodes.openDirectory(data);
     directory.shardNumbers().forEach(directory::checkShard);
     directory.noteStart();
     return directory;

@@ -2,7 +2,7 @@ package io.cairn.node.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.cairn.node.config.NodeConfigLoader;
+import io.cairn.node.TestNodes;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.peer.v1.PeerGrpc;
 import io.cairn.peer.v1.SeatAnswer;
@@ -16,7 +16,6 @@ import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.Map;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -70,9 +69,7 @@ class StrangerCheckTest {
   }
 
   private DataDirectory open(String name, String kind) throws IOException {
-    Map<String, String> flags = Map.of("data-dir", directory.resolve(name).toString());
-    DataDirectory opened =
-        DataDirectory.open(NodeConfigLoader.load(flags, Map.of(), null).config());
+    DataDirectory opened = TestNodes.openDirectory(directory.resolve(name));
     opened.noteRandomId(kind.length() == 1 ? kind.repeat(32) : "");
     return opened;
   }

@@ -3,9 +3,9 @@ package io.cairn.node.quorum;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import io.cairn.node.TestNodes;
 import io.cairn.node.config.Address;
 import io.cairn.node.config.NodeConfig;
-import io.cairn.node.config.NodeConfigLoader;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.peer.HastyTimer;
 import io.cairn.node.thread.FailStop;
@@ -21,7 +21,6 @@ import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import org.junit.jupiter.api.Test;
@@ -72,7 +71,7 @@ class MetadataClientTest {
     Server member =
         serve(run + "member:1", Runnable::run, observer -> observer.onNext(version(CONTROLLER)));
     ScheduledExecutorService timer = new HastyTimer();
-    try (DataDirectory directory = directory(temporary);
+    try (DataDirectory directory = TestNodes.openDirectory(temporary.resolve("data"));
         MetadataClient client =
             new MetadataClient(
                 directory,
@@ -110,10 +109,5 @@ class MetadataClientTest {
 
   private static NodeConfig.Member member(int nodeId, String host) {
     return new NodeConfig.Member(nodeId, new Address(host, 1), 2);
-  }
-
-  private static DataDirectory directory(Path path) {
-    return DataDirectory.open(
-        NodeConfigLoader.load(Map.of("data-dir", path + "/data"), Map.of(), null).config());
   }
 }

@@ -3,9 +3,9 @@ package io.cairn.node.quorum;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.cairn.node.TestNodes;
 import io.cairn.node.config.Address;
 import io.cairn.node.config.NodeConfig;
-import io.cairn.node.config.NodeConfigLoader;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.peer.PeerCodec;
 import io.cairn.node.thread.FailStop;
@@ -60,8 +60,7 @@ class QuorumFoundingTest {
 
   @BeforeEach
   void startTheOther() throws IOException {
-    Map<String, String> flags = Map.of("data-dir", directory.resolve("data").toString());
-    data = DataDirectory.open(NodeConfigLoader.load(flags, Map.of(), null).config());
+    data = TestNodes.openDirectory(directory.resolve("data"));
     other =
         InProcessServerBuilder.forName(otherName)
             .addService(

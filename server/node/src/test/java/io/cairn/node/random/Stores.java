@@ -1,7 +1,6 @@
 package io.cairn.node.random;
 
-import com.google.common.io.MoreFiles;
-import com.google.common.io.RecursiveDeleteOption;
+import io.cairn.files.DurableFiles;
 import io.cairn.node.CairnNode;
 import io.cairn.node.TestNodes;
 import io.cairn.node.cluster.TestCluster;
@@ -62,6 +61,6 @@ final class Stores {
   }
 
   private static void delete(Path folder) throws IOException {
-    MoreFiles.deleteRecursively(folder, RecursiveDeleteOption.ALLOW_INSECURE);
+    DurableFiles.delete(folder);
   }
 }

@@ -3,7 +3,7 @@ package io.cairn.node.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.cairn.node.config.NodeConfigLoader;
+import io.cairn.node.TestNodes;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.snapshot.ReceivedSnapshot.Position;
 import io.cairn.replication.core.log.ReplicaLog;
@@ -14,7 +14,6 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -74,10 +73,7 @@ class ReceivedSnapshotTest {
   }
 
   private DataDirectory directory() {
-    DataDirectory directory =
-        DataDirectory.open(
-            NodeConfigLoader.load(Map.of("data-dir", temporary + "/data"), Map.of(), null)
-                .config());
+    DataDirectory directory = TestNodes.openDirectory(temporary.resolve("data"));
     directory.checkShard(0);
     return directory;
   }

@@ -3,7 +3,7 @@ package io.cairn.node.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.cairn.node.config.NodeConfigLoader;
+import io.cairn.node.TestNodes;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.thread.FailStop;
 import io.cairn.peer.v1.FetchSnapshotRequest;
@@ -33,7 +33,6 @@ import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -56,7 +55,7 @@ class SnapshotFetcherTest {
   @Test
   void aShardIsOpenedWhenItsDiskHasSpaceAgain() throws IOException {
     try (SoleMetadata quorum = ledByTheOther();
-        DataDirectory directory = directory();
+        DataDirectory directory = TestNodes.openDirectory(temporary.resolve("data"));
         SnapshotFetcher fetcher = fetcher(directory, nodeId -> null, quorum, 1_000)) {
       opensOnAFullDisk.set(1);
       fetcher.fetch(7); // the cluster has no shard 7, so nothing is copied
@@ -70,7 +69,7 @@ class SnapshotFetcherTest {
   @Test
   void whoIsForcedToLeadKeepsWhatItHas() throws IOException {
     try (SoleMetadata quorum = ledByTheOther();
-        DataDirectory directory = directory();
+        DataDirectory directory = TestNodes.openDirectory(temporary.resolve("data"));
         SnapshotFetcher fetcher = fetcher(directory, nodeId -> null, quorum, 1_000)) {
       fetcher.fetch(0);
       agree(quorum, new Failed(2, OTHER_STORE, 1, List.of()));
@@ -103,7 +102,7 @@ class SnapshotFetcherTest {
     String name = InProcessServerBuilder.generateName();
     Server server = InProcessServerBuilder.forName(name).addService(source).build().start();
     try (SoleMetadata quorum = ledByTheOther();
-        DataDirectory directory = directory();
+        DataDirectory directory = TestNodes.openDirectory(temporary.resolve("data"));
         SnapshotFetcher fetcher =
             fetcher(
                 directory,
@@ -171,10 +170,5 @@ class SnapshotFetcherTest {
 
   private static void agree(SoleMetadata quorum, MetadataChange change) {
     assertThat(quorum.propose(change).join()).isInstanceOf(ChangeResult.Applied.class);
-  }
-
-  private DataDirectory directory() {
-    return DataDirectory.open(
-        NodeConfigLoader.load(Map.of("data-dir", temporary + "/data"), Map.of(), null).config());
   }
 }

@@ -3,23 +3,20 @@ package io.cairn.node.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.common.io.MoreFiles;
-import com.google.common.io.RecursiveDeleteOption;
+import io.cairn.files.DurableFiles;
 import io.cairn.peer.v1.SnapshotChunk;
 import io.cairn.peer.v1.SnapshotEnd;
 import io.cairn.peer.v1.SnapshotHeader;
 import io.cairn.peer.v1.SnapshotPart;
+import io.cairn.replication.core.TestFolders;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
-import java.util.TreeMap;
-import java.util.stream.Stream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
@@ -51,12 +48,12 @@ class SnapshotTransferProperties {
           receive(snapshot, parts.subList(0, arrive), whole);
         }
       }
-      assertThat(contents(root.resolve("received/store")))
-          .containsExactlyEntriesOf(contents(source));
+      assertThat(TestFolders.checksums(root.resolve("received/store")))
+          .containsExactlyEntriesOf(TestFolders.checksums(source));
       assertThat(root.resolve("received/complete")).exists();
       assertThat(sent).isPositive();
     } finally {
-      delete(root);
+      DurableFiles.delete(root);
     }
   }
 
@@ -72,10 +69,10 @@ class SnapshotTransferProperties {
         receive(snapshot, parts.subList(0, 3), false);
         receive(snapshot, parts("another", root.resolve("second"), second, null), true);
       }
-      assertThat(contents(root.resolve("received/store")))
-          .containsExactlyEntriesOf(contents(root.resolve("second")));
+      assertThat(TestFolders.checksums(root.resolve("received/store")))
+          .containsExactlyEntriesOf(TestFolders.checksums(root.resolve("second")));
     } finally {
-      delete(root);
+      DurableFiles.delete(root);
     }
   }
 
@@ -109,10 +106,10 @@ class SnapshotTransferProperties {
           receive(snapshot, parts.subList(0, arrive), whole);
         }
       }
-      assertThat(contents(root.resolve("received/store")))
-          .containsExactlyEntriesOf(contents(source));
+      assertThat(TestFolders.checksums(root.resolve("received/store")))
+          .containsExactlyEntriesOf(TestFolders.checksums(source));
     } finally {
-      delete(root);
+      DurableFiles.delete(root);
     }
   }
 
@@ -126,7 +123,7 @@ class SnapshotTransferProperties {
       assertThat(SnapshotChunks.restOrNull(source, files, Map.of(), files.get(0), 11)).isNull();
       assertThat(SnapshotChunks.restOrNull(source, files, Map.of(), files.get(0), -1)).isNull();
     } finally {
-      delete(root);
+      DurableFiles.delete(root);
     }
   }
 
@@ -186,21 +183,5 @@ class SnapshotTransferProperties {
       files.add(name);
     }
     return files;
-  }
-
-  private static Map<String, String> contents(Path directory) throws IOException {
-    Map<String, String> contents = new TreeMap<>();
-    try (Stream<Path> all = Files.walk(directory)) {
-      for (Path file : all.filter(Files::isRegularFile).toList()) {
-        contents.put(
-            directory.relativize(file).toString(),
-            HexFormat.of().formatHex(Files.readAllBytes(file)));
-      }
-    }
-    return contents;
-  }
-
-  private static void delete(Path root) throws IOException {
-    MoreFiles.deleteRecursively(root, RecursiveDeleteOption.ALLOW_INSECURE);
   }
 }

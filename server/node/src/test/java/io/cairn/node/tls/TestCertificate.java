@@ -77,7 +77,7 @@ public record TestCertificate(String name, KeyPair keys, String pem, String keyP
     return make(name, null, YEAR, Trait.AUTHORITY);
   }
 
-  static TestCertificate selfSigned(String name) throws GeneralSecurityException {
+  public static TestCertificate selfSigned(String name) throws GeneralSecurityException {
     return make(name, null, YEAR);
   }
 
