@@ -23,109 +23,98 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @ParameterizedClass
 @ValueSource(booleans = {true, false})
-class CairnClientTest {
+class CairnClientTest extends FakeClusterTest {
 
   @Parameter boolean pipelining;
 
-  private static final byte[] KEY = bytes("key");
-  private static final byte[] VALUE = bytes("value");
-
   @Test
   void whatIsPutIsThereUntilItIsDeleted() throws IOException {
-    try (ClientFixture fixture = ClientFixture.of(1, pipelining)) {
-      CairnClient client = fixture.client;
-      long version = client.put(KEY, VALUE);
+    use(ClientFixture.of(1, pipelining));
+    long version = client.put(KEY, VALUE);
 
-      assertThat(client.get(KEY)).isEqualTo(new VersionedValue(VALUE, version, 5, 0));
-      assertThat(client.exists(KEY)).isTrue();
-      assertThat(client.multiGet(List.of(bytes("other"), KEY)))
-          .isEqualTo(Arrays.asList(null, new VersionedValue(VALUE, version, 5, 0)));
-      assertThat(client.delete(KEY, ConsistencyLevel.EVENTUAL)).isEqualTo(version + 1);
-      assertThat(client.get(KEY, ConsistencyLevel.EVENTUAL)).isNull();
-      assertThat(client.exists(KEY)).isFalse();
-      assertThat(client.status().getShardsCount()).isEqualTo(1);
-    }
+    assertThat(client.get(KEY)).isEqualTo(new VersionedValue(VALUE, version, 5, 0));
+    assertThat(client.exists(KEY)).isTrue();
+    assertThat(client.multiGet(List.of(bytes("other"), KEY)))
+        .isEqualTo(Arrays.asList(null, new VersionedValue(VALUE, version, 5, 0)));
+    assertThat(client.delete(KEY, ConsistencyLevel.EVENTUAL)).isEqualTo(version + 1);
+    assertThat(client.get(KEY, ConsistencyLevel.EVENTUAL)).isNull();
+    assertThat(client.exists(KEY)).isFalse();
+    assertThat(client.status().getShardsCount()).isEqualTo(1);
   }
 
   @Test
   void aChangedArrayDoesNotChangeWhatWasPut() throws IOException {
-    try (ClientFixture fixture = ClientFixture.of(1, pipelining)) {
-      byte[] value = VALUE.clone();
-      fixture.node().faults.add(FakeNode.refuse(Failure.OVERLOADED));
-      fixture.timer.hold = true;
-      CompletableFuture<Long> put = fixture.client.async().put(KEY, value);
-      value[0] = 'X';
-      fixture.timer.held.remove().run();
+    use(ClientFixture.of(1, pipelining));
+    byte[] value = VALUE.clone();
+    node.faults.add(FakeNode.refuse(Failure.OVERLOADED));
+    fixture.timer.hold = true;
+    CompletableFuture<Long> put = client.async().put(KEY, value);
+    value[0] = 'X';
+    fixture.timer.held.remove().run();
 
-      assertThat(put).isCompleted();
-      assertThat(fixture.client.get(KEY)).isEqualTo(new VersionedValue(VALUE, 1000, 5, 0));
-    }
+    assertThat(put).isCompleted();
+    assertThat(client.get(KEY)).isEqualTo(new VersionedValue(VALUE, 1000, 5, 0));
   }
 
   @Test
   void theNextNodeIsTriedAtOnceAndKept() throws IOException {
-    try (ClientFixture fixture = ClientFixture.of(3, pipelining)) {
-      fixture.nodes.get(0).faults.add(FakeNode.breakBefore());
-      fixture.nodes.get(1).faults.add(FakeNode.refuse(Failure.SHUTTING_DOWN));
+    use(ClientFixture.of(3, pipelining));
+    fixture.nodes.get(0).faults.add(FakeNode.breakBefore());
+    fixture.nodes.get(1).faults.add(FakeNode.refuse(Failure.SHUTTING_DOWN));
 
-      fixture.client.get(KEY, ConsistencyLevel.EVENTUAL);
-      fixture.client.get(KEY, ConsistencyLevel.EVENTUAL);
+    client.get(KEY, ConsistencyLevel.EVENTUAL);
+    client.get(KEY, ConsistencyLevel.EVENTUAL);
 
-      assertThat(fixture.timer.delaysNanos).containsExactly(0L, 0L);
-      assertThat(fixture.nodes.get(0).requests).hasSize(1);
-      assertThat(fixture.nodes.get(1).requests).hasSize(1);
-      assertThat(fixture.nodes.get(2).requests).hasSize(2);
-    }
+    assertThat(fixture.timer.delaysNanos).containsExactly(0L, 0L);
+    assertThat(fixture.nodes.get(0).requests).hasSize(1);
+    assertThat(fixture.nodes.get(1).requests).hasSize(1);
+    assertThat(fixture.nodes.get(2).requests).hasSize(2);
   }
 
   @Test
   void onlyARoundOfAllNodesIsFollowedByAPause() throws IOException {
-    try (ClientFixture fixture = ClientFixture.of(2, pipelining)) {
-      fixture.nodes.forEach(
-          node -> node.faults.addAll(Collections.nCopies(2, FakeNode.breakBefore())));
+    use(ClientFixture.of(2, pipelining));
+    fixture.nodes.forEach(
+        node -> node.faults.addAll(Collections.nCopies(2, FakeNode.breakBefore())));
 
-      fixture.client.get(KEY, ConsistencyLevel.EVENTUAL);
+    client.get(KEY, ConsistencyLevel.EVENTUAL);
 
-      // 10 ms and 20 ms, each shortened by a quarter because the random number is 0.5
-      assertThat(fixture.timer.delaysNanos).containsExactly(0L, 7_500_000L, 0L, 15_000_000L);
-    }
+    // 10 ms and 20 ms, each shortened by a quarter because the random number is 0.5
+    assertThat(fixture.timer.delaysNanos).containsExactly(0L, 7_500_000L, 0L, 15_000_000L);
   }
 
   @Test
   void beyondTheLimitOfOutstandingCallsTheFutureFailsAtOnce() throws IOException {
-    try (ClientFixture fixture = new ClientFixture(1, ClientFixture.options(30, 2, pipelining))) {
-      FakeNode node = fixture.node();
-      node.faults.addAll(Collections.nCopies(2, node.silence()));
-      AsyncCairnClient async = fixture.client.async();
-      CompletableFuture<?> first = async.get(KEY);
-      CompletableFuture<?> second = async.get(KEY);
+    use(new ClientFixture(1, ClientFixture.options(30, 2, pipelining)));
+    node.faults.addAll(Collections.nCopies(2, node.silence()));
+    AsyncCairnClient async = client.async();
+    CompletableFuture<?> first = async.get(KEY);
+    CompletableFuture<?> second = async.get(KEY);
 
-      CairnException thrown = failure(async.put(KEY, VALUE));
-      assertThat(thrown.reason()).isEqualTo(Failure.TOO_MANY_OUTSTANDING);
-      assertThat(thrown.isRetryable()).isTrue();
+    CairnException thrown = failure(async.put(KEY, VALUE));
+    assertThat(thrown.reason()).isEqualTo(Failure.TOO_MANY_OUTSTANDING);
+    assertThat(thrown.isRetryable()).isTrue();
 
-      first.cancel(true);
-      assertThat(node.cancelled()).isEqualTo(pipelining ? 0 : 1);
-      fixture.client.put(KEY, VALUE);
-      assertThat(second).isNotDone();
-    }
+    first.cancel(true);
+    assertThat(node.cancelled()).isEqualTo(pipelining ? 0 : 1);
+    client.put(KEY, VALUE);
+    assertThat(second).isNotDone();
   }
 
   @Test
   void beyondTheLimitOfOutstandingCallsABlockingCallWaitsForItsTurn() throws IOException {
-    try (ClientFixture fixture = new ClientFixture(1, ClientFixture.options(30, 1, pipelining))) {
-      fixture.node().faults.add(fixture.node().silence());
-      CompletableFuture<?> first = fixture.client.async().get(KEY);
-      CompletableFuture<Long> put = new CompletableFuture<>();
-      Thread writer =
-          new Thread(() -> put.completeAsync(() -> fixture.client.put(KEY, VALUE), Runnable::run));
-      writer.start();
-      await().until(() -> writer.getState() == Thread.State.TIMED_WAITING || !writer.isAlive());
+    use(new ClientFixture(1, ClientFixture.options(30, 1, pipelining)));
+    node.faults.add(node.silence());
+    CompletableFuture<?> first = client.async().get(KEY);
+    CompletableFuture<Long> put = new CompletableFuture<>();
+    Thread writer =
+        new Thread(() -> put.completeAsync(() -> client.put(KEY, VALUE), Runnable::run));
+    writer.start();
+    await().until(() -> writer.getState() == Thread.State.TIMED_WAITING || !writer.isAlive());
 
-      assertThat(put).isNotDone();
-      first.cancel(true);
-      assertThat(put).succeedsWithin(Duration.ofMinutes(1));
-    }
+    assertThat(put).isNotDone();
+    first.cancel(true);
+    assertThat(put).succeedsWithin(Duration.ofMinutes(1));
   }
 
   @Test
@@ -139,96 +128,87 @@ class CairnClientTest {
             1,
             pipelining,
             Duration.ZERO);
-    try (ClientFixture fixture = new ClientFixture(1, options)) {
-      fixture.client.status();
-      fixture.timer.hold = true;
-      fixture.node().faults.add(FakeNode.refuse(Failure.OVERLOADED));
-      CompletableFuture<Long> pausing = fixture.client.async().put(KEY, VALUE);
+    use(new ClientFixture(1, options));
+    client.status();
+    fixture.timer.hold = true;
+    node.faults.add(FakeNode.refuse(Failure.OVERLOADED));
+    CompletableFuture<Long> pausing = client.async().put(KEY, VALUE);
 
-      CairnException thrown =
-          catchThrowableOfType(CairnException.class, () -> fixture.client.put(KEY, VALUE));
+    CairnException thrown =
+        catchThrowableOfType(CairnException.class, () -> client.put(KEY, VALUE));
 
-      assertThat(thrown.reason()).isEqualTo(Failure.TOO_MANY_OUTSTANDING);
-      assertThat(thrown.outcomeUnknown()).isFalse();
-      assertThat(pausing).isNotDone();
-    }
+    assertThat(thrown.reason()).isEqualTo(Failure.TOO_MANY_OUTSTANDING);
+    assertThat(thrown.outcomeUnknown()).isFalse();
+    assertThat(pausing).isNotDone();
   }
 
   @Test
   void aThreadThatIsInterruptedBeforeItsTurnHasSentNothing() throws IOException {
-    try (ClientFixture fixture = new ClientFixture(1, ClientFixture.options(30, 1, pipelining))) {
-      fixture.node().faults.add(fixture.node().silence());
-      CompletableFuture<?> first = fixture.client.async().get(KEY);
+    use(new ClientFixture(1, ClientFixture.options(30, 1, pipelining)));
+    node.faults.add(node.silence());
+    CompletableFuture<?> first = client.async().get(KEY);
 
-      Thread.currentThread().interrupt();
-      CairnException thrown =
-          catchThrowableOfType(CairnException.class, () -> fixture.client.put(KEY, VALUE));
+    Thread.currentThread().interrupt();
+    CairnException thrown =
+        catchThrowableOfType(CairnException.class, () -> client.put(KEY, VALUE));
 
-      assertThat(Thread.interrupted()).isTrue();
-      assertThat(thrown.reason()).isEqualTo(Failure.CANCELLED);
-      assertThat(thrown.outcomeUnknown()).isFalse();
-      assertThat(first).isNotDone();
-    }
+    assertThat(Thread.interrupted()).isTrue();
+    assertThat(thrown.reason()).isEqualTo(Failure.CANCELLED);
+    assertThat(thrown.outcomeUnknown()).isFalse();
+    assertThat(first).isNotDone();
   }
 
   @Test
   void callsDoNotEndWithTheGrpcCallThatTheirCallerServes() throws Exception {
-    try (ClientFixture fixture = ClientFixture.of(1, pipelining)) {
-      FakeNode node = fixture.node();
-      Context.CancellableContext served = Context.ROOT.withCancellation();
-      for (int i = 0; i < 9; i++) {
-        fixture.client.put(bytes("key" + i), VALUE);
-      }
-      node.requests.clear();
-      node.faults.add(node.silence());
-      CompletableFuture<?> get = served.call(() -> fixture.client.async().get(KEY));
-      CloseableIterator<byte[]> keys = served.call(() -> fixture.client.keys(ScanOptions.all()));
-      assertThat(served.call(keys::next)).isEqualTo(bytes("key0"));
-
-      served.cancel(null);
-
-      assertThat(get).isNotDone();
-      assertThat(keys).toIterable().hasSize(8);
-      assertThat(node.requests).hasSize(2);
+    use(ClientFixture.of(1, pipelining));
+    Context.CancellableContext served = Context.ROOT.withCancellation();
+    for (int i = 0; i < 9; i++) {
+      client.put(bytes("key" + i), VALUE);
     }
+    node.requests.clear();
+    node.faults.add(node.silence());
+    CompletableFuture<?> get = served.call(() -> client.async().get(KEY));
+    CloseableIterator<byte[]> keys = served.call(() -> client.keys(ScanOptions.all()));
+    assertThat(served.call(keys::next)).isEqualTo(bytes("key0"));
+
+    served.cancel(null);
+
+    assertThat(get).isNotDone();
+    assertThat(keys).toIterable().hasSize(8);
+    assertThat(node.requests).hasSize(2);
   }
 
   @Test
   void everyEndingGivesItsPlaceBack() throws IOException {
-    try (ClientFixture fixture = new ClientFixture(1, ClientFixture.options(2, 1, pipelining))) {
-      for (int i = 0; i < 3; i++) {
-        fixture.node().faults.add(FakeNode.refuse(Failure.INTERNAL));
-        assertThatThrownBy(() -> fixture.client.put(KEY, VALUE))
-            .isInstanceOf(OutcomeUnknownException.class);
-        fixture.node().faults.addAll(Collections.nCopies(2, FakeNode.breakBefore()));
-        assertThatThrownBy(() -> fixture.client.get(KEY)).isInstanceOf(UnavailableException.class);
-        assertThatThrownBy(() -> fixture.client.put(new byte[0], VALUE))
-            .isInstanceOf(InvalidRequestException.class);
-        fixture.client.put(KEY, VALUE);
-      }
+    use(new ClientFixture(1, ClientFixture.options(2, 1, pipelining)));
+    for (int i = 0; i < 3; i++) {
+      node.faults.add(FakeNode.refuse(Failure.INTERNAL));
+      assertThatThrownBy(() -> client.put(KEY, VALUE)).isInstanceOf(OutcomeUnknownException.class);
+      node.faults.addAll(Collections.nCopies(2, FakeNode.breakBefore()));
+      assertThatThrownBy(() -> client.get(KEY)).isInstanceOf(UnavailableException.class);
+      assertThatThrownBy(() -> client.put(new byte[0], VALUE))
+          .isInstanceOf(InvalidRequestException.class);
+      client.put(KEY, VALUE);
     }
   }
 
   @Test
   void anInterruptedCallerGetsAnExceptionAndKeepsItsFlag() throws IOException {
-    try (ClientFixture fixture = ClientFixture.of(1, pipelining)) {
-      fixture.client.status();
-      fixture.node().faults.add(fixture.node().silence());
-      fixture.node().faults.add(fixture.node().silence());
-      Thread.currentThread().interrupt();
-      CairnException write =
-          catchThrowableOfType(CairnException.class, () -> fixture.client.put(KEY, VALUE));
-      assertThat(Thread.interrupted()).isTrue();
-      assertThat(write.reason()).isEqualTo(Failure.CANCELLED);
-      assertThat(write.outcomeUnknown()).isTrue();
+    use(ClientFixture.of(1, pipelining));
+    client.status();
+    node.faults.add(node.silence());
+    node.faults.add(node.silence());
+    Thread.currentThread().interrupt();
+    CairnException write = catchThrowableOfType(CairnException.class, () -> client.put(KEY, VALUE));
+    assertThat(Thread.interrupted()).isTrue();
+    assertThat(write.reason()).isEqualTo(Failure.CANCELLED);
+    assertThat(write.outcomeUnknown()).isTrue();
 
-      Thread.currentThread().interrupt();
-      CairnException read =
-          catchThrowableOfType(CairnException.class, () -> fixture.client.get(KEY));
-      assertThat(Thread.interrupted()).isTrue();
-      assertThat(read.outcomeUnknown()).isFalse();
-      assertThat(fixture.node().cancelled()).isEqualTo(pipelining ? 0 : 2);
-    }
+    Thread.currentThread().interrupt();
+    CairnException read = catchThrowableOfType(CairnException.class, () -> client.get(KEY));
+    assertThat(Thread.interrupted()).isTrue();
+    assertThat(read.outcomeUnknown()).isFalse();
+    assertThat(node.cancelled()).isEqualTo(pipelining ? 0 : 2);
   }
 
   @Test
@@ -242,36 +222,32 @@ class CairnClientTest {
             10,
             pipelining,
             Duration.ZERO);
-    try (ClientFixture fixture = new ClientFixture(1, options)) {
-      fixture.node().faults.add(fixture.node().silence());
+    use(new ClientFixture(1, options));
+    node.faults.add(node.silence());
 
-      CairnException thrown =
-          catchThrowableOfType(CairnException.class, () -> fixture.client.get(KEY));
+    CairnException thrown = catchThrowableOfType(CairnException.class, () -> client.get(KEY));
 
-      assertThat(thrown.reason()).isEqualTo(Failure.DEADLINE_EXCEEDED);
-    }
+    assertThat(thrown.reason()).isEqualTo(Failure.DEADLINE_EXCEEDED);
   }
 
   @Test
   void closingFailsWhatIsUnderWayAndWhatComesLater() throws IOException {
-    try (ClientFixture fixture = ClientFixture.of(1, pipelining)) {
-      FakeNode node = fixture.node();
-      AsyncCairnClient async = fixture.client.async();
-      async.status().join();
-      node.faults.add(node.silence());
-      CompletableFuture<Long> sent = async.put(KEY, VALUE);
-      node.faults.add(FakeNode.refuse(Failure.OVERLOADED));
-      fixture.timer.hold = true;
-      CompletableFuture<Long> pausing = async.put(KEY, VALUE);
+    use(ClientFixture.of(1, pipelining));
+    AsyncCairnClient async = client.async();
+    async.status().join();
+    node.faults.add(node.silence());
+    CompletableFuture<Long> sent = async.put(KEY, VALUE);
+    node.faults.add(FakeNode.refuse(Failure.OVERLOADED));
+    fixture.timer.hold = true;
+    CompletableFuture<Long> pausing = async.put(KEY, VALUE);
 
-      fixture.client.close();
+    client.close();
 
-      assertThat(failure(sent).outcomeUnknown()).isTrue();
-      assertThat(failure(pausing).outcomeUnknown()).isFalse();
-      assertThat(failure(pausing).reason()).isEqualTo(Failure.CLIENT_CLOSED);
-      assertThat(failure(async.get(KEY)).reason()).isEqualTo(Failure.CLIENT_CLOSED);
-      fixture.client.close();
-    }
+    assertThat(failure(sent).outcomeUnknown()).isTrue();
+    assertThat(failure(pausing).outcomeUnknown()).isFalse();
+    assertThat(failure(pausing).reason()).isEqualTo(Failure.CLIENT_CLOSED);
+    assertThat(failure(async.get(KEY)).reason()).isEqualTo(Failure.CLIENT_CLOSED);
+    client.close();
   }
 
   private static CairnException failure(CompletableFuture<?> future) {
@@ -281,15 +257,14 @@ class CairnClientTest {
 
   @Test
   void theExceptionPointsToTheCaller() throws IOException {
-    try (ClientFixture fixture = ClientFixture.of(1, pipelining)) {
-      fixture.node().faults.add(FakeNode.refuse(Failure.INTERNAL));
+    use(ClientFixture.of(1, pipelining));
+    node.faults.add(FakeNode.refuse(Failure.INTERNAL));
 
-      assertThatThrownBy(() -> fixture.client.get(KEY))
-          .satisfies(
-              thrown ->
-                  assertThat(thrown.getStackTrace()[1].getMethodName())
-                      .isIn("get", "lambda$theExceptionPointsToTheCaller$0"));
-    }
+    assertThatThrownBy(() -> client.get(KEY))
+        .satisfies(
+            thrown ->
+                assertThat(thrown.getStackTrace()[1].getMethodName())
+                    .isIn("get", "lambda$theExceptionPointsToTheCaller$0"));
   }
 
   @Test
@@ -314,12 +289,11 @@ class CairnClientTest {
             10,
             pipelining,
             Duration.ZERO);
-    try (ClientFixture fixture = new ClientFixture(1, eventual)) {
-      fixture.client.get(KEY);
-      fixture.client.get(KEY, ConsistencyLevel.STRONG);
+    use(new ClientFixture(1, eventual));
+    client.get(KEY);
+    client.get(KEY, ConsistencyLevel.STRONG);
 
-      assertThat(fixture.node().requests.stream().map(r -> ((GetRequest) r).getConsistencyValue()))
-          .containsExactly(2, 1);
-    }
+    assertThat(node.requests.stream().map(r -> ((GetRequest) r).getConsistencyValue()))
+        .containsExactly(2, 1);
   }
 }

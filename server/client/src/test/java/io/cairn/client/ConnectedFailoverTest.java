@@ -4,10 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.v1.PutRequest;
 import io.grpc.Server;
-import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -32,12 +29,7 @@ class ConnectedFailoverTest {
   void start() throws IOException {
     cluster = ClientFixture.cluster(3, 2);
     for (FakeNode node : cluster.nodes) {
-      Server server =
-          node.serve(
-              NettyServerBuilder.forAddress(
-                  new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)));
-      node.address = "127.0.0.1:" + server.getPort();
-      servers.add(server);
+      servers.add(node.listen());
     }
     store =
         DistributedKVStore.over(
@@ -50,7 +42,7 @@ class ConnectedFailoverTest {
   @AfterEach
   void stop() {
     store.close();
-    servers.forEach(Server::shutdownNow);
+
     cluster.nodes.forEach(FakeNode::close);
   }
 

@@ -15,7 +15,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.Parameter;
@@ -25,18 +24,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests timeouts on the real clock, against a node that does not answer. */
 @ParameterizedClass
 @ValueSource(booleans = {true, false})
-class DeadlinesTest {
-
-  private static final byte[] KEY = bytes("key");
+class DeadlinesTest extends FakeClusterTest {
 
   @Parameter boolean pipelining;
 
-  private ClientFixture fixture;
-  private FakeNode node;
-
   @BeforeEach
   void start() throws IOException {
-    fixture =
+    use(
         new ClientFixture(
             1,
             new ClientOptions(
@@ -46,13 +40,7 @@ class DeadlinesTest {
                 1,
                 1000,
                 pipelining,
-                Duration.ZERO));
-    node = fixture.node();
-  }
-
-  @AfterEach
-  void stop() {
-    fixture.close();
+                Duration.ZERO)));
   }
 
   private int callsUnderWay() {
@@ -64,7 +52,7 @@ class DeadlinesTest {
     node.faults.add(node.silence());
 
     CairnException thrown =
-        catchThrowableOfType(CairnException.class, () -> fixture.client.put(KEY, bytes("value")));
+        catchThrowableOfType(CairnException.class, () -> client.put(KEY, bytes("value")));
 
     assertThat(thrown.reason()).isEqualTo(Failure.DEADLINE_EXCEEDED);
     assertThat(thrown.outcomeUnknown()).isTrue();
@@ -75,7 +63,7 @@ class DeadlinesTest {
   void anAbandonedCallIsCancelledAtTheNodeAndForgotten() {
     node.faults.add(node.silence());
 
-    assertThatThrownBy(() -> fixture.client.get(KEY)).isInstanceOf(CairnException.class);
+    assertThatThrownBy(() -> client.get(KEY)).isInstanceOf(CairnException.class);
 
     if (!pipelining) { // on a stream, the node knows the deadline from the request
       await().until(() -> node.cancelled() == 1);
@@ -86,16 +74,16 @@ class DeadlinesTest {
   @Test
   void aLateCallDoesNotEndTheOthers() {
     node.faults.add(node.silence());
-    CompletableFuture<?> late = fixture.client.async().get(KEY);
+    CompletableFuture<?> late = client.async().get(KEY);
 
-    fixture.client.put(KEY, bytes("value"));
+    client.put(KEY, bytes("value"));
 
-    assertThat(fixture.client.get(KEY))
+    assertThat(client.get(KEY))
         .isNotNull()
         .extracting(VersionedValue::value)
         .isEqualTo(bytes("value"));
     assertThatThrownBy(late::join).hasCauseInstanceOf(CairnException.class);
-    assertThat(fixture.client.get(KEY))
+    assertThat(client.get(KEY))
         .isNotNull()
         .extracting(VersionedValue::value)
         .isEqualTo(bytes("value"));
@@ -114,9 +102,8 @@ class DeadlinesTest {
           });
     }
 
-    assertThatThrownBy(() -> fixture.client.get(KEY)).isInstanceOf(CairnException.class);
-    assertThatThrownBy(() -> fixture.client.put(KEY, bytes("value")))
-        .isInstanceOf(CairnException.class);
+    assertThatThrownBy(() -> client.get(KEY)).isInstanceOf(CairnException.class);
+    assertThatThrownBy(() -> client.put(KEY, bytes("value"))).isInstanceOf(CairnException.class);
 
     assertThat(deadlines).containsExactly(false, false);
   }

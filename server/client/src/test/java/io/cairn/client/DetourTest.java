@@ -52,18 +52,14 @@ class DetourTest {
     cluster = ClientFixture.cluster(3, 1);
     cluster.leadAll(LEADER);
     for (FakeNode node : cluster.nodes) {
-      InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-      ServerInterceptor network = cluster.leads(node, 0) ? new Firewall() : new Forwarder();
-      Server server = node.serve(NettyServerBuilder.forAddress(address).intercept(network));
-      node.address = "127.0.0.1:" + server.getPort();
-      servers.add(server);
+      servers.add(node.listen(cluster.leads(node, 0) ? new Firewall() : new Forwarder()));
     }
     setController(1);
   }
 
   @AfterEach
   void stop() {
-    servers.forEach(Server::shutdownNow);
+
     cluster.nodes.forEach(FakeNode::close);
   }
 

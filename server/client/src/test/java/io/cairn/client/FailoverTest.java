@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.cairn.api.Failure;
-import io.cairn.v1.WriteId;
 import io.cairn.v1.WriteOutcome;
 import io.grpc.Status;
 import java.io.IOException;
@@ -16,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.Parameter;
@@ -31,31 +29,13 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @ParameterizedClass
 @ValueSource(booleans = {true, false})
-class FailoverTest {
+class FailoverTest extends FakeClusterTest {
 
   @Parameter boolean pipelining;
 
-  private static final byte[] KEY = bytes("key");
-  private static final byte[] VALUE = bytes("value");
-
-  private ClientFixture fixture;
-  private FakeCluster cluster;
-  private CairnClient client;
-
   @BeforeEach
   void start() throws IOException {
-    fixture = ClientFixture.of(3, 1, 2, pipelining);
-    cluster = fixture.cluster;
-    client = fixture.client;
-  }
-
-  @AfterEach
-  void stop() {
-    fixture.close();
-  }
-
-  private FakeNode node(int number) {
-    return fixture.nodes.get(number);
+    use(ClientFixture.of(3, 1, 2, pipelining));
   }
 
   private int requests(int number) {
@@ -437,14 +417,5 @@ class FailoverTest {
 
     assertThat(node(1).describeCalls).isEqualTo(1);
     assertThat(node(0).writeIds).endsWith(id(2, 1001, 1));
-  }
-
-  private static WriteId id(long sequence, long seenOffset, int attempt) {
-    return WriteId.newBuilder()
-        .setClientId(ClientFixture.CLIENT_ID)
-        .setSequence(sequence)
-        .setSeenOffset(seenOffset)
-        .setAttempt(attempt)
-        .build();
   }
 }

@@ -41,12 +41,16 @@ import io.grpc.ClientInterceptor;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.ServerBuilder;
+import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -82,6 +86,7 @@ final class FakeNode implements AutoCloseable {
   final FakeCluster cluster;
   final NavigableMap<ByteString, Value> data;
   private final String name = InProcessServerBuilder.generateName();
+  private final List<Server> servers = new ArrayList<>();
   final Server server;
 
   final Deque<Fault> describeFaults = new ArrayDeque<>();
@@ -125,15 +130,30 @@ final class FakeNode implements AutoCloseable {
     server = serve(InProcessServerBuilder.forName(name));
   }
 
+  /**
+   * Makes the node answer on a free port of the loopback interface too, and gives it that address.
+   */
+  Server listen(ServerInterceptor... network) throws IOException {
+    NettyServerBuilder place =
+        NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+    List.of(network).forEach(place::intercept);
+    Server listening = serve(place);
+    address = "127.0.0.1:" + listening.getPort();
+    return listening;
+  }
+
   /** Makes the node answer on another server as well. */
   Server serve(ServerBuilder<?> place) throws IOException {
-    return place
-        .directExecutor()
-        .addService(new Kv())
-        .addService(feed)
-        .addService(new ClusterService())
-        .build()
-        .start();
+    Server started =
+        place
+            .directExecutor()
+            .addService(new Kv())
+            .addService(feed)
+            .addService(new ClusterService())
+            .build()
+            .start();
+    servers.add(started);
+    return started;
   }
 
   ManagedChannel channel(ClientInterceptor... interceptors) {
@@ -525,6 +545,6 @@ final class FakeNode implements AutoCloseable {
 
   @Override
   public void close() {
-    server.shutdownNow();
+    servers.forEach(Server::shutdownNow);
   }
 }

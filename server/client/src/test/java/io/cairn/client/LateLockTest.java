@@ -13,7 +13,7 @@ import java.util.Collections;
 import org.junit.jupiter.api.Test;
 
 /** Tests a lock that expires before its holder gets the answer. */
-class LateLockTest {
+class LateLockTest extends FakeClusterTest {
   private static final Duration TTL = Duration.ofSeconds(2);
 
   /** Answers a put only after the lock's time to live has passed. */
@@ -37,67 +37,63 @@ class LateLockTest {
 
   @Test
   void isAskedForAgain() throws IOException {
-    try (ClientFixture fixture = ClientFixture.of(1, false)) {
-      fixture.timer.hold = true;
-      fixture.node().faults.addAll(Collections.nCopies(2, absent())); // the queue and the lock
-      fixture.node().faults.add(late(fixture.timer, 7));
+    use(ClientFixture.of(1, false));
+    fixture.timer.hold = true;
+    node.faults.addAll(Collections.nCopies(2, absent())); // the queue and the lock
+    node.faults.add(late(fixture.timer, 7));
 
-      Lock lock = fixture.client.lock(bytes("job"), TTL);
+    Lock lock = client.lock(bytes("job"), TTL);
 
-      assertThat(lock.isHeld()).isTrue();
-      assertThat(lock.token()).isGreaterThan(7);
-      assertThat(fixture.node().faults).isEmpty();
-    }
+    assertThat(lock.isHeld()).isTrue();
+    assertThat(lock.token()).isGreaterThan(7);
+    assertThat(node.faults).isEmpty();
   }
 
   @Test
   void aClientThatTakesALockBackToBackLeavesAGapForOlderWaiters() throws IOException {
-    try (ClientFixture fixture = ClientFixture.of(1, false)) {
-      fixture.timer.hold = true;
-      try (Lock lock = fixture.client.lock(bytes("job"), TTL)) {
-        fixture.timer.advance(TTL.toNanos() / 4);
-        assertThat(lock.isHeld()).isTrue();
-      }
-      long releasedNanos = System.nanoTime();
-
-      fixture.client.lock(bytes("job"), TTL);
-
-      assertThat(System.nanoTime() - releasedNanos).isGreaterThanOrEqualTo(Locks.GAP_NANOS);
+    use(ClientFixture.of(1, false));
+    fixture.timer.hold = true;
+    try (Lock lock = client.lock(bytes("job"), TTL)) {
+      fixture.timer.advance(TTL.toNanos() / 4);
+      assertThat(lock.isHeld()).isTrue();
     }
+    long releasedNanos = System.nanoTime();
+
+    client.lock(bytes("job"), TTL);
+
+    assertThat(System.nanoTime() - releasedNanos).isGreaterThanOrEqualTo(Locks.GAP_NANOS);
   }
 
   @Test
   @SuppressWarnings("unchecked")
   void thereIsNoGapIfNobodyElseHasAsked() throws IOException {
-    try (ClientFixture fixture = ClientFixture.of(1, false)) {
-      fixture.timer.hold = true;
-      Lock lock = fixture.client.lock(bytes("job"), TTL);
-      fixture.timer.advance(TTL.toNanos() / 4);
-      fixture
-          .node()
-          .faults
-          .add(
-              (apply, caller) -> {
-                apply.run();
-                ((StreamObserver<DeleteResponse>) caller)
-                    .onNext(DeleteResponse.newBuilder().setUncontended(true).build());
-                caller.onCompleted();
-              });
-      lock.close();
+    use(ClientFixture.of(1, false));
+    fixture.timer.hold = true;
+    Lock lock = client.lock(bytes("job"), TTL);
+    fixture.timer.advance(TTL.toNanos() / 4);
+    fixture
+        .node()
+        .faults
+        .add(
+            (apply, caller) -> {
+              apply.run();
+              ((StreamObserver<DeleteResponse>) caller)
+                  .onNext(DeleteResponse.newBuilder().setUncontended(true).build());
+              caller.onCompleted();
+            });
+    lock.close();
 
-      fixture.client.lock(bytes("job"), TTL);
+    client.lock(bytes("job"), TTL);
 
-      assertThat(fixture.node().applied).as("writes; a pause would join the queue").isEqualTo(3);
-    }
+    assertThat(node.applied).as("writes; a pause would join the queue").isEqualTo(3);
   }
 
   @Test
   void isNotHandedOutWhenTheWaitIsOver() throws IOException {
-    try (ClientFixture fixture = ClientFixture.of(1, false)) {
-      fixture.timer.hold = true;
-      fixture.node().faults.add(late(fixture.timer, 7));
+    use(ClientFixture.of(1, false));
+    fixture.timer.hold = true;
+    node.faults.add(late(fixture.timer, 7));
 
-      assertThat(fixture.client.tryLock(bytes("job"), TTL, Duration.ZERO)).isNull();
-    }
+    assertThat(client.tryLock(bytes("job"), TTL, Duration.ZERO)).isNull();
   }
 }

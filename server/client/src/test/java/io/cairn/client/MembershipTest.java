@@ -1,6 +1,5 @@
 package io.cairn.client;
 
-import static io.cairn.client.ClientFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
@@ -10,7 +9,6 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.Parameter;
@@ -20,31 +18,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Nodes that come and go, and nodes of another cluster. */
 @ParameterizedClass
 @ValueSource(booleans = {true, false})
-class MembershipTest {
+class MembershipTest extends FakeClusterTest {
 
   @Parameter boolean pipelining;
 
-  private static final byte[] KEY = bytes("key");
-  private static final byte[] VALUE = bytes("value");
-
-  private ClientFixture fixture;
-  private FakeCluster cluster;
-  private CairnClient client;
-
   @BeforeEach
   void start() throws IOException {
-    fixture = ClientFixture.of(3, 1, 2, pipelining);
-    cluster = fixture.cluster;
-    client = fixture.client;
-  }
-
-  @AfterEach
-  void stop() {
-    fixture.close();
-  }
-
-  private FakeNode node(int number) {
-    return fixture.nodes.get(number);
+    use(ClientFixture.of(3, 1, 2, pipelining));
   }
 
   @Test

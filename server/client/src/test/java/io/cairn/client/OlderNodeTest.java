@@ -18,7 +18,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.Parameter;
@@ -28,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The client at nodes of earlier releases. Like those, a fake node skips what it does not know. */
 @ParameterizedClass
 @ValueSource(booleans = {true, false})
-class OlderNodeTest {
+class OlderNodeTest extends FakeClusterTest {
   private static final DescribeResponse OF_149962E = DescribeResponse.getDefaultInstance();
   private static final DescribeResponse OF_01994544 =
       DescribeResponse.newBuilder()
@@ -36,53 +35,43 @@ class OlderNodeTest {
           .addSettings(Setting.newBuilder().setName("read-lease"))
           .build();
 
-  private static final byte[] KEY = bytes("k05");
+  private static final byte[] FIRST_KEY = bytes("k05");
   private static final Duration TTL = Duration.ofSeconds(10);
 
   @Parameter boolean pipelining;
 
-  private ClientFixture fixture;
-  private CairnClient client;
-  private FakeNode node;
-
   @BeforeEach
   void start() throws IOException {
-    fixture = ClientFixture.of(2, 2, 1, pipelining);
-    client = fixture.client;
-    node = fixture.node();
-  }
-
-  @AfterEach
-  void stop() {
-    fixture.close();
+    use(ClientFixture.of(2, 2, 1, pipelining));
   }
 
   @Test
   void nothingThatTheNodeWouldMisreadIsSent() {
     fixture.nodes.forEach(each -> each.announced = OF_149962E);
-    client.put(KEY, bytes("first"));
+    client.put(FIRST_KEY, bytes("first"));
     node.requests.clear();
     fixture.timer.hold = true; // a refusal needs no pause
 
-    assertRefused(() -> client.putIf(KEY, KEY, Condition.absent()));
-    assertRefused(() -> client.putIf(KEY, new byte[100_000], Condition.absent()));
-    assertRefused(() -> client.deleteIf(KEY, Condition.value(KEY)));
-    assertRefused(() -> client.put(KEY, KEY, WriteOption.expireAfter(TTL)));
-    assertRefused(() -> client.lock(KEY, TTL));
-    assertRefused(() -> client.keep(KEY, KEY, TTL));
-    assertRefused(() -> client.increment(KEY, 1));
-    assertRefused(() -> client.setExpiry(KEY, TTL));
-    assertRefused(() -> client.removeExpiry(KEY));
-    assertThat(client.extendExpiry(KEY, TTL)).as("falls back to a transaction").isTrue();
-    assertRefused(() -> client.txn(new Txn().put(KEY, KEY)));
-    assertRefused(() -> client.get(KEY, SESSION));
-    assertRefused(() -> client.exists(KEY, SESSION));
-    assertRefused(() -> client.multiGet(List.of(KEY), SESSION));
+    assertRefused(() -> client.putIf(FIRST_KEY, FIRST_KEY, Condition.absent()));
+    assertRefused(() -> client.putIf(FIRST_KEY, new byte[100_000], Condition.absent()));
+    assertRefused(() -> client.deleteIf(FIRST_KEY, Condition.value(FIRST_KEY)));
+    assertRefused(() -> client.put(FIRST_KEY, FIRST_KEY, WriteOption.expireAfter(TTL)));
+    assertRefused(() -> client.lock(FIRST_KEY, TTL));
+    assertRefused(() -> client.keep(FIRST_KEY, FIRST_KEY, TTL));
+    assertRefused(() -> client.increment(FIRST_KEY, 1));
+    assertRefused(() -> client.setExpiry(FIRST_KEY, TTL));
+    assertRefused(() -> client.removeExpiry(FIRST_KEY));
+    assertThat(client.extendExpiry(FIRST_KEY, TTL)).as("falls back to a transaction").isTrue();
+    assertRefused(() -> client.txn(new Txn().put(FIRST_KEY, FIRST_KEY)));
+    assertRefused(() -> client.get(FIRST_KEY, SESSION));
+    assertRefused(() -> client.exists(FIRST_KEY, SESSION));
+    assertRefused(() -> client.multiGet(List.of(FIRST_KEY), SESSION));
     assertRefused(() -> client.scan(ScanOptions.all().at(SESSION)).hasNext());
     assertRefused(() -> client.keys(ScanOptions.all().at(SESSION)).hasNext());
     assertRefused(() -> client.scan(ScanOptions.all().atOneMoment()).hasNext());
-    assertRefused(() -> client.keys(ScanOptions.in(KeyRange.prefix(KEY)).atOneMoment()).hasNext());
-    assertRefused(() -> client.watch(WatchOptions.key(KEY)));
+    assertRefused(
+        () -> client.keys(ScanOptions.in(KeyRange.prefix(FIRST_KEY)).atOneMoment()).hasNext());
+    assertRefused(() -> client.watch(WatchOptions.key(FIRST_KEY)));
     assertRefused(
         () ->
             client.change(
@@ -92,31 +81,31 @@ class OlderNodeTest {
         .as("only the plain reads with which a lock begins")
         .allMatch(
             sent -> sent instanceof GetRequest get && get.getConsistency() == STRONG.toWire());
-    assertThat(client.get(KEY)).extracting(VersionedValue::text).isEqualTo("first");
+    assertThat(client.get(FIRST_KEY)).extracting(VersionedValue::text).isEqualTo("first");
   }
 
   @Test
   void theReleaseThatAnnouncesNothingButHasSettingsGetsConditions() {
     node.announced = OF_01994544;
 
-    assertThat(client.putIf(KEY, KEY, Condition.absent()).done()).isTrue();
-    assertRefused(() -> client.put(KEY, KEY, WriteOption.keepExpiry()));
-    assertRefused(() -> client.txn(new Txn().put(KEY, KEY, WriteOption.keepExpiry())));
+    assertThat(client.putIf(FIRST_KEY, FIRST_KEY, Condition.absent()).done()).isTrue();
+    assertRefused(() -> client.put(FIRST_KEY, FIRST_KEY, WriteOption.keepExpiry()));
+    assertRefused(() -> client.txn(new Txn().put(FIRST_KEY, FIRST_KEY, WriteOption.keepExpiry())));
   }
 
   @Test
   void sessionReadsAreStrongAfterAnAnswerWithoutPositionsUntilTheUpgrade() {
     node.announced = OF_01994544;
-    client.get(KEY, SESSION);
+    client.get(FIRST_KEY, SESSION);
     client.multiGet(List.of(fixture.keyIn(0), fixture.keyIn(1)), STRONG);
-    client.get(KEY, SESSION);
+    client.get(FIRST_KEY, SESSION);
     client.scan(ScanOptions.all().at(SESSION)).forEachRemaining(entry -> {});
 
     node.announced = OF_01994544.toBuilder().setLevel(2).build();
     fixture.nodes.get(1).announced = node.announced;
     node.faults.add(FakeNode.refuse(Failure.NOT_SERVING)); // so that the client fetches the map
-    client.put(KEY, KEY);
-    client.get(KEY, SESSION);
+    client.put(FIRST_KEY, FIRST_KEY);
+    client.get(FIRST_KEY, SESSION);
 
     assertThat(node.requests)
         .filteredOn(GetRequest.class::isInstance)
@@ -133,19 +122,19 @@ class OlderNodeTest {
     fixture.nodes.get(1).announced = OF_149962E;
     fixture.cluster.lead(1, 1);
 
-    assertThat(client.putIf(fixture.keyIn(0), KEY, Condition.absent()).done()).isTrue();
-    assertRefused(() -> client.putIf(fixture.keyIn(1), KEY, Condition.absent()));
+    assertThat(client.putIf(fixture.keyIn(0), FIRST_KEY, Condition.absent()).done()).isTrue();
+    assertRefused(() -> client.putIf(fixture.keyIn(1), FIRST_KEY, Condition.absent()));
   }
 
   @Test
   void aNodeIsAskedOnceForEachConnection() {
     FakeNode other = fixture.nodes.get(1);
     fixture.cluster.lead(1, 1);
-    client.put(fixture.keyIn(1), KEY);
+    client.put(fixture.keyIn(1), FIRST_KEY);
     assertThat(other.describeCalls).isZero();
 
     for (int i = 0; i < 3; i++) {
-      client.putIf(fixture.keyIn(1), KEY, Condition.absent());
+      client.putIf(fixture.keyIn(1), FIRST_KEY, Condition.absent());
     }
 
     assertThat(other.describeCalls).isOne();
@@ -154,37 +143,38 @@ class OlderNodeTest {
   @Test
   void aRollbackIsNoticedThoughNoCallHasFailed() {
     byte[] tooLargeForTheStream = new byte[100_000];
-    client.putIf(KEY, tooLargeForTheStream, Condition.absent());
+    client.putIf(FIRST_KEY, tooLargeForTheStream, Condition.absent());
 
     node.announced = OF_149962E;
     Objects.requireNonNull(fixture.channels.get(node.address)).enterIdle();
 
-    assertRefused(() -> client.putIf(KEY, tooLargeForTheStream, Condition.absent()));
-    assertRefused(() -> client.putIf(KEY, KEY, Condition.absent())); // opens a stream
-    assertRefused(() -> client.putIf(KEY, KEY, Condition.absent()));
+    assertRefused(() -> client.putIf(FIRST_KEY, tooLargeForTheStream, Condition.absent()));
+    assertRefused(() -> client.putIf(FIRST_KEY, FIRST_KEY, Condition.absent())); // opens a stream
+    assertRefused(() -> client.putIf(FIRST_KEY, FIRST_KEY, Condition.absent()));
     assertThat(node.applied).isOne();
   }
 
   @Test
   void aRollbackBehindAProxyIsNoticedWhenACallBreaks() {
-    client.putIf(KEY, KEY, Condition.absent());
+    client.putIf(FIRST_KEY, FIRST_KEY, Condition.absent());
     node.announced = OF_149962E;
     node.faults.add(FakeNode.breakBefore());
 
-    client.get(KEY, ConsistencyLevel.EVENTUAL); // continues at the other node, without a new map
+    client.get(
+        FIRST_KEY, ConsistencyLevel.EVENTUAL); // continues at the other node, without a new map
 
-    assertRefused(() -> client.putIf(KEY, KEY, Condition.absent()));
+    assertRefused(() -> client.putIf(FIRST_KEY, FIRST_KEY, Condition.absent()));
   }
 
   @Test
   void anUpgradeIsNoticed() {
     node.announced = OF_149962E;
-    assertRefused(() -> client.putIf(KEY, KEY, Condition.absent()));
+    assertRefused(() -> client.putIf(FIRST_KEY, FIRST_KEY, Condition.absent()));
 
     node.announced = OF_01994544;
     Objects.requireNonNull(fixture.channels.get(node.address)).enterIdle();
 
-    assertThat(client.putIf(KEY, KEY, Condition.absent()).done()).isTrue();
+    assertThat(client.putIf(FIRST_KEY, FIRST_KEY, Condition.absent()).done()).isTrue();
   }
 
   @Test
@@ -195,7 +185,7 @@ class OlderNodeTest {
     other.offset = 5_000;
 
     for (int i = 0; i < 20; i++) {
-      client.put(bytes("key" + i), KEY);
+      client.put(bytes("key" + i), FIRST_KEY);
     }
 
     assertThat(node.requests.size() + other.requests.size()).as("no redirection").isEqualTo(20);

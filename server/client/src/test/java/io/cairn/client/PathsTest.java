@@ -8,19 +8,13 @@ import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
-import io.grpc.Server;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
-import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collections;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -31,7 +25,6 @@ import org.junit.jupiter.api.Test;
 
 /** The client's seed is 60 ms away and leads. The other nodes are at 30 ms, and close by. */
 class PathsTest {
-  private final List<Server> servers = new ArrayList<>();
   private final Set<String> connections = ConcurrentHashMap.newKeySet();
   private final Set<String> forgotten = ConcurrentHashMap.newKeySet();
   private FakeCluster cluster;
@@ -42,12 +35,8 @@ class PathsTest {
   void start() throws IOException {
     cluster = ClientFixture.cluster(3, 1);
     for (FakeNode node : cluster.nodes) {
-      InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-      Link link = new Link(60 - 30 * servers.size());
-      Server server = node.serve(NettyServerBuilder.forAddress(address).intercept(link));
-      node.address = "127.0.0.1:" + server.getPort();
+      node.listen(new Link(60 - 30 * cluster.nodes.indexOf(node)));
       node.announced = node.announced.toBuilder().setController(2).build();
-      servers.add(server);
     }
     seed = cluster.nodes.get(0);
     client = CairnClient.builder().endpoints(seed.address).build();
@@ -56,7 +45,7 @@ class PathsTest {
   @AfterEach
   void stop() {
     client.close();
-    servers.forEach(Server::shutdownNow);
+
     cluster.nodes.forEach(FakeNode::close);
   }
 

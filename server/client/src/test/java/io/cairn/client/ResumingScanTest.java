@@ -17,27 +17,17 @@ import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-class ResumingScanTest {
-
-  private ClientFixture fixture;
-  private FakeNode node;
+class ResumingScanTest extends FakeClusterTest {
 
   @BeforeEach
   void start() throws IOException {
-    fixture = ClientFixture.of(1, true);
-    node = fixture.node();
+    use(ClientFixture.of(1, true));
     for (char c = 'a'; c <= 't'; c++) {
       node.data.put(ByteString.copyFromUtf8("" + c), FakeNode.value(ByteString.EMPTY, c));
     }
-  }
-
-  @AfterEach
-  void stop() {
-    fixture.close();
   }
 
   @Test
@@ -97,7 +87,7 @@ class ResumingScanTest {
     node.scanFaults.add(new FakeNode.ScanFault(0, Status.UNAVAILABLE));
     node.scanFaults.add(new FakeNode.ScanFault(3, Status.UNAVAILABLE));
     StringBuilder read = new StringBuilder();
-    try (CloseableIterator<byte[]> keys = fixture.client.keys(ScanOptions.all())) {
+    try (CloseableIterator<byte[]> keys = client.keys(ScanOptions.all())) {
       fixture.timer.advance(TimeUnit.SECONDS.toNanos(60));
       while (keys.hasNext()) {
         read.append(new String(keys.next(), StandardCharsets.UTF_8));
@@ -111,7 +101,7 @@ class ResumingScanTest {
   @Test
   void aScanThatFailedDoesNotLookLikeOneAtItsEnd() {
     node.scanFaults.add(new FakeNode.ScanFault(2, Status.DATA_LOSS.withDescription("bad")));
-    CloseableIterator<KeyValue> scan = fixture.client.scan(ScanOptions.all());
+    CloseableIterator<KeyValue> scan = client.scan(ScanOptions.all());
     assertThatThrownBy(() -> scan.forEachRemaining(entry -> {})).hasMessageContaining("bad");
 
     assertThatThrownBy(scan::hasNext).hasMessageContaining("bad");
@@ -148,7 +138,7 @@ class ResumingScanTest {
     for (int i = 0; i < 10_000; i++) {
       node.data.put(ByteString.copyFromUtf8("key" + i), FakeNode.value(ByteString.EMPTY, 1));
     }
-    try (CloseableIterator<KeyValue> scan = fixture.client.scan(ScanOptions.all())) {
+    try (CloseableIterator<KeyValue> scan = client.scan(ScanOptions.all())) {
       scan.next();
       assertThat(node.chunksSent).isBetween(2, 5);
       for (int i = 0; i < 20; i++) {
@@ -161,7 +151,7 @@ class ResumingScanTest {
 
   @Test
   void aClosedScanIsAtItsEnd() {
-    CloseableIterator<KeyValue> scan = fixture.client.scan(ScanOptions.all());
+    CloseableIterator<KeyValue> scan = client.scan(ScanOptions.all());
     scan.next();
     scan.close();
     scan.close();
@@ -172,7 +162,7 @@ class ResumingScanTest {
 
   @Test
   void aForgottenScanEndsWhenItIsGarbage() {
-    assertThat(fixture.client.keys(ScanOptions.all()).stream().findFirst()).hasValue(bytes("a"));
+    assertThat(client.keys(ScanOptions.all()).stream().findFirst()).hasValue(bytes("a"));
 
     await()
         .until(
@@ -184,8 +174,8 @@ class ResumingScanTest {
 
   @Test
   void aScanOfAClosedClientFails() {
-    CloseableIterator<KeyValue> scan = fixture.client.scan(ScanOptions.all());
-    fixture.client.close();
+    CloseableIterator<KeyValue> scan = client.scan(ScanOptions.all());
+    client.close();
 
     assertThatThrownBy(scan::hasNext)
         .isInstanceOf(CairnException.class)
@@ -194,7 +184,7 @@ class ResumingScanTest {
 
   @Test
   void closingTheStreamClosesTheScan() {
-    try (Stream<byte[]> keys = fixture.client.keys(ScanOptions.all()).stream()) {
+    try (Stream<byte[]> keys = client.keys(ScanOptions.all()).stream()) {
       assertThat(keys.findFirst()).isPresent();
     }
     assertThat(node.cancelled()).isEqualTo(1);
@@ -208,7 +198,7 @@ class ResumingScanTest {
 
   private String scan(ScanOptions options) {
     List<byte[]> keys = new ArrayList<>();
-    try (CloseableIterator<KeyValue> scan = fixture.client.scan(options)) {
+    try (CloseableIterator<KeyValue> scan = client.scan(options)) {
       scan.forEachRemaining(entry -> keys.add(entry.key()));
     }
     return join(keys);
@@ -216,7 +206,7 @@ class ResumingScanTest {
 
   private String keys(ScanOptions options) {
     List<byte[]> keys = new ArrayList<>();
-    try (CloseableIterator<byte[]> scan = fixture.client.keys(options)) {
+    try (CloseableIterator<byte[]> scan = client.keys(options)) {
       scan.forEachRemaining(keys::add);
     }
     return join(keys);

@@ -1,6 +1,5 @@
 package io.cairn.client;
 
-import static io.cairn.client.ClientFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
@@ -9,7 +8,6 @@ import com.google.rpc.ErrorInfo;
 import com.google.rpc.RetryInfo;
 import io.cairn.api.Failure;
 import io.cairn.v1.WriteFailure;
-import io.cairn.v1.WriteId;
 import io.cairn.v1.WriteOutcome;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -28,7 +26,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.Parameter;
@@ -37,27 +34,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @ParameterizedClass
 @ValueSource(booleans = {true, false})
-class RetryTest {
+class RetryTest extends FakeClusterTest {
 
   @Parameter boolean pipelining;
 
-  private static final byte[] KEY = bytes("key");
-  private static final byte[] VALUE = bytes("value");
-
-  private ClientFixture fixture;
-  private FakeNode node;
-  private CairnClient client;
-
   @BeforeEach
   void start() throws IOException {
-    fixture = ClientFixture.of(1, pipelining);
-    node = fixture.node();
-    client = fixture.client;
-  }
-
-  @AfterEach
-  void stop() {
-    fixture.close();
+    use(ClientFixture.of(1, pipelining));
   }
 
   private static CairnException thrownBy(ThrowingCallable call) {
@@ -492,14 +475,5 @@ class RetryTest {
     assertThat(thrown.outcomeUnknown()).isFalse();
     assertThat(thrown.retryAfter()).isEqualTo(Duration.ofSeconds(3));
     assertThat(thrown).hasMessage("node0 answered Your quota is used up.");
-  }
-
-  private static WriteId id(long sequence, long seenOffset, int attempt) {
-    return WriteId.newBuilder()
-        .setClientId(ClientFixture.CLIENT_ID)
-        .setSequence(sequence)
-        .setSeenOffset(seenOffset)
-        .setAttempt(attempt)
-        .build();
   }
 }

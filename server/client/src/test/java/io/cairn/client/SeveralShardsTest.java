@@ -17,7 +17,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.Parameter;
@@ -27,35 +26,18 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Calls that concern several shards, led by one node or by several. */
 @ParameterizedClass
 @ValueSource(booleans = {true, false})
-class SeveralShardsTest {
+class SeveralShardsTest extends FakeClusterTest {
 
   @Parameter boolean pipelining;
 
-  private static final byte[] VALUE = bytes("value");
-
-  private ClientFixture fixture;
-  private FakeCluster cluster;
-  private CairnClient client;
-
   @BeforeEach
   void start() throws IOException {
-    fixture = ClientFixture.of(3, 4, 1, pipelining);
-    cluster = fixture.cluster;
-    client = fixture.client;
+    use(ClientFixture.of(3, 4, 1, pipelining));
     for (int i = 0; i < 40; i++) {
       cluster.data.put(
           ByteString.copyFromUtf8(String.format(Locale.ROOT, "k%02d", i)),
           FakeNode.value(ByteString.copyFromUtf8("v" + i), i));
     }
-  }
-
-  @AfterEach
-  void stop() {
-    fixture.close();
-  }
-
-  private FakeNode node(int number) {
-    return fixture.nodes.get(number);
   }
 
   private void spread() {

@@ -10,11 +10,7 @@ import io.cairn.v1.PutRequest;
 import io.cairn.v1.PutResponse;
 import io.cairn.v1.Value;
 import io.grpc.ManagedChannel;
-import io.grpc.Server;
-import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -28,7 +24,6 @@ class SlowLeaderTest {
 
   private final CompletableFuture<StreamObserver<?>> unanswered = new CompletableFuture<>();
   private FakeCluster cluster;
-  private Server leader;
   private Relay relay;
   private CompletableFuture<PutResponse> swap;
 
@@ -37,11 +32,7 @@ class SlowLeaderTest {
     cluster = ClientFixture.cluster(2, 1);
     cluster.leadAll(1);
     FakeNode slow = cluster.nodes.get(1);
-    leader =
-        slow.serve(
-            NettyServerBuilder.forAddress(
-                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)));
-    slow.address = "127.0.0.1:" + leader.getPort();
+    slow.listen();
     slow.faults.add((apply, caller) -> unanswered.complete(caller));
     relay =
         new Relay(
@@ -66,7 +57,6 @@ class SlowLeaderTest {
   @AfterEach
   void stop() {
     relay.close();
-    leader.shutdownNow();
     cluster.nodes.forEach(FakeNode::close);
   }
 

@@ -10,7 +10,7 @@ import java.io.IOException;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class WatchBarrierTest {
+class WatchBarrierTest extends FakeClusterTest {
 
   @ParameterizedTest
   @CsvSource({
@@ -22,17 +22,15 @@ class WatchBarrierTest {
   })
   void aCursorMustReachTheLeadersEpochAndOffset(
       int shard, int epochsAhead, int offsetsAhead, Verdict expected) throws IOException {
-    try (ClientFixture fixture = ClientFixture.of(1, true)) {
-      ResponseHeader leader = fixture.client.async().headerOfLeader(new byte[1]).join();
-      WatchBarrier barrier =
-          new WatchBarrier(fixture.client.async(), WatchOptions.prefix("k"), cursor(0, 0, 0), 0);
+    use(ClientFixture.of(1, true));
+    ResponseHeader leader = client.async().headerOfLeader(new byte[1]).join();
+    WatchBarrier barrier =
+        new WatchBarrier(client.async(), WatchOptions.prefix("k"), cursor(0, 0, 0), 0);
 
-      assertThat(
-              barrier.judge(
-                  cursor(
-                      shard, leader.getEpoch() + epochsAhead, leader.getOffset() + offsetsAhead)))
-          .isEqualTo(expected);
-    }
+    assertThat(
+            barrier.judge(
+                cursor(shard, leader.getEpoch() + epochsAhead, leader.getOffset() + offsetsAhead)))
+        .isEqualTo(expected);
   }
 
   private static byte[] cursor(int shard, long epoch, long offset) {

@@ -1,5 +1,6 @@
 package io.cairn.replication.core.replica;
 
+import static io.cairn.replication.core.replica.Effects.step;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -21,16 +22,8 @@ class CatchUpTest {
   private static final ReplicaOptions OPTIONS =
       new ReplicaOptions(1000, 1000, 8, 100, 1000, 10_000);
 
-  private final List<Effect> effects = new ArrayList<>();
-
   private static ClusterMetadata ledByOne() {
     return TestMetadata.of(1, 1, 1, BOTH, BOTH);
-  }
-
-  private List<Effect> step(Replica replica, Input input) {
-    effects.clear();
-    replica.step(input, effects::add);
-    return List.copyOf(effects);
   }
 
   private static LogRecord record(long baseOffset, LogRecord before, int valueBytes) {

@@ -31,15 +31,9 @@ class ExpiryTest {
   }
 
   private void step(Input input) {
-    replica.step(
-        input,
-        effect -> {
-          if (effect instanceof Effect.Append append) {
-            appended.add(append.record());
-          } else if (effect instanceof Effect.CompleteWrite complete) {
-            results.add(complete.result());
-          }
-        });
+    List<Effect> effects = Effects.step(replica, input);
+    appended.addAll(Effects.appended(effects));
+    results.addAll(Effects.results(effects));
   }
 
   private static long nanos(long millis) {

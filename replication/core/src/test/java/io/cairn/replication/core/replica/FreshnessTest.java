@@ -6,8 +6,6 @@ import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.record.LogRecord;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Function;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** How replicas learn how old their data is. */
@@ -25,17 +23,12 @@ class FreshnessTest {
     replica.step(input, effects::add);
   }
 
-  private static <T> Function<PeerMessage, Stream<T>> only(Class<T> type) {
-    return message -> Stream.of(message).filter(type::isInstance).map(type::cast);
-  }
-
   private <T> T sent(ProcessId to, Class<T> type) {
-    return effects.stream()
-        .filter(Effect.Send.class::isInstance)
-        .map(Effect.Send.class::cast)
+    return Effects.only(Effect.Send.class, effects).stream()
         .filter(send -> send.to().equals(to))
         .map(Effect.Send::message)
-        .flatMap(only(type))
+        .filter(type::isInstance)
+        .map(type::cast)
         .reduce((first, last) -> last)
         .orElseThrow();
   }
@@ -78,11 +71,7 @@ class FreshnessTest {
   private LogRecord firstRecord() {
     Replica leader = new Replica(ONE, 0, ReplicaOptions.defaults(), Start.empty());
     step(leader, new Input.MetadataChanged(TestMetadata.of(1, 1, 1, ALL, ALL), 0, 0));
-    return effects.stream()
-        .filter(Effect.Append.class::isInstance)
-        .map(append -> ((Effect.Append) append).record())
-        .findFirst()
-        .orElseThrow();
+    return Effects.appended(effects).get(0);
   }
 
   /** A deposed leader may still send messages, but no follower acknowledges its heartbeats. */

@@ -73,10 +73,7 @@ class GuardTest {
   }
 
   private List<WriteResult> results() {
-    return effects.stream()
-        .filter(Effect.CompleteWrite.class::isInstance)
-        .map(effect -> ((Effect.CompleteWrite) effect).result())
-        .toList();
+    return Effects.results(effects);
   }
 
   private void propose(Proposal... proposals) {

@@ -10,6 +10,7 @@ import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ClusterSetting;
 import io.cairn.replication.core.metadata.MergeChange;
 import io.cairn.replication.core.metadata.MetadataChange;
+import io.cairn.replication.core.metadata.MetadataFixture;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ShardKeys.MergePlan;
 import io.cairn.replication.core.metadata.ShardMetadata;
@@ -44,11 +45,7 @@ class MergeTest {
   private void step(Input input) {
     effects.clear();
     replica.step(input, effects::add);
-    for (Effect effect : effects) {
-      if (effect instanceof Effect.Append append) {
-        log.add(append.record());
-      }
-    }
+    log.addAll(Effects.appended(effects));
   }
 
   private void apply(MetadataChange change) {
@@ -56,10 +53,7 @@ class MergeTest {
   }
 
   private ShardMetadata shard(int number) {
-    return metadata.shards().values().stream()
-        .filter(shard -> shard.shard() == number)
-        .findFirst()
-        .orElseThrow();
+    return MetadataFixture.shard(metadata, number);
   }
 
   /** Gives the replica the current metadata, then reports its whole log as durable and applied. */
@@ -191,10 +185,7 @@ class MergeTest {
   }
 
   private List<WriteResult> results() {
-    return effects.stream()
-        .filter(Effect.CompleteWrite.class::isInstance)
-        .map(effect -> ((Effect.CompleteWrite) effect).result())
-        .toList();
+    return Effects.results(effects);
   }
 
   private void mergeBack() {

@@ -1,5 +1,6 @@
 package io.cairn.replication.core.replica;
 
+import static io.cairn.replication.core.replica.Effects.step;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.replication.core.metadata.ProcessId;
@@ -176,11 +177,5 @@ class NodeBudgetTest {
           new Input.Received(
               ONE, new PeerMessage.Append(1, List.of(record), commits ? offset : 0, 1, 0, 0)));
     }
-  }
-
-  private static List<Effect> step(Replica replica, Input input) {
-    List<Effect> effects = new ArrayList<>();
-    replica.step(input, effects::add);
-    return effects;
   }
 }

@@ -57,11 +57,7 @@ class OffersTest {
 
   /** Adds the appended records to the log, from which the leader reads. */
   private List<Effect> appended(List<Effect> from) {
-    for (Effect effect : from) {
-      if (effect instanceof Effect.Append append) {
-        log.add(append.record());
-      }
-    }
+    log.addAll(Effects.appended(from));
     return from;
   }
 
@@ -133,9 +129,7 @@ class OffersTest {
   }
 
   private static List<PeerMessage> sent(List<Effect> effects) {
-    return effects.stream()
-        .filter(Effect.Send.class::isInstance)
-        .map(effect -> ((Effect.Send) effect).message())
+    return Effects.messages(effects).stream()
         .filter(m -> m instanceof PeerMessage.OfferAnswer || m instanceof PeerMessage.Offer)
         .toList();
   }

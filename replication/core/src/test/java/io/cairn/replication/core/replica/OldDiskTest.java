@@ -11,7 +11,6 @@ import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -45,13 +44,7 @@ class OldDiskTest {
   }
 
   private List<Effect> step(Input input) {
-    return step(leader, input);
-  }
-
-  private static List<Effect> step(Replica replica, Input input) {
-    List<Effect> effects = new ArrayList<>();
-    replica.step(input, effects::add);
-    return effects;
+    return Effects.step(leader, input);
   }
 
   private List<Effect> join(ProcessId follower, long logEndOffset, long highWatermark) {
@@ -82,7 +75,7 @@ class OldDiskTest {
         new TreeMap<>(MetadataFixture.atNewestLevel().metadata.nodes());
     ProcessId three = Objects.requireNonNull(nodes.get(3)).process();
     Replica upgraded = replica(Objects.requireNonNull(nodes.get(1)).process(), HISTORY);
-    step(
+    Effects.step(
         upgraded,
         new Input.MetadataChanged(
             new ClusterMetadata(
@@ -91,7 +84,7 @@ class OldDiskTest {
             0));
 
     PeerMessage join = new PeerMessage.Join(2, 1, HISTORY, 100, 90, 99);
-    assertThat(step(upgraded, new Input.Received(three, join)))
+    assertThat(Effects.step(upgraded, new Input.Received(three, join)))
         .containsExactly(new Effect.Send(three, new PeerMessage.JoinAnswer(2, 1, 60, false)));
   }
 
@@ -113,7 +106,7 @@ class OldDiskTest {
     byte[] noOp = Operation.noOp();
     LogRecord record =
         LogRecord.of(LogRecord.Type.DATA, 2, offset, previousCrc, 0, List.of(noOp, noOp));
-    step(
+    Effects.step(
         follower, new Input.Received(ONE, new PeerMessage.Append(2, List.of(record), 60, 1, 0, 0)));
     assertThat(follower.status().divergenceOrNull()).isEqualTo(expected);
     assertThat(follower.status().logEndOffset()).isEqualTo(expected == null ? 62 : 60);
@@ -127,12 +120,13 @@ class OldDiskTest {
 
   private static Replica follower(List<EpochStart> history) {
     Replica follower = replica(THREE, history);
-    step(follower, new Input.MetadataChanged(TestMetadata.of(1, 2, 1, ALL, List.of(ONE)), 0, 0));
+    Effects.step(
+        follower, new Input.MetadataChanged(TestMetadata.of(1, 2, 1, ALL, List.of(ONE)), 0, 0));
     return follower;
   }
 
   private static List<Effect> answer(Replica follower, long commonEndOffset) {
-    return step(
+    return Effects.step(
         follower,
         new Input.Received(ONE, new PeerMessage.JoinAnswer(2, 1, commonEndOffset, false)));
   }

@@ -49,9 +49,7 @@ class ReadLeaseTest {
   }
 
   private long round() {
-    return effects.stream()
-        .filter(Effect.Send.class::isInstance)
-        .map(send -> ((Effect.Send) send).message())
+    return Effects.messages(effects).stream()
         .filter(PeerMessage.Append.class::isInstance)
         .mapToLong(append -> ((PeerMessage.Append) append).round())
         .max()
@@ -67,12 +65,7 @@ class ReadLeaseTest {
     Replica leader = new Replica(ONE, 0, ReplicaOptions.defaults(), Start.empty());
     tick(leader, 0);
     step(leader, new Input.MetadataChanged(led(1, ONE, isr), 0, 0));
-    LogRecord first =
-        effects.stream()
-            .filter(Effect.Append.class::isInstance)
-            .map(append -> ((Effect.Append) append).record())
-            .findFirst()
-            .orElseThrow();
+    LogRecord first = Effects.appended(effects).get(0);
     step(leader, new Input.LogDurable(0, 1, 0));
     for (ProcessId other : List.of(TWO, THREE)) {
       step(leader, new Input.Received(other, new PeerMessage.Join(1, 1, List.of(), 0, 0, 1)));

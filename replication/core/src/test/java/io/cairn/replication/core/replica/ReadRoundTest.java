@@ -30,12 +30,7 @@ class ReadRoundTest {
   @BeforeEach
   void isLeader() {
     step(new Input.MetadataChanged(TestMetadata.of(1, 1, ONE.nodeId(), ALL, ALL), 0, 0));
-    LogRecord first =
-        effects.stream()
-            .filter(Effect.Append.class::isInstance)
-            .map(append -> ((Effect.Append) append).record())
-            .findFirst()
-            .orElseThrow();
+    LogRecord first = Effects.appended(effects).get(0);
     step(new Input.LogDurable(0, 1, 0));
     for (ProcessId other : List.of(TWO, THREE)) {
       step(new Input.Received(other, new PeerMessage.Join(1, 1, List.of(), 0, 0, 1)));
@@ -55,12 +50,7 @@ class ReadRoundTest {
   }
 
   private List<PeerMessage.Append> asked() {
-    return effects.stream()
-        .filter(Effect.Send.class::isInstance)
-        .map(send -> ((Effect.Send) send).message())
-        .filter(PeerMessage.Append.class::isInstance)
-        .map(PeerMessage.Append.class::cast)
-        .toList();
+    return Effects.only(PeerMessage.Append.class, Effects.messages(effects));
   }
 
   private void ack(ProcessId from) {

@@ -42,15 +42,9 @@ class WallClockTest {
   }
 
   private void step(Replica replica, Input input) {
-    replica.step(
-        input,
-        effect -> {
-          if (effect instanceof Effect.Append append) {
-            log.add(append.record());
-          } else if (effect instanceof Effect.Send send) {
-            sent.add(send.message());
-          }
-        });
+    List<Effect> effects = Effects.step(replica, input);
+    log.addAll(Effects.appended(effects));
+    sent.addAll(Effects.messages(effects));
   }
 
   private void agree(Replica replica, long epoch, int leader, long wallMillis, long atMillis) {
