@@ -9,13 +9,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.openjdk.jmh.profile.GCProfiler;
-import org.openjdk.jmh.runner.Runner;
-import org.openjdk.jmh.runner.RunnerException;
-import org.openjdk.jmh.runner.options.CommandLineOptionException;
-import org.openjdk.jmh.runner.options.CommandLineOptions;
-import org.openjdk.jmh.runner.options.OptionsBuilder;
-import org.openjdk.jmh.runner.options.TimeValue;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -25,9 +18,8 @@ import picocli.CommandLine.Spec;
 import site.ycsb.DBException;
 
 /**
- * The main class of {@code benchmarks.jar}. Runs the budget check, long runs of all benchmarks,
- * YCSB, JMH itself, or the report that compares two builds. All forks get the JVM flags that the
- * libraries need.
+ * The main class of {@code benchmarks.jar}. Runs the budget check, the scenarios, YCSB, JMH itself,
+ * or the report that compares two builds. All forks get the JVM flags that the libraries need.
  */
 @Command(
     name = "java -jar benchmarks.jar",
@@ -212,23 +204,6 @@ public final class Main {
   @Command(
       name = "long",
       description = "[REGEX]: measure all benchmarks (or those that match) for long.")
-  void longRun(@Parameters(paramLabel = "REGEX", arity = "0..1", defaultValue = ".*") String regex)
-      throws IOException, RunnerException, CommandLineOptionException {
-    new Runner(
-            new OptionsBuilder()
-                .parent(new CommandLineOptions())
-                .include(regex)
-                .forks(3)
-                .warmupIterations(5)
-                .warmupTime(TimeValue.seconds(2))
-                .measurementIterations(5)
-                .measurementTime(TimeValue.seconds(2))
-                .addProfiler(GCProfiler.class)
-                .jvmArgsAppend(JvmFlags.read().toArray(new String[0]))
-                .build())
-        .run();
-  }
-
   private static Duration seconds(String property, int otherwise) {
     return Duration.ofSeconds(Integer.getInteger(property, otherwise));
   }

@@ -18,7 +18,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The promises of every store; run on each implementation. */
 abstract class KeyValueStoreContract {
   @TempDir Path directory;
-  KeyValueStore store;
+  @AutoClose KeyValueStore store;
 
   /** Opens the store. Later calls open the same one again. */
   abstract KeyValueStore open();
@@ -37,11 +37,6 @@ abstract class KeyValueStoreContract {
   @BeforeEach
   void openStore() {
     store = open();
-  }
-
-  @AfterEach
-  void closeStore() {
-    store.close();
   }
 
   @Test

@@ -9,7 +9,7 @@ import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -17,20 +17,14 @@ import org.junit.jupiter.api.io.TempDir;
 class RowCacheTest {
   private static final byte[] KEY = bytes("key");
 
-  private final StoreResources resources = StoreResources.open(StoreTesting.SMALL);
-  private RocksDbStore store;
+  @AutoClose private final StoreResources resources = StoreResources.open(StoreTesting.SMALL);
+  @AutoClose private RocksDbStore store;
 
   @BeforeEach
   void open(@TempDir Path directory) {
     store = RocksDbStore.open(directory, StoreTesting.SMALL, resources);
     StoreTesting.apply(store, "key", "old", 1);
     assertVersion(1);
-  }
-
-  @AfterEach
-  void close() {
-    store.close();
-    resources.close();
   }
 
   private void assertVersion(long version) {

@@ -15,19 +15,14 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the store with several threads and under overload, and how much memory it allocates. */
 class StoreConcurrencyTest {
   @TempDir Path directory;
-  private final StoreResources resources = StoreResources.open(StoreTesting.SMALL);
-
-  @AfterEach
-  void closeResources() {
-    resources.close();
-  }
+  @AutoClose private final StoreResources resources = StoreResources.open(StoreTesting.SMALL);
 
   private KeyValueStore open(StoreOptions options) {
     return RocksDbStore.open(directory.resolve("store"), options, resources);

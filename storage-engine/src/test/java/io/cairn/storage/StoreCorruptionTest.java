@@ -18,7 +18,7 @@ import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -30,7 +30,7 @@ class StoreCorruptionTest {
   private static final int KEYS = 2000;
 
   @TempDir Path directory;
-  private final StoreResources resources = StoreResources.open(StoreTesting.SMALL);
+  @AutoClose private final StoreResources resources = StoreResources.open(StoreTesting.SMALL);
   private Path path;
 
   @BeforeEach
@@ -48,11 +48,6 @@ class StoreCorruptionTest {
       }
       store.apply(batch, KEYS);
     }
-  }
-
-  @AfterEach
-  void closeResources() {
-    resources.close();
   }
 
   private KeyValueStore open() {

@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
 import java.util.function.Consumer;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,18 +21,12 @@ class StoreSizeTest {
 
   @TempDir Path directory;
   private final Random random = new Random(1);
-  private final StoreResources resources = StoreResources.open(StoreOptions.defaults());
-  private RocksDbStore store;
+  @AutoClose private final StoreResources resources = StoreResources.open(StoreOptions.defaults());
+  @AutoClose private RocksDbStore store;
 
   @BeforeEach
   void open() {
     store = RocksDbStore.open(directory.resolve("store"), StoreOptions.defaults(), resources);
-  }
-
-  @AfterEach
-  void close() {
-    store.close();
-    resources.close();
   }
 
   /** Both stores are too large to be counted exactly. */

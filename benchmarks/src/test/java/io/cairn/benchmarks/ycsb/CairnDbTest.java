@@ -17,8 +17,8 @@ import java.util.Vector;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -33,7 +33,7 @@ import site.ycsb.StringByteIterator;
 class CairnDbTest {
   private static final String TABLE = "usertable";
 
-  private static Testbed node;
+  @AutoClose private static Testbed node;
 
   private final Map<String, ByteIterator> read = new HashMap<>();
   private CairnDb db;
@@ -41,11 +41,6 @@ class CairnDbTest {
   @BeforeAll
   static void startNode() throws Exception {
     node = Testbed.start(1, false);
-  }
-
-  @AfterAll
-  static void stopNode() {
-    node.close();
   }
 
   @BeforeEach

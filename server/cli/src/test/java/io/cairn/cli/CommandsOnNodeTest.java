@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.IntFunction;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -24,18 +24,13 @@ import org.junit.jupiter.api.io.TempDir;
 class CommandsOnNodeTest {
 
   @TempDir static Path nodeDirectory;
-  private static CairnNode node;
+  @AutoClose private static CairnNode node;
 
   @TempDir Path folder;
 
   @BeforeAll
   static void startNode() {
     node = TestNode.start(nodeDirectory.resolve("data"));
-  }
-
-  @AfterAll
-  static void stopNode() {
-    node.close();
   }
 
   @BeforeEach

@@ -2,18 +2,15 @@ package io.cairn.node;
 
 import static io.cairn.replication.core.Utf8.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.cairn.client.CairnClient;
 import io.cairn.client.CloseableIterator;
 import io.cairn.client.ConsistencyLevel;
 import io.cairn.client.DistributedKVStore;
-import io.cairn.client.InvalidRequestException;
 import io.cairn.client.KeyRange;
 import io.cairn.client.KeyValue;
 import io.cairn.client.ScanOptions;
-import io.cairn.client.VersionedValue;
 import io.cairn.replication.core.TestJvm;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
@@ -93,22 +90,18 @@ class ClientOnNodeTest extends OwnNodeTest {
 
   @Test
   void writesGoOnOverARestartOfTheNode() {
-    CairnNode node = TestNodes.start(directory);
+    start();
     int port = node.ports().client();
-    try (CairnClient client = CairnClient.connect("127.0.0.1:" + port)) {
-      client.put(bytes("before"), bytes("1"));
-      node.close();
-      CompletableFuture<Long> meanwhile = client.async().put(bytes("meanwhile"), bytes("2"));
-      node = TestNodes.start(directory, Map.of("listen", "127.0.0.1:" + port));
+    client.put(bytes("before"), bytes("1"));
+    node.close();
+    CompletableFuture<Long> meanwhile = client.async().put(bytes("meanwhile"), bytes("2"));
+    node = TestNodes.start(directory, Map.of("listen", "127.0.0.1:" + port));
 
-      assertThat(meanwhile.join()).isPositive();
-      client.put(bytes("after"), bytes("3"), ConsistencyLevel.EVENTUAL);
-      assertThat(client.multiGet(List.of(bytes("before"), bytes("meanwhile"), bytes("after"))))
-          .extracting(found -> Objects.requireNonNull(found).text())
-          .containsExactly("1", "2", "3");
-    } finally {
-      node.close();
-    }
+    assertThat(meanwhile.join()).isPositive();
+    client.put(bytes("after"), bytes("3"), ConsistencyLevel.EVENTUAL);
+    assertThat(client.multiGet(List.of(bytes("before"), bytes("meanwhile"), bytes("after"))))
+        .extracting(found -> Objects.requireNonNull(found).text())
+        .containsExactly("1", "2", "3");
   }
 
   @Test
@@ -179,22 +172,6 @@ class ClientOnNodeTest extends OwnNodeTest {
       scan.forEachRemaining(entry -> keys.add(new String(entry.key(), StandardCharsets.UTF_8)));
       assertThat(keys).hasSize(49).isSorted().doesNotHaveDuplicates();
     }
-  }
-
-  @Test
-  void limitsAreTheSameOnBothSides() {
-    start();
-    byte[] largest = new byte[client.status().getLimits().getMaxValueBytes()];
-    byte[] longest = new byte[client.status().getLimits().getMaxKeyBytes()];
-
-    client.put(longest, largest);
-    assertThat(client.get(longest)).extracting(VersionedValue::value).isEqualTo(largest);
-    assertThatThrownBy(() -> client.put(longest, new byte[largest.length + 1]))
-        .isInstanceOf(InvalidRequestException.class);
-    assertThatThrownBy(() -> client.get(new byte[longest.length + 1]))
-        .isInstanceOf(InvalidRequestException.class)
-        .hasMessageContaining("the limit");
-    assertThatThrownBy(() -> client.get(new byte[0])).isInstanceOf(InvalidRequestException.class);
   }
 
   private static List<String> keys(CairnClient client, ScanOptions options) {

@@ -1,5 +1,6 @@
 package io.cairn.node;
 
+import com.google.common.reflect.Reflection;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.shard.Engines;
@@ -11,10 +12,8 @@ import io.cairn.storage.ClockMark;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.StoreCursor;
 import io.cairn.storage.StoreException;
-import io.cairn.storage.StoredRecord;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Set;
@@ -47,7 +46,7 @@ final class FailingEngines implements Engines {
   private final AtomicInteger snapshotsToFail = new AtomicInteger();
   private volatile boolean noInodes;
   private final Set<String> estimators = ConcurrentHashMap.newKeySet();
-  private final AtomicInteger openCursors = new AtomicInteger();
+  private final Set<Object> openCursors = ConcurrentHashMap.newKeySet();
   private final AtomicInteger openStores = new AtomicInteger();
   private final AtomicInteger reopenings = new AtomicInteger();
   private volatile boolean reopenFails;
@@ -155,7 +154,7 @@ final class FailingEngines implements Engines {
 
   /** The number of store cursors that are open. */
   int openCursors() {
-    return openCursors.get();
+    return openCursors.size();
   }
 
   int openStores() {
@@ -252,32 +251,37 @@ final class FailingEngines implements Engines {
   }
 
   private <T> T wrap(Class<T> port, T wrapped) {
-    return port.cast(
-        Proxy.newProxyInstance(
-            port.getClassLoader(),
-            new Class<?>[] {port},
-            (proxy, method, arguments) -> {
-              LogSpace planted = space;
-              if (method.getName().equals("space") && planted != null) {
-                return planted;
-              }
-              if (method.getName().equals("isShortOfSpace") && (isShort || planted != null)) {
-                return isShort || planted != LogSpace.AVAILABLE;
-              }
-              if (port == KeyValueStore.class && method.getName().equals("close")) {
-                openStores.decrementAndGet();
-              }
-              beforeCall(method.getName());
-              try {
-                Object result = method.invoke(wrapped, arguments);
-                if (result instanceof ClockMark mark) {
-                  return new ClockMark(mark.millis(), mark.wallMillis() - wallAheadMillis);
-                }
-                return result instanceof StoreCursor cursor ? wrap(cursor) : result;
-              } catch (InvocationTargetException thrown) {
-                throw thrown.getCause();
-              }
-            }));
+    return Reflection.newProxy(
+        port,
+        (proxy, method, arguments) -> {
+          LogSpace planted = space;
+          if (method.getName().equals("space") && planted != null) {
+            return planted;
+          }
+          if (method.getName().equals("isShortOfSpace") && (isShort || planted != null)) {
+            return isShort || planted != LogSpace.AVAILABLE;
+          }
+          if (port == KeyValueStore.class && method.getName().equals("close")) {
+            openStores.decrementAndGet();
+          }
+          if (port == StoreCursor.class && method.getName().equals("close")) {
+            openCursors.remove(wrapped);
+          }
+          beforeCall(method.getName());
+          try {
+            Object result = method.invoke(wrapped, arguments);
+            if (result instanceof ClockMark mark) {
+              return new ClockMark(mark.millis(), mark.wallMillis() - wallAheadMillis);
+            }
+            if (result instanceof StoreCursor cursor) {
+              openCursors.add(cursor);
+              return wrap(StoreCursor.class, cursor);
+            }
+            return result;
+          } catch (InvocationTargetException thrown) {
+            throw thrown.getCause();
+          }
+        });
   }
 
   private void beforeCall(String method) throws InterruptedException {
@@ -305,6 +309,11 @@ final class FailingEngines implements Engines {
           until.await();
         }
       }
+      case "next" -> {
+        if (cursorFails) {
+          throw new StoreException(StoreException.Category.CORRUPTION, "planted: a damaged block");
+        }
+      }
       case "apply" -> maybeFailApply();
       case "checkUsable" -> {
         if (logFailed) {
@@ -313,45 +322,6 @@ final class FailingEngines implements Engines {
       }
       default -> {}
     }
-  }
-
-  private StoreCursor wrap(StoreCursor cursor) {
-    openCursors.incrementAndGet();
-    return new StoreCursor() {
-      private boolean closed;
-
-      @Override
-      public boolean next() {
-        if (cursorFails) {
-          throw new StoreException(StoreException.Category.CORRUPTION, "planted: a damaged block");
-        }
-        return cursor.next();
-      }
-
-      @Override
-      public byte[] key() {
-        return cursor.key();
-      }
-
-      @Override
-      public StoredRecord record() {
-        return cursor.record();
-      }
-
-      @Override
-      public long appliedOffset() {
-        return cursor.appliedOffset();
-      }
-
-      @Override
-      public void close() {
-        cursor.close();
-        if (!closed) {
-          closed = true;
-          openCursors.decrementAndGet();
-        }
-      }
-    };
   }
 
   @Override

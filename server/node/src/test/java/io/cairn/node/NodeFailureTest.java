@@ -53,7 +53,6 @@ class NodeFailureTest extends OwnNodeTest {
         };
     startFailing(Map.of());
     kv.put(put("k", "1").toBuilder().setTtlMillis(60_000).build());
-    TestNodes.close(channel);
     engines.onDeadlines(bug);
     node.awaitTermination();
     assertThat(node.failureOrNull()).isEqualTo("cairn-expiry failed: planted");

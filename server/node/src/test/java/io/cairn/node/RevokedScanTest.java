@@ -4,6 +4,7 @@ import static io.cairn.node.TestNodes.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.reflect.Reflection;
 import com.google.protobuf.ByteString;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
@@ -16,7 +17,6 @@ import io.cairn.v1.PutRequest;
 import io.cairn.v1.ScanRequest;
 import io.cairn.v1.ScanResponse;
 import io.grpc.ManagedChannel;
-import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.Iterator;
 import java.util.List;
@@ -73,18 +73,16 @@ class RevokedScanTest {
 
   /** The log measures the disk itself, so it still takes puts. */
   private Engines reportingNoRoom(Engines real) {
-    return (Engines)
-        Proxy.newProxyInstance(
-            Engines.class.getClassLoader(),
-            new Class<?>[] {Engines.class},
-            (proxy, method, arguments) -> {
-              Object result = method.invoke(real, arguments);
-              if (result instanceof KeyValueStore store) {
-                stores.add(store);
-              }
-              return result instanceof Placement.Disk disk
-                  ? new Placement.Disk(disk.totalBytes(), 0)
-                  : result;
-            });
+    return Reflection.newProxy(
+        Engines.class,
+        (proxy, method, arguments) -> {
+          Object result = method.invoke(real, arguments);
+          if (result instanceof KeyValueStore store) {
+            stores.add(store);
+          }
+          return result instanceof Placement.Disk disk
+              ? new Placement.Disk(disk.totalBytes(), 0)
+              : result;
+        });
   }
 }

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("cluster")
 class DamagedFilesTest {
   private final Path root;
-  private final RatisCluster cluster;
+  @AutoClose private final RatisCluster cluster;
   private final MemberFolder folder;
   private ClusterMetadata agreed;
 
@@ -43,11 +43,6 @@ class DamagedFilesTest {
         Objects.requireNonNull(new SnapshotFiles(folder.group(), new Findings()).newestOrNull());
     Files.delete(last); // as after a kill
     Files.delete(Path.of(last + ".md5"));
-  }
-
-  @AfterEach
-  void stop() {
-    cluster.close();
   }
 
   @Test

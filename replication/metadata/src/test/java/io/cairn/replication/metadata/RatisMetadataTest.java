@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.cairn.replication.core.metadata.MetadataQuorum;
 import java.io.IOException;
 import java.nio.file.Path;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -16,17 +16,12 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Tag("cluster")
 @Execution(ExecutionMode.CONCURRENT)
 class RatisMetadataTest extends MetadataQuorumContract {
-  private final RatisCluster cluster;
+  @AutoClose private final RatisCluster cluster;
   private final RatisMetadata quorum;
 
   RatisMetadataTest(@TempDir Path directory) throws IOException {
     cluster = RatisCluster.ofThree(directory);
     quorum = cluster.member(cluster.controller() % 3 + 1);
-  }
-
-  @AfterEach
-  void close() {
-    cluster.close();
   }
 
   @Override

@@ -10,7 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The metadata of a node without a cluster. */
 class SoleMetadataTest extends MetadataQuorumContract {
   private final Path file;
-  private SoleMetadata quorum;
+  @AutoClose private SoleMetadata quorum;
 
   SoleMetadataTest(@TempDir Path directory) throws IOException {
     file = directory.resolve("metadata");
@@ -29,11 +29,6 @@ class SoleMetadataTest extends MetadataQuorumContract {
   void isTheControllerAtOnce() {
     assertThat(quorum.isController()).isTrue();
     assertThat(quorum.controllerOrNone()).isEqualTo(3);
-  }
-
-  @AfterEach
-  void close() {
-    quorum.close();
   }
 
   @Override

@@ -21,7 +21,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -31,7 +31,7 @@ class CreateAndFollowTest {
 
   @TempDir Path data;
   @TempDir Path backups;
-  private CairnNode node;
+  @AutoClose private CairnNode node;
   private TestShell shell;
 
   @BeforeEach
@@ -40,11 +40,6 @@ class CreateAndFollowTest {
     shell = TestNode.shell(node);
     ok("put", "cart/1", "apples");
     ok("put", "user/1", "ada");
-  }
-
-  @AfterEach
-  void stopNode() {
-    node.close();
   }
 
   private String ok(String... args) {

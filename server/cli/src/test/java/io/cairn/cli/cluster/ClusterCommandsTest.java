@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -36,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ClusterCommandsTest {
 
   @TempDir static Path directory;
-  private static TestCluster members;
+  @AutoClose private static TestCluster members;
 
   @BeforeAll
   static void startNodes() throws IOException {
@@ -46,11 +46,6 @@ class ClusterCommandsTest {
     assertThat(ok("set", "placement-hold", "on")).contains("move only by command");
     members.startNew(4);
     await().atMost(Duration.ofSeconds(30)).until(() -> run("status").out().contains("\n  4 "));
-  }
-
-  @AfterAll
-  static void stopNodes() {
-    members.close();
   }
 
   /** Runs {@code cairn cluster} with these arguments. */

@@ -11,7 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,7 +22,7 @@ class ExportTargetTest {
   private static final String ROWS = "a\t1\nb\t2\n";
 
   @TempDir static Path nodeDirectory;
-  private static CairnNode node;
+  @AutoClose private static CairnNode node;
 
   @TempDir Path folder;
 
@@ -31,11 +31,6 @@ class ExportTargetTest {
     node = TestNode.start(nodeDirectory.resolve("data"));
     TestNode.shell(node).run("put", "a", "1");
     TestNode.shell(node).run("put", "b", "2");
-  }
-
-  @AfterAll
-  static void stopNode() {
-    node.close();
   }
 
   private static Result export(Path target) {

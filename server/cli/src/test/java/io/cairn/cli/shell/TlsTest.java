@@ -13,7 +13,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 class TlsTest {
 
   @TempDir static Path folder;
-  private static CairnNode node;
+  @AutoClose private static CairnNode node;
 
   @BeforeAll
   static void startNode() throws Exception {
@@ -37,11 +37,6 @@ class TlsTest {
                 "tls.certificate", file("node.crt"),
                 "tls.key", file("node.key"),
                 "tls.client-ca", file("client.crt")));
-  }
-
-  @AfterAll
-  static void stopNode() {
-    node.close();
   }
 
   private static String file(String name) {

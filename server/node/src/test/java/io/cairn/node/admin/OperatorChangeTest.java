@@ -2,6 +2,7 @@ package io.cairn.node.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.reflect.Reflection;
 import com.google.protobuf.ByteString;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ClusterSettings;
@@ -14,7 +15,6 @@ import io.cairn.v1.ChangeResponse;
 import io.cairn.v1.ResponseHeader;
 import io.cairn.v1.SplitShard;
 import io.grpc.stub.StreamObserver;
-import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -57,14 +57,12 @@ class OperatorChangeTest {
   /** Returns the answer to a request while node 3 stands aside. */
   private String refusal(ClusterMetadata metadata, ChangeRequest.Builder request) {
     MetadataQuorum quorum =
-        (MetadataQuorum)
-            Proxy.newProxyInstance(
-                getClass().getClassLoader(),
-                new Class<?>[] {MetadataQuorum.class},
-                (proxy, method, arguments) -> {
-                  assertThat(method.getName()).isEqualTo("current"); // nothing is proposed
-                  return metadata;
-                });
+        Reflection.newProxy(
+            MetadataQuorum.class,
+            (proxy, method, arguments) -> {
+              assertThat(method.getName()).isEqualTo("current"); // nothing is proposed
+              return metadata;
+            });
     List<String> refusals = new ArrayList<>();
     StreamObserver<ChangeResponse> observer =
         new StreamObserver<>() {

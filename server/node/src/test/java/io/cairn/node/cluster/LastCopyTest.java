@@ -16,7 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -30,17 +30,12 @@ class LastCopyTest {
   private static final String LATE = "confirmed by two nodes";
 
   @TempDir Path directory;
-  private TestCluster cluster;
+  @AutoClose private TestCluster cluster;
 
   @BeforeEach
   void start() {
     cluster = TestCluster.started(directory, 3, Map.of("cluster.failure-timeout", "500ms"));
     TestCalls.put(cluster, "early", "on all nodes");
-  }
-
-  @AfterEach
-  void stop() {
-    cluster.close();
   }
 
   @Test

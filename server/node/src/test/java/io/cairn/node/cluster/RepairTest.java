@@ -27,7 +27,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -41,7 +41,7 @@ class RepairTest {
   private static final int KEYS = 400;
 
   @TempDir Path directory;
-  private TestCluster cluster;
+  @AutoClose private TestCluster cluster;
 
   @BeforeEach
   void fill() {
@@ -52,11 +52,6 @@ class RepairTest {
           .toList()
           .forEach(CompletableFuture::join);
     }
-  }
-
-  @AfterEach
-  void stop() {
-    cluster.close();
   }
 
   @Test

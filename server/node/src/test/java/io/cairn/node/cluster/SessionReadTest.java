@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -39,7 +39,7 @@ class SessionReadTest {
       Pattern.compile("cairn_call_seconds_count\\{call=\"get\"[^}]*} ([0-9.E]+)");
 
   @TempDir static Path directory;
-  private static TestCluster cluster;
+  @AutoClose private static TestCluster cluster;
 
   @BeforeAll
   static void startCluster() {
@@ -53,11 +53,6 @@ class SessionReadTest {
 
   private static void start(int nodeId) {
     cluster.start(nodeId, "metrics-listen", "127.0.0.1:0");
-  }
-
-  @AfterAll
-  static void stopCluster() {
-    cluster.close();
   }
 
   @BeforeEach

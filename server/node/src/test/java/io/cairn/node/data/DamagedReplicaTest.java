@@ -23,7 +23,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,7 +38,7 @@ class DamagedReplicaTest {
   private static final History OLDER = endingEpoch2At(7);
 
   @TempDir Path temporary;
-  private DataDirectory directory;
+  @AutoClose private DataDirectory directory;
   private Path folder;
   private CommitMark led = CommitMark.NONE;
 
@@ -76,11 +76,6 @@ class DamagedReplicaTest {
       }
       log.force();
     }
-  }
-
-  @AfterEach
-  void close() {
-    directory.close();
   }
 
   @ParameterizedTest

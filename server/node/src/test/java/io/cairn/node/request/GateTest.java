@@ -10,7 +10,7 @@ import io.cairn.node.shard.HeapAccount;
 import io.cairn.v1.WriteOutcome;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 class GateTest {
   private static final FailureStatus BAD = FailureStatus.ofRead(Failure.KEY_EMPTY, "It is bad.");
 
-  private final NodeMetrics metrics = new NodeMetrics();
+  @AutoClose private final NodeMetrics metrics = new NodeMetrics();
   private final Admission admission = new Admission(HeapAccount.Part.fixed(10));
   private final Answers answers =
       new Answers(
@@ -32,11 +32,6 @@ class GateTest {
   private final Gate gate = new Gate(admission, answers);
   private final List<FailureStatus> failures = new ArrayList<>();
   private final List<String> begun = new ArrayList<>();
-
-  @AfterEach
-  void close() {
-    metrics.close();
-  }
 
   private void enter(Call.Access access, String request) {
     Call<String, Refusable> call =

@@ -8,20 +8,15 @@ import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.record.Operation.ByteSource;
 import java.util.List;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 class ApplyRuleTest {
   private static final ByteSource KEY = ByteSource.of(new byte[] {1});
   private static final LogRecord SMALL = ApplierTest.record(0, 10);
 
-  private final Appliers appliers = ApplierTest.appliers(new FailStop(failure -> {}));
+  @AutoClose private final Appliers appliers = ApplierTest.appliers(new FailStop(failure -> {}));
   private final ApplyRule rule = new ApplyRule(appliers, () -> 0);
-
-  @AfterEach
-  void endThreads() {
-    appliers.close();
-  }
 
   @Test
   void manyBusyShardsApplyAboutOnceASecond() {

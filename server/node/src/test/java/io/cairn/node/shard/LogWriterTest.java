@@ -3,6 +3,7 @@ package io.cairn.node.shard;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.reflect.Reflection;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.thread.FailStop;
 import io.cairn.replication.core.log.ReplicaLog;
@@ -15,7 +16,6 @@ import io.cairn.replication.journal.ChronicleLog;
 import io.cairn.replication.journal.JournalOptions;
 import io.cairn.replication.journal.SharedJournal;
 import java.io.IOException;
-import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -207,16 +207,14 @@ class LogWriterTest {
   }
 
   private static ReplicaLog refusing(ReplicaLog log, BooleanSupplier isFull) {
-    return (ReplicaLog)
-        Proxy.newProxyInstance(
-            ReplicaLog.class.getClassLoader(),
-            new Class<?>[] {ReplicaLog.class},
-            (proxy, method, arguments) -> {
-              if (method.getName().equals("append") && isFull.getAsBoolean()) {
-                throw new ReplicaLog.LogFullException("planted", new IOException());
-              }
-              return method.invoke(log, arguments);
-            });
+    return Reflection.newProxy(
+        ReplicaLog.class,
+        (proxy, method, arguments) -> {
+          if (method.getName().equals("append") && isFull.getAsBoolean()) {
+            throw new ReplicaLog.LogFullException("planted", new IOException());
+          }
+          return method.invoke(log, arguments);
+        });
   }
 
   /** In a group, the other logs would have to wait for the large record. */

@@ -1,11 +1,11 @@
 package io.cairn.node.shard;
 
+import com.google.common.reflect.Reflection;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.journal.ChronicleLog;
 import io.cairn.replication.journal.JournalOptions;
 import io.cairn.storage.KeyValueStore;
 import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 
 /** One shard with a real log, and a store that the test provides. */
@@ -20,30 +20,26 @@ public class TestEngines implements Engines {
 
   /** Wraps the store, so that {@code comes} runs before each call of the named method. */
   static KeyValueStore before(KeyValueStore store, String method, Runnable comes) {
-    return (KeyValueStore)
-        Proxy.newProxyInstance(
-            KeyValueStore.class.getClassLoader(),
-            new Class<?>[] {KeyValueStore.class},
-            (proxy, called, arguments) -> {
-              if (called.getName().equals(method)) {
-                comes.run();
-              }
-              try {
-                return called.invoke(store, arguments);
-              } catch (InvocationTargetException thrown) {
-                throw thrown.getCause();
-              }
-            });
+    return Reflection.newProxy(
+        KeyValueStore.class,
+        (proxy, called, arguments) -> {
+          if (called.getName().equals(method)) {
+            comes.run();
+          }
+          try {
+            return called.invoke(store, arguments);
+          } catch (InvocationTargetException thrown) {
+            throw thrown.getCause();
+          }
+        });
   }
 
   /** Wraps the store, so that it reports this backlog. */
   static KeyValueStore withBacklog(KeyValueStore store, int backlog) {
-    return (KeyValueStore)
-        Proxy.newProxyInstance(
-            KeyValueStore.class.getClassLoader(),
-            new Class<?>[] {KeyValueStore.class},
-            (proxy, called, arguments) ->
-                called.getName().equals("backlog") ? backlog : called.invoke(store, arguments));
+    return Reflection.newProxy(
+        KeyValueStore.class,
+        (proxy, called, arguments) ->
+            called.getName().equals("backlog") ? backlog : called.invoke(store, arguments));
   }
 
   @Override

@@ -24,7 +24,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
@@ -50,7 +50,7 @@ class CertificateKindsTest {
   private static TestCertificate people;
   private static TestCertificate plain;
   private static List<Kind> kinds;
-  private static TestCluster running;
+  @AutoClose private static TestCluster running;
 
   /**
    * @param flaw the problem of a node that has the certificate; empty for none
@@ -105,11 +105,6 @@ class CertificateKindsTest {
         folder.resolve("access"), "users: {alice: {roles: [monitor], certificate: alice}}\n");
     kinds = makeKinds();
     running = start(folder, plain);
-  }
-
-  @AfterAll
-  static void stop() {
-    running.close();
   }
 
   @ParameterizedTest

@@ -2,9 +2,9 @@ package io.cairn.node.upkeep;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.reflect.Reflection;
 import io.cairn.files.ConnectionTable;
 import io.cairn.storage.KeyValueStore;
-import java.lang.reflect.Proxy;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -95,10 +95,7 @@ class FileBudgetTest {
   private List<KeyValueStore> stores(int count) {
     return Collections.nCopies(
         count,
-        (KeyValueStore)
-            Proxy.newProxyInstance(
-                KeyValueStore.class.getClassLoader(),
-                new Class<?>[] {KeyValueStore.class},
-                (proxy, limitOpenFiles, arguments) -> share = (int) arguments[0]));
+        Reflection.newProxy(
+            KeyValueStore.class, (proxy, limitOpenFiles, arguments) -> share = (int) arguments[0]));
   }
 }

@@ -15,7 +15,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,8 +30,8 @@ class SlowCursorsTest {
 
   @TempDir Path directory;
   private final SlowCursors cursors = new SlowCursors(4 * DATA_BYTES);
-  private StoreResources shared;
-  private KeyValueStore store;
+  @AutoClose private StoreResources shared;
+  @AutoClose private KeyValueStore store;
 
   @BeforeEach
   void open() {
@@ -41,12 +41,6 @@ class SlowCursorsTest {
     store = RocksDbStore.open(directory, options, shared);
     write(0);
     store.flush();
-  }
-
-  @AfterEach
-  void close() {
-    store.close();
-    shared.close();
   }
 
   @Test
