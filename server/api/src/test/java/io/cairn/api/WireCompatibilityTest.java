@@ -13,6 +13,7 @@ import io.grpc.protobuf.ProtoFileDescriptorSupplier;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.UnaryOperator;
@@ -20,15 +21,16 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks the protos against {@code wire-v1.txt}, which has a line for every field, enum value and
- * method. Nothing there may disappear or change its number, type or name. Additions must be added
- * to the file, and must stay compatible from then on:
+ * Checks the protos against the promised lines, one for every field, enum value and method: those
+ * of each release in {@code server/reliability/interfaces}, and the newer ones in {@code
+ * wire-v1.txt}. Nothing there may disappear or change its number, type or name. Additions must be
+ * added to {@code wire-v1.txt}, and must stay compatible from then on:
  *
  * <pre>./mvnw -pl server/api test -Dtest=WireCompatibilityTest -Dcairn.wire.accept=true</pre>
  */
 class WireCompatibilityTest {
 
-  private static final Path PROMISED = Path.of("src/test/resources/io/cairn/api/wire-v1.txt");
+  private static final Path UNRELEASED = Path.of("src/test/resources/io/cairn/api/wire-v1.txt");
 
   private static final List<FileDescriptor> FILES =
       List.of(
@@ -45,33 +47,25 @@ class WireCompatibilityTest {
   @Test
   void nothingPromisedIsGoneAndNothingNewIsUnpromised() throws IOException {
     List<String> present = WireFormat.describe(FILES);
-    List<String> promised = Files.readAllLines(PROMISED);
+    List<String> released = new ArrayList<>();
+    try (Stream<Path> releases = Files.list(Path.of("../reliability/interfaces"))) {
+      for (Path release : releases.toList()) {
+        released.addAll(Files.readAllLines(release.resolve("wire.txt")));
+      }
+    }
+    assertThat(released).isNotEmpty();
+    List<String> promised = new ArrayList<>(released);
+    promised.addAll(Files.readAllLines(UNRELEASED));
 
     assertThat(WireFormat.broken(promised, present))
         .as("removed, renumbered, retyped or renamed: other programs would break")
         .isEmpty();
     if (Boolean.getBoolean("cairn.wire.accept")) {
-      Files.write(PROMISED, present);
+      Files.write(UNRELEASED, present.stream().filter(line -> !released.contains(line)).toList());
     } else {
       assertThat(WireFormat.broken(present, promised))
           .as("new on the wire: promise it by running this test with -Dcairn.wire.accept=true")
           .isEmpty();
-    }
-  }
-
-  @Test
-  void nothingReleasedIsGone() throws IOException {
-    List<String> present = WireFormat.describe(FILES);
-    try (Stream<Path> releases = Files.list(Path.of("../reliability/interfaces"))) {
-      assertThat(releases)
-          .isNotEmpty()
-          .allSatisfy(
-              release ->
-                  assertThat(
-                          WireFormat.broken(
-                              Files.readAllLines(release.resolve("wire.txt")), present))
-                      .as("gone from the protos since release %s", release.getFileName())
-                      .isEmpty());
     }
   }
 
@@ -108,8 +102,8 @@ class WireCompatibilityTest {
   }
 
   /**
-   * Returns the lines of wire-v1.txt that a change of kv.proto breaks. Asserts that the unchanged
-   * file breaks none.
+   * Returns the promised lines that a change of kv.proto breaks. Asserts that the unchanged file
+   * breaks none.
    */
   private static List<String> broken(UnaryOperator<String> change) throws Exception {
     FileDescriptor kv = GetRequest.getDescriptor().getFile();

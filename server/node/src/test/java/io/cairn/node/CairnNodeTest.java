@@ -83,7 +83,6 @@ class CairnNodeTest extends OwnNodeTest {
                     .setAfter(bytes(key(98)))
                     .build()))
         .containsExactly(key(97) + "=v97", key(96) + "=v96");
-    stop();
   }
 
   @ParameterizedTest

@@ -13,7 +13,6 @@ import io.cairn.client.KeyValue;
 import io.cairn.client.ScanOptions;
 import io.cairn.replication.core.TestJvm;
 import io.grpc.ConnectivityState;
-import io.grpc.ManagedChannel;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -107,30 +106,26 @@ class ClientOnNodeTest extends OwnNodeTest {
   @Test
   void writesBegunWhileTheNodeIsAwayAreNotTakenForOldOnes() {
     Map<String, String> settings = Map.of("retry-window", "100");
-    CairnNode node = TestNodes.start(directory, settings);
+    start(settings);
     int port = node.ports().client();
-    ManagedChannel channel = TestNodes.channel(node);
-    try (CairnClient client = CairnClient.builder().channel(() -> channel).build()) {
-      for (int i = 0; i < 300; i++) {
-        client.put(bytes("key"), bytes("before"), ConsistencyLevel.EVENTUAL);
-      }
-      List<CompletableFuture<Long>> writes = new ArrayList<>();
-      for (int i = 0; i < 25; i++) {
-        writes.add(client.async().put(bytes("under way " + i), bytes("1")));
-      }
-      node.close();
-      await().until(() -> channel.getState(true) == ConnectivityState.TRANSIENT_FAILURE);
-      for (int i = 0; i < 25; i++) {
-        writes.add(client.async().put(bytes("begun meanwhile " + i), bytes("2")));
-      }
-      Map<String, String> samePlace = new HashMap<>(settings);
-      samePlace.put("listen", "127.0.0.1:" + port);
-      node = TestNodes.start(directory, samePlace);
-
-      assertThat(writes).allSatisfy(write -> assertThat(write.join()).isGreaterThanOrEqualTo(300));
-    } finally {
-      node.close();
+    use(CairnClient.builder().channel(() -> channel));
+    for (int i = 0; i < 300; i++) {
+      client.put(bytes("key"), bytes("before"), ConsistencyLevel.EVENTUAL);
     }
+    List<CompletableFuture<Long>> writes = new ArrayList<>();
+    for (int i = 0; i < 25; i++) {
+      writes.add(client.async().put(bytes("under way " + i), bytes("1")));
+    }
+    node.close();
+    await().until(() -> channel.getState(true) == ConnectivityState.TRANSIENT_FAILURE);
+    for (int i = 0; i < 25; i++) {
+      writes.add(client.async().put(bytes("begun meanwhile " + i), bytes("2")));
+    }
+    Map<String, String> samePlace = new HashMap<>(settings);
+    samePlace.put("listen", "127.0.0.1:" + port);
+    node = TestNodes.start(directory, samePlace);
+
+    assertThat(writes).allSatisfy(write -> assertThat(write.join()).isGreaterThanOrEqualTo(300));
   }
 
   @Test

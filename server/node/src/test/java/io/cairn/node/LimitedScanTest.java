@@ -20,34 +20,20 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Scans with a limit in transactions, and the manual's job queue, on several shards. */
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@SuppressWarnings("NullAway.Init")
-class LimitedScanTest {
-
-  private CairnNode node;
-  private DistributedKVStore store;
+class LimitedScanTest extends ClassNodeTest {
 
   @BeforeAll
   void start(@TempDir Path directory) {
-    node = TestNodes.start(directory, Map.of("split-keys", "q/3,q/7"));
-    store =
-        DistributedKVStore.over(TestNodes.clientOf(node).deadline(Duration.ofMinutes(2)).build());
-  }
-
-  @AfterAll
-  void stop() {
-    store.close();
-    node.close();
+    use(TestNodes.start(directory, Map.of("split-keys", "q/3,q/7")));
+    use(TestNodes.clientOf(node).deadline(Duration.ofMinutes(2)));
   }
 
   @BeforeEach

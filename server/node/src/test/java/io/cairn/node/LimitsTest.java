@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.cairn.api.Failure;
-import io.cairn.client.CairnClient;
 import io.cairn.client.Changes;
 import io.cairn.client.CloseableIterator;
 import io.cairn.client.Condition;
@@ -26,13 +25,12 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Each call at a limit, one beyond it, and beyond the size of a message; over two shards. */
-class LimitsTest {
+class LimitsTest extends ClassNodeTest {
 
   private static final int KEY = 2048;
   private static final int VALUE = 8192;
@@ -40,12 +38,9 @@ class LimitsTest {
   private static final int MESSAGE = 65_536;
   private static final byte[] SMALL = {'v'};
 
-  private static CairnNode node;
-  private static CairnClient client;
-
   @BeforeAll
-  static void start(@TempDir Path directory) {
-    node =
+  void start(@TempDir Path directory) {
+    use(
         TestNodes.start(
             directory,
             Map.of(
@@ -53,14 +48,7 @@ class LimitsTest {
                 "limits.max-key", KEY + "B",
                 "limits.max-value", VALUE + "B",
                 "limits.max-keys", "" + KEYS,
-                "limits.max-message", MESSAGE + "B"));
-    client = CairnClient.connect(TestNodes.address(node));
-  }
-
-  @AfterAll
-  static void stop() {
-    client.close();
-    node.close();
+                "limits.max-message", MESSAGE + "B")));
   }
 
   @Test
@@ -171,7 +159,7 @@ class LimitsTest {
     }
   }
 
-  private static void watch(WatchOptions options) {
+  private void watch(WatchOptions options) {
     try (Changes changes = client.watch(options.snapshotFirst())) {
       assertThat(changes.iterator().next().changes()).hasSize(1);
     }

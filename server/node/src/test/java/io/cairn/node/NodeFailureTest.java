@@ -56,7 +56,6 @@ class NodeFailureTest extends OwnNodeTest {
     engines.onDeadlines(bug);
     node.awaitTermination();
     assertThat(node.failureOrNull()).isEqualTo("cairn-expiry failed: planted");
-    stop();
   }
 
   /** Otherwise every later change of the metadata would fail, with no word in the log. */

@@ -20,45 +20,34 @@ import io.cairn.client.Txn;
 import io.cairn.client.WriteOption;
 import io.cairn.replication.core.Utf8;
 import io.cairn.v1.Consistency;
-import io.cairn.v1.KvGrpc;
 import io.cairn.v1.PutRequest;
 import io.cairn.v1.ScanRequest;
-import io.grpc.ManagedChannel;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Scans of one moment on a standalone node with three shards. */
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(120)
-class OneMomentTest {
+class OneMomentTest extends ClassNodeTest {
   private static final ScanOptions ALL = ScanOptions.all().atOneMoment();
   private static final List<String> KEYS = List.of("a", "b", "h", "p", "z");
   private static final int MAX_SCANS = 2;
 
-  private CairnNode node;
-  private CairnClient client;
-  private ManagedChannel channel;
-
   @BeforeAll
   void start(@TempDir Path directory) {
-    node =
+    use(
         TestNodes.start(
             directory,
-            Map.of("split-keys", "g,p", "limits.max-scans", Integer.toString(MAX_SCANS)));
-    client = CairnClient.connect(TestNodes.address(node));
-    channel = TestNodes.channel(node);
+            Map.of("split-keys", "g,p", "limits.max-scans", Integer.toString(MAX_SCANS))));
   }
 
   @BeforeEach
@@ -70,13 +59,6 @@ class OneMomentTest {
   @AfterEach
   void nothingStaysOpen() {
     await().until(() -> heldCursors() == 0 && TestNodes.inFlightBytes(node) == 0);
-  }
-
-  @AfterAll
-  void stop() {
-    channel.shutdownNow();
-    client.close();
-    node.close();
   }
 
   @Test
@@ -174,8 +156,7 @@ class OneMomentTest {
             .setKey(ByteString.copyFromUtf8("a"))
             .setConsistency(Consistency.CONSISTENCY_ONE_MOMENT)
             .build();
-    assertThatThrownBy(() -> KvGrpc.newBlockingStub(channel).put(put))
-        .hasMessageContaining("a level of Scan and Keys");
+    assertThatThrownBy(() -> kv.put(put)).hasMessageContaining("a level of Scan and Keys");
   }
 
   @Test
@@ -198,8 +179,7 @@ class OneMomentTest {
 
   private List<String> scan(ScanRequest.Builder request) {
     List<String> keys = new ArrayList<>();
-    KvGrpc.newBlockingStub(channel)
-        .scan(request.build())
+    kv.scan(request.build())
         .forEachRemaining(
             chunk ->
                 chunk.getEntriesList().forEach(entry -> keys.add(entry.getKey().toStringUtf8())));

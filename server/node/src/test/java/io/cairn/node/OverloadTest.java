@@ -84,7 +84,6 @@ class OverloadTest extends OwnNodeTest {
       assertThat(kv.get(GetRequest.newBuilder().setKey(bytes(key)).build()).getValue().getData())
           .isEqualTo(VALUE);
     }
-    stop();
   }
 
   @Test

@@ -53,7 +53,6 @@ class PendingScanTest extends OwnNodeTest {
       checkPointReads();
       engines.failApplies(null);
     }
-    stop();
   }
 
   private void write(int operations, Consistency level) {

@@ -57,7 +57,6 @@ class ReadOverloadTest extends OwnNodeTest {
     assertThat(kv.multiGet(multiGet("stored", 3)).getValuesCount()).isEqualTo(3);
     await().until(() -> inFlightBytes(node) == 0);
     engines.failApplies(null);
-    stop();
   }
 
   @Test

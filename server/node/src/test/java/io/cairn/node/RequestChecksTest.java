@@ -36,7 +36,6 @@ import io.cairn.v1.StatusResponse;
 import io.cairn.v1.WriteId;
 import io.cairn.v1.WriteOutcome;
 import io.grpc.CallOptions;
-import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
@@ -57,10 +56,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -69,17 +66,12 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests the limits of every call, and the services besides the key-value one. All tests share one
  * node.
  */
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
-class RequestChecksTest {
+class RequestChecksTest extends ClassNodeTest {
   private static final ByteString LONG = ByteString.copyFrom(new byte[33]);
-
-  private CairnNode node;
-  private ManagedChannel channel;
-  private KvGrpc.KvBlockingStub kv;
 
   @BeforeAll
   void start(@TempDir Path directory) {
-    node =
+    use(
         TestNodes.start(
             directory,
             Map.of(
@@ -87,15 +79,7 @@ class RequestChecksTest {
                 "limits.max-value", "2KiB",
                 "limits.max-keys", "5",
                 "limits.max-message", "4KiB",
-                "split-keys", "m"));
-    channel = TestNodes.channel(node);
-    kv = KvGrpc.newBlockingStub(channel);
-  }
-
-  @AfterAll
-  void stop() throws InterruptedException {
-    TestNodes.close(channel);
-    node.close();
+                "split-keys", "m")));
   }
 
   @Test

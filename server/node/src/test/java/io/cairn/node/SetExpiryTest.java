@@ -6,49 +6,27 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.cairn.client.CairnClient;
 import io.cairn.client.Condition;
-import io.cairn.client.DistributedKVStore;
 import io.cairn.client.VersionedValue;
-import io.cairn.v1.KvGrpc;
 import io.cairn.v1.SetExpiryRequest;
-import io.grpc.ManagedChannel;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Changes of a key's expiry that leave its value alone. */
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@SuppressWarnings("NullAway.Init")
-class SetExpiryTest {
+class SetExpiryTest extends ClassNodeTest {
 
   private static final Duration DAY = Duration.ofDays(1);
 
-  private CairnNode node;
-  private DistributedKVStore store;
-  private CairnClient client;
-  private ManagedChannel channel;
-
   @BeforeAll
   void start(@TempDir Path directory) {
-    node = TestNodes.start(directory);
-    client = TestNodes.clientOf(node).deadline(Duration.ofMinutes(2)).build();
-    store = DistributedKVStore.over(client);
-    channel = TestNodes.channel(node);
-  }
-
-  @AfterAll
-  void stop() throws InterruptedException {
-    TestNodes.close(channel);
-    store.close();
-    node.close();
+    use(TestNodes.start(directory));
+    use(TestNodes.clientOf(node).deadline(Duration.ofMinutes(2)));
   }
 
   private VersionedValue stored(String key) {
@@ -80,7 +58,6 @@ class SetExpiryTest {
 
   @Test
   void aRetryChangesNothingAndAnExtensionSaysWhyItWroteNothing() {
-    KvGrpc.KvBlockingStub kv = KvGrpc.newBlockingStub(channel);
     long seen = kv.put(TestNodes.put("b", "")).getVersion();
     SetExpiryRequest.Builder request =
         SetExpiryRequest.newBuilder().setKey(TestNodes.bytes("b")).setTtlMillis(DAY.toMillis());

@@ -34,7 +34,6 @@ class StoppedStoreTest extends OwnNodeTest {
     assertThat(TestNodes.get(kv, "before")).isEqualTo("1");
     assertThat(TestNodes.get(kv, "during")).isEqualTo("2");
     assertThat(TestNodes.http(node, "/readyz").statusCode()).isEqualTo(200);
-    stop();
   }
 
   @Test

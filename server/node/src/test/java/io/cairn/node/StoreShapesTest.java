@@ -49,33 +49,19 @@ import java.util.stream.Stream;
 import junit.framework.TestFailure;
 import junit.framework.TestResult;
 import junit.framework.TestSuite;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The everyday shapes of the Java client, on a node with several shards. */
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@SuppressWarnings("NullAway.Init")
-class StoreShapesTest {
+class StoreShapesTest extends ClassNodeTest {
 
   private static final Duration HOUR = Duration.ofHours(1);
   private static final long HOUR_MILLIS = HOUR.toMillis() + 1;
 
-  private CairnNode node;
-  private DistributedKVStore store;
-
   @BeforeAll
   void start(@TempDir Path directory) {
-    node = TestNodes.start(directory, Map.of("split-keys", "ttl/m,user/5"));
-    store = DistributedKVStore.connect(TestNodes.address(node));
-  }
-
-  @AfterAll
-  void stop() {
-    store.close();
-    node.close();
+    use(TestNodes.start(directory, Map.of("split-keys", "ttl/m,user/5")));
   }
 
   private long ttlMillis(String key) {

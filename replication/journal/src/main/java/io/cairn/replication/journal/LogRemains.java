@@ -35,7 +35,6 @@ public final class LogRemains {
   private final List<Chain> chains = new ArrayList<>();
   private final NavigableMap<Long, Long> epochEnds = new TreeMap<>();
   private final List<String> findings = new ArrayList<>();
-  private long startOffset;
   private boolean isEndKnown = true;
   private @Nullable LogRecord epochStart;
 
@@ -63,7 +62,6 @@ public final class LogRemains {
   }
 
   private void beginAt(long epoch, long offset) {
-    startOffset = offset;
     epochEnds.put(epoch, offset);
   }
 

@@ -1,6 +1,7 @@
 package io.cairn.replication.journal;
 
 import io.cairn.files.DurableFiles;
+import io.cairn.replication.core.log.LogContractFixture;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
@@ -109,13 +110,7 @@ final class TestLogs {
   }
 
   static List<LogRecord> read(ReplicaLog log, long fromOffset) {
-    List<LogRecord> records = new ArrayList<>();
-    try (ReplicaLog.Reader reader = log.read(fromOffset)) {
-      for (LogRecord record = reader.nextOrNull(); record != null; record = reader.nextOrNull()) {
-        records.add(record);
-      }
-    }
-    return records;
+    return LogContractFixture.readAll(log, fromOffset);
   }
 
   static void copy(Path from, Path to) throws IOException {

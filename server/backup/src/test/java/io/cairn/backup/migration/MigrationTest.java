@@ -133,7 +133,7 @@ class MigrationTest {
     for (String damaged : List.of("0/store/.*sst", "1/log/seg-2.*cq4")) {
       Recording old =
           Recording.unpack("149962e", "hashed", Files.createTempDirectory(folder, "old"));
-      for (Path file : TestFolders.checksums(old.node(1)).keySet()) {
+      for (Path file : TestFolders.files(old.node(1), ".*")) {
         if (file.toString().matches(".*/shards/" + damaged)) {
           try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "rw")) {
             bytes.write(new byte[damaged.endsWith("sst") ? 8 : (int) bytes.length()]);

@@ -71,8 +71,4 @@ final class Tally {
   Map<String, Long> unknownOutcomes() {
     return unknownOutcomes;
   }
-
-  private static long sum(Map<String, Long> counts) {
-    return counts.values().stream().mapToLong(Long::longValue).sum();
-  }
 }

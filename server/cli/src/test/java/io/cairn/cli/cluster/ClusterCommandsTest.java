@@ -48,11 +48,11 @@ class ClusterCommandsTest {
     await().atMost(Duration.ofSeconds(30)).until(() -> run("status").out().contains("\n  4 "));
   }
 
-  /** Runs {@code cairn cluster} with these arguments. */
   private static TestShell shell() {
     return TestNode.shell(members.node(1));
   }
 
+  /** Runs {@code cairn cluster} with these arguments. */
   private static Result run(String... args) {
     String[] all = new String[args.length + 1];
     all[0] = "cluster";

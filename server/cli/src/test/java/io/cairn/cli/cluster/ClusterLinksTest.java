@@ -9,28 +9,19 @@ import static io.cairn.v1.LinkState.LINK_STATE_UP;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.cairn.cli.shell.DataOut;
 import io.cairn.v1.AsideReason;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.FollowerStatus;
 import io.cairn.v1.NodeHealth;
 import io.cairn.v1.NodeLink;
 import io.cairn.v1.StatusResponse;
-import java.io.ByteArrayOutputStream;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** The status of a cluster with faults in its network. */
-class ClusterLinksTest {
-  private final DescribeResponse.Builder agreed =
-      DescribeResponse.newBuilder().setController(1).addAllMetadataMembers(List.of(1, 2, 3));
-  private final Map<Integer, StatusResponse.Builder> running = new TreeMap<>();
-  private final Map<Integer, String> silent = new TreeMap<>();
+class ClusterLinksTest extends DescribedCluster {
 
   private void start(int nodes) {
     agreed.addShardsBuilder().setLeader(1).addReplicas(1).addInSyncReplicas(1);
@@ -92,18 +83,6 @@ class ClusterLinksTest {
     silent.put(nodeId, "No route.");
   }
 
-  private ClusterView view() {
-    Map<Integer, StatusResponse> statuses = new TreeMap<>();
-    running.forEach((nodeId, status) -> statuses.put(nodeId, status.build()));
-    return new ClusterView(agreed.build(), statuses, silent);
-  }
-
-  private String screen(boolean all) {
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    new StatusScreen(new DataOut(out), all).print(view(), ClusterProblems.of(view()), List.of());
-    return out.toString(StandardCharsets.UTF_8);
-  }
-
   private String problem() {
     List<String> problems = ClusterProblems.of(view()).sentences();
     assertThat(problems).hasSize(1);
@@ -114,7 +93,7 @@ class ClusterLinksTest {
   void aDistantNodeOrASingleLossIsNoProblem() {
     start(3);
     link(1, 3).setRoundTripMicros(60_000).setLosses(1);
-    assertThat(screen(false))
+    assertThat(status(false))
         .startsWith("All is well.")
         .containsPattern("from node 1 +- +0.4 ms +60 ms");
   }
@@ -128,7 +107,7 @@ class ClusterLinksTest {
         .startsWith(
             "Node 2 cannot reach node 3 on port 7401. Node 2 last tried at n3:7401: timed out."
                 + " Node 3 stands aside because of a broken link. Check firewalls");
-    assertThat(screen(false)).contains("stands aside (broken link)", "Check firewalls");
+    assertThat(status(false)).contains("stands aside (broken link)", "Check firewalls");
   }
 
   @Test
@@ -165,7 +144,7 @@ class ClusterLinksTest {
 
     node(3).getNetworkBuilder().setNotDistant(true);
     link(1, 3).setLosses(1);
-    assertThat(screen(false))
+    assertThat(status(false))
         .startsWith("All is well.")
         .contains("Node 3 replicates asynchronously");
 
@@ -184,7 +163,7 @@ class ClusterLinksTest {
     agreed.getNodesBuilder(2).setAlive(false);
     node(3).getNetworkBuilder().setStalled(true).setPauseMillis(3_000);
     assertThat(problem()).startsWith("Node 3 was paused for 3");
-    assertThat(screen(false)).doesNotContain("broken", "firewalls");
+    assertThat(status(false)).doesNotContain("broken", "firewalls");
   }
 
   @Test
@@ -204,7 +183,7 @@ class ClusterLinksTest {
     node(1).getNetworkBuilder().setThreadWaitMicros(5_000).setPauseMillis(600);
     node(2).getNetworkBuilder().setThreadWaitMicros(80_000);
     node(3).getNetworkBuilder().setPauseMillis(3_000);
-    assertThat(screen(false))
+    assertThat(status(false))
         .startsWith("All is well.")
         .contains("Node 2 is short of CPU", "Node 3 was paused for 3")
         .doesNotContain("Node 1 ");
@@ -215,7 +194,7 @@ class ClusterLinksTest {
     start(3);
     standAside(3, ASIDE_REASON_SLOW_LINK);
     silence(3);
-    assertThat(screen(false))
+    assertThat(status(false))
         .contains("stands aside (slow link)", "Leave it running.")
         .doesNotContain("down", "not alive");
   }
@@ -236,7 +215,7 @@ class ClusterLinksTest {
     isolateThird();
     silence(1);
     silence(2);
-    assertThat(screen(false)).contains("this view may be outdated");
+    assertThat(status(false)).contains("this view may be outdated");
   }
 
   @Test
@@ -248,9 +227,9 @@ class ClusterLinksTest {
     standAside(30, ASIDE_REASON_BROKEN_LINK);
     assertThat(problem())
         .startsWith("29 nodes (1, 2, 3, 4, 5, ...) cannot reach node 30 on port 7401.");
-    assertThat(screen(false)).contains("median 0.4 ms", "stands aside (broken link)");
-    assertThat(screen(false).lines()).hasSizeLessThan(30);
-    assertThat(screen(true)).containsPattern("from node 17 to node 30 +broken");
+    assertThat(status(false)).contains("median 0.4 ms", "stands aside (broken link)");
+    assertThat(status(false).lines()).hasSizeLessThan(30);
+    assertThat(status(true)).containsPattern("from node 17 to node 30 +broken");
     assertThat(ClusterReport.of(view()).links()).hasSize(30 * 29);
   }
 

@@ -6,13 +6,10 @@ import static org.assertj.core.api.Assertions.tuple;
 import com.google.protobuf.ByteString;
 import io.cairn.cli.cluster.ClusterReport.Report;
 import io.cairn.cli.cluster.ClusterReport.Shard;
-import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.NodeHealth;
 import io.cairn.v1.ShardStatus;
 import io.cairn.v1.StatusResponse;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
@@ -20,11 +17,7 @@ class ClusterReportTest {
   private static final List<Integer> NODES = List.of(1, 2, 3);
 
   /** Node N leads shard N - 1, and reports a load of N for each shard. */
-  private static final class Cluster {
-    final DescribeResponse.Builder agreed =
-        DescribeResponse.newBuilder().setController(1).addAllMetadataMembers(NODES);
-    final Map<Integer, StatusResponse.Builder> running = new TreeMap<>();
-    final Map<Integer, String> silent = new TreeMap<>();
+  private static final class Cluster extends DescribedCluster {
 
     Cluster() {
       for (String start : List.of("", "é", "m\n")) {
@@ -64,9 +57,7 @@ class ClusterReportTest {
   private static Report after(Consumer<Cluster> change) {
     Cluster cluster = new Cluster();
     change.accept(cluster);
-    Map<Integer, StatusResponse> statuses = new TreeMap<>();
-    cluster.running.forEach((nodeId, status) -> statuses.put(nodeId, status.build()));
-    return ClusterReport.of(new ClusterView(cluster.agreed.build(), statuses, cluster.silent));
+    return ClusterReport.of(cluster.view());
   }
 
   @Test

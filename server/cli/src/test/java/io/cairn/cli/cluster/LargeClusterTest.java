@@ -2,29 +2,18 @@ package io.cairn.cli.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.cairn.cli.shell.DataOut;
-import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.NodeHealth;
 import io.cairn.v1.ShardDescription;
 import io.cairn.v1.ShardStatus;
 import io.cairn.v1.StatusResponse;
-import java.io.ByteArrayOutputStream;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /** The output of the commands for three nodes with 500 shards. */
-class LargeClusterTest {
+class LargeClusterTest extends DescribedCluster {
   private static final int SHARDS = 500;
   private static final int SCREEN_LINES = 24;
   private static final List<Integer> NODES = List.of(1, 2, 3);
-
-  private final DescribeResponse.Builder agreed =
-      DescribeResponse.newBuilder().setController(1).addAllMetadataMembers(NODES);
-  private final Map<Integer, StatusResponse.Builder> running = new TreeMap<>();
-  private final Map<Integer, String> silent = new TreeMap<>();
 
   LargeClusterTest() {
     for (int nodeId : NODES) {
@@ -61,12 +50,7 @@ class LargeClusterTest {
   }
 
   private List<String> screen(boolean all, Integer... named) {
-    Map<Integer, StatusResponse> statuses = new TreeMap<>();
-    running.forEach((nodeId, status) -> statuses.put(nodeId, status.build()));
-    ClusterView view = new ClusterView(agreed.build(), statuses, silent);
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    new StatusScreen(new DataOut(out), all).print(view, ClusterProblems.of(view), List.of(named));
-    return out.toString(StandardCharsets.UTF_8).lines().toList();
+    return status(all, named).lines().toList();
   }
 
   @Test

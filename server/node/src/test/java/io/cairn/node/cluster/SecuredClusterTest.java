@@ -246,8 +246,7 @@ class SecuredClusterTest {
   }
 
   private void install(TestCertificate certificate) throws IOException {
-    write("node.pem", certificate.pem());
-    write("node.key", certificate.keyPem());
+    certificate.writeTo(folder.resolve("node.pem"), folder.resolve("node.key"));
   }
 
   private void write(String name, String text) throws IOException {

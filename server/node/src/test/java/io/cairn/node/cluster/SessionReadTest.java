@@ -20,8 +20,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -34,9 +32,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("cluster")
 @Timeout(180)
 class SessionReadTest {
-
-  private static final Pattern GETS =
-      Pattern.compile("cairn_call_seconds_count\\{call=\"get\"[^}]*} ([0-9.E]+)");
 
   @TempDir static Path directory;
   @AutoClose private static TestCluster cluster;
@@ -171,10 +166,7 @@ class SessionReadTest {
 
   /** Returns how many gets a node has answered. */
   private static double answeredBy(CairnNode node) throws Exception {
-    String metrics = TestNodes.http(node, "/metrics").body();
-    Matcher count = GETS.matcher(metrics);
-    assertThat(count.find()).as(metrics).isTrue();
-    return Double.parseDouble(count.group(1));
+    return TestNodes.metric(node, "cairn_call_seconds_count{call=\"get\"}");
   }
 
   @Test

@@ -8,6 +8,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.cairn.node.data.History;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
@@ -36,6 +37,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -109,6 +111,7 @@ class ShardsTest {
   void aStoreThatCannotBeFlushedIsToldOnce() {
     ListAppender<ILoggingEvent> events = new ListAppender<>();
     Logger logger = (Logger) LoggerFactory.getLogger(Upkeep.class.getPackageName());
+    events.list = new CopyOnWriteArrayList<>();
     events.start();
     logger.setLevel(Level.INFO);
     logger.addAppender(events);
@@ -127,7 +130,7 @@ class ShardsTest {
       for (int i = 0; i < 3; i++) {
         put(shards.all().get(0), 400 << 10);
       }
-      await().until(() -> flushes.get() > 3);
+      await().until(() -> events.list.toString().contains("flushed again"));
     } finally {
       opened().stop(1_000);
       logger.detachAppender(events);
@@ -203,7 +206,7 @@ class ShardsTest {
     try {
       adopt(shards, divided(2, List.of(2)));
       ClusterMetadata moved = divided(3, List.of(2, 1));
-      shards.all().get(0).slot().whenTaken(() -> awaitQuietly(busy));
+      shards.all().get(0).slot().whenTaken(() -> Uninterruptibles.awaitUninterruptibly(busy));
       tell(shards, moved);
       await().until(() -> shards.held().size() == 2);
 
@@ -267,14 +270,6 @@ class ShardsTest {
   private void adopt(Shards shards, ClusterMetadata metadata) {
     Adopter own = tell(shards, metadata);
     await().until(() -> cluster.submit(own::isDone).get());
-  }
-
-  private static void awaitQuietly(CountDownLatch latch) {
-    try {
-      latch.await();
-    } catch (InterruptedException stopped) {
-      Thread.currentThread().interrupt();
-    }
   }
 
   /** Node 1 leads shard 0. Shard 1, which node 2 leads, was divided from it. */

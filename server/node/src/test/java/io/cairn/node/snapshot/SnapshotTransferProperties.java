@@ -13,6 +13,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -48,8 +50,8 @@ class SnapshotTransferProperties {
           receive(snapshot, parts.subList(0, arrive), whole);
         }
       }
-      assertThat(TestFolders.checksums(root.resolve("received/store")))
-          .containsExactlyEntriesOf(TestFolders.checksums(source));
+      assertThat(contents(root.resolve("received/store")))
+          .containsExactlyEntriesOf(contents(source));
       assertThat(root.resolve("received/complete")).exists();
       assertThat(sent).isPositive();
     } finally {
@@ -69,8 +71,8 @@ class SnapshotTransferProperties {
         receive(snapshot, parts.subList(0, 3), false);
         receive(snapshot, parts("another", root.resolve("second"), second, null), true);
       }
-      assertThat(TestFolders.checksums(root.resolve("received/store")))
-          .containsExactlyEntriesOf(TestFolders.checksums(root.resolve("second")));
+      assertThat(contents(root.resolve("received/store")))
+          .containsExactlyEntriesOf(contents(root.resolve("second")));
     } finally {
       DurableFiles.delete(root);
     }
@@ -106,8 +108,8 @@ class SnapshotTransferProperties {
           receive(snapshot, parts.subList(0, arrive), whole);
         }
       }
-      assertThat(TestFolders.checksums(root.resolve("received/store")))
-          .containsExactlyEntriesOf(TestFolders.checksums(source));
+      assertThat(contents(root.resolve("received/store")))
+          .containsExactlyEntriesOf(contents(source));
     } finally {
       DurableFiles.delete(root);
     }
@@ -183,5 +185,13 @@ class SnapshotTransferProperties {
       files.add(name);
     }
     return files;
+  }
+
+  private static Map<Path, String> contents(Path directory) throws IOException {
+    Map<Path, String> contents = new HashMap<>();
+    for (Path file : TestFolders.files(directory, ".*")) {
+      contents.put(directory.relativize(file), HexFormat.of().formatHex(Files.readAllBytes(file)));
+    }
+    return contents;
   }
 }

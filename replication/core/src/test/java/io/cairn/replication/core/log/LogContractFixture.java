@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Opens the log that a contract test checks, and makes records for it. */
-abstract class LogContractFixture {
+public abstract class LogContractFixture {
 
   /**
    * Opens the log of this test. It is empty the first time, and later has what it had when it was
@@ -60,7 +60,7 @@ abstract class LogContractFixture {
     return history;
   }
 
-  static List<LogRecord> readAll(ReplicaLog log, long fromOffset) {
+  public static List<LogRecord> readAll(ReplicaLog log, long fromOffset) {
     List<LogRecord> records = new ArrayList<>();
     try (ReplicaLog.Reader reader = log.read(fromOffset)) {
       for (LogRecord record = reader.nextOrNull(); record != null; record = reader.nextOrNull()) {
