@@ -9,6 +9,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.openjdk.jmh.profile.GCProfiler;
+import org.openjdk.jmh.runner.Runner;
+import org.openjdk.jmh.runner.RunnerException;
+import org.openjdk.jmh.runner.options.CommandLineOptionException;
+import org.openjdk.jmh.runner.options.CommandLineOptions;
+import org.openjdk.jmh.runner.options.OptionsBuilder;
+import org.openjdk.jmh.runner.options.TimeValue;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -18,8 +25,9 @@ import picocli.CommandLine.Spec;
 import site.ycsb.DBException;
 
 /**
- * The main class of {@code benchmarks.jar}. Runs the budget check, the scenarios, YCSB, JMH itself,
- * or the report that compares two builds. All forks get the JVM flags that the libraries need.
+ * The main class of {@code benchmarks.jar}. Runs the budget check, long runs of all benchmarks,
+ * YCSB, JMH itself, or the report that compares two builds. All forks get the JVM flags that the
+ * libraries need.
  */
 @Command(
     name = "java -jar benchmarks.jar",
@@ -98,6 +106,20 @@ public final class Main {
       @Parameters(paramLabel = "N", arity = "0..*") @Nullable List<Integer> shards)
       throws IOException, InterruptedException {
     new ShardCosts(oneOrThree(nodes), System.out).run(shardCounts(shards, List.of(1, 200)));
+  }
+
+  @Command(
+      name = "spread",
+      description =
+          "[N...]: measure puts over N shards (4, 24, 200) on three nodes, relative to one shard.%n"
+              + "-Dwarm-up=SECONDS (90), -Dturn=SECONDS (10), -Drounds=N (3)")
+  int spread(@Parameters(paramLabel = "N", arity = "0..*") @Nullable List<Integer> shards)
+      throws IOException, InterruptedException {
+    List<Integer> counts = shardCounts(shards, List.of(4, 24, 200));
+    int rounds = within(Integer.getInteger("rounds", 3), 1, 9_999);
+    return SpreadPuts.run(counts, seconds("warm-up", 90), seconds("turn", 10), rounds, System.out)
+        ? 0
+        : 1;
   }
 
   @Command(
@@ -204,6 +226,23 @@ public final class Main {
   @Command(
       name = "long",
       description = "[REGEX]: measure all benchmarks (or those that match) for long.")
+  void longRun(@Parameters(paramLabel = "REGEX", arity = "0..1", defaultValue = ".*") String regex)
+      throws IOException, RunnerException, CommandLineOptionException {
+    new Runner(
+            new OptionsBuilder()
+                .parent(new CommandLineOptions())
+                .include(regex)
+                .forks(3)
+                .warmupIterations(5)
+                .warmupTime(TimeValue.seconds(2))
+                .measurementIterations(5)
+                .measurementTime(TimeValue.seconds(2))
+                .addProfiler(GCProfiler.class)
+                .jvmArgsAppend(JvmFlags.read().toArray(new String[0]))
+                .build())
+        .run();
+  }
+
   private static Duration seconds(String property, int otherwise) {
     return Duration.ofSeconds(Integer.getInteger(property, otherwise));
   }

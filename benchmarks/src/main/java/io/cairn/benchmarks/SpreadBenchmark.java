@@ -8,13 +8,9 @@ import io.cairn.v1.SetSetting;
 import io.cairn.v1.ShardDescription;
 import io.cairn.v1.TransferLeadership;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.IntStream;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
 import org.openjdk.jmh.annotations.Fork;
@@ -29,7 +25,7 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** STRONG puts that are spread over the shards of three nodes in this process. */
+/** The load of {@link SpreadPuts}, with the three nodes in this process, for a budget. */
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -37,10 +33,6 @@ import org.openjdk.jmh.annotations.Warmup;
 @Warmup(iterations = 10, time = 1)
 @Measurement(iterations = 5, time = 1)
 public class SpreadBenchmark {
-  private static final byte[][] KEYS =
-      IntStream.range(0, Dataset.KEYS)
-          .mapToObj(number -> key(number).getBytes(StandardCharsets.US_ASCII))
-          .toArray(byte[][]::new);
   private static final int IN_FLIGHT = 256;
 
   /** Small batches lose the most when several leaders divide them. */
@@ -55,13 +47,12 @@ public class SpreadBenchmark {
 
   @Setup
   public void start() throws IOException {
-    cluster =
-        Testbed.start(3, false, Testbed.shards(shards, shard -> key(shard * KEYS.length / shards)));
+    cluster = SpreadPuts.start(shards, false);
     client = cluster.client().build();
     // The first put of each shard makes files and loads classes. All at once, they can take so long
     // on a busy machine that followers drop out.
     for (int i = 0; i < 4 * shards; i++) {
-      client.put(randomKey(), value);
+      client.put(SpreadPuts.randomKey(), value);
     }
   }
 
@@ -118,15 +109,7 @@ public class SpreadBenchmark {
         RawGrpcEcho.OPERATIONS,
         (number, answer) -> {
           Planted.maybeSlowDown();
-          answer.from(client.async().put(randomKey(), value));
+          answer.from(client.async().put(SpreadPuts.randomKey(), value));
         });
-  }
-
-  private static String key(int number) {
-    return String.format(Locale.ROOT, "%016d", number);
-  }
-
-  private static byte[] randomKey() {
-    return KEYS[ThreadLocalRandom.current().nextInt(KEYS.length)];
   }
 }
