@@ -37,6 +37,12 @@ class SimulationTest {
   /** The seeds that {@code ./mvnw verify} runs. */
   private static final int SHORT_BATCH = Math.min(300, SEEDS);
 
+  /** Unbiased runs rarely end with a cut-off write whose key has no newer change. */
+  private static final Bias CUT_OFF_WRITES =
+      Bias.NONE
+          .with(Trait.ONE_SHARD, Trait.DEPOSED_LEADERS, Trait.FEW_CLIENTS)
+          .without(Trait.ONE_REPLICA, Trait.HOT_KEYS, Trait.TRANSACTIONS, Trait.CONDITIONS);
+
   @Test
   void everyPromiseHoldsInTheFirstSeeds() {
     runBatch(FIRST_SEED, SHORT_BATCH);
@@ -51,6 +57,10 @@ class SimulationTest {
 
   private static void runBatch(long first, int seeds) {
     Map<Event, Long> totals = runAll(LongStream.range(first, first + seeds));
+    if (seeds >= 1_000) {
+      runAll(LongStream.range(first, first + seeds / 20), CUT_OFF_WRITES)
+          .forEach((event, count) -> totals.merge(event, count, Long::sum));
+    }
     System.out.println(seeds + " seeds from " + first + ": " + totals);
     assertThat(totals.getOrDefault(Event.UNDECIDED, 0L)).isLessThan(1 + seeds / 100);
     for (Event event : Event.values()) {
@@ -221,6 +231,10 @@ class SimulationTest {
 
   /** Runs all seeds, also after one has failed, and returns how often each event has happened. */
   private static Map<Event, Long> runAll(LongStream seeds) {
+    return runAll(seeds, Bias.NONE);
+  }
+
+  private static Map<Event, Long> runAll(LongStream seeds, Bias bias) {
     Map<Event, Long> totals = new ConcurrentSkipListMap<>();
     Map<Long, String> failures = new ConcurrentSkipListMap<>();
     seeds
@@ -228,7 +242,8 @@ class SimulationTest {
         .forEach(
             seed -> {
               try {
-                run(seed, Transcript.none())
+                new Simulation(seed, bias, new Parts(), Transcript.none())
+                    .run()
                     .forEach((event, count) -> totals.merge(event, (long) count, Long::sum));
               } catch (RuntimeException | AssertionError failure) {
                 failures.put(
@@ -244,7 +259,9 @@ class SimulationTest {
                 failures.entrySet().stream()
                         .map(each -> "seed " + each.getKey() + ": " + each.getValue() + "\n")
                         .collect(Collectors.joining())
-                    + "Repeat a seed, and see all its events, with\n"
+                    + "The bias was "
+                    + bias
+                    + ". Repeat a seed without one, and see all its events, with\n"
                     + "./mvnw -q -pl replication/simulator -am test -Dtest=SimulationTest#oneSeed"
                     + " -Dsurefire.failIfNoSpecifiedTests=false -Dcairn.seed=SEED")
         .isEmpty();
