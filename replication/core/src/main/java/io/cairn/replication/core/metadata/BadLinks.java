@@ -95,6 +95,7 @@ final class BadLinks {
       connected = new TreeSet<>(); // the last reports of a stopped majority blame nobody
     }
     Set<Integer> closed = closedToClients(quorum.members());
+    int slowTicks = Math.max(SLOW_AFTER_TICKS, 2 * timeoutTicks);
     probations.forEach(
         (nodeId, probation) -> {
           boolean isQuick = quick.isEmpty() || quick.contains(nodeId);
@@ -109,11 +110,13 @@ final class BadLinks {
                 case UNSET -> !isQuick && isSecondZone(nodeId, quick, metadata);
               };
           probation.onStalled(view.stalledTicks(nodeId), view.pauseTicks(nodeId));
+          probation.cutOffTicks = isCutOff(nodeId) ? probation.cutOffTicks + ticks : 0;
           if (isCutOff(nodeId)) {
-            probation.onOutside(Reason.BROKEN_LINK, ticks, timeoutTicks);
+            // The time in which the link only seemed slow counts towards the longer limit alone.
+            int limitTicks = probation.cutOffTicks >= timeoutTicks ? timeoutTicks : slowTicks;
+            probation.onOutside(Reason.BROKEN_LINK, ticks, limitTicks);
           } else if (!isQuick && !probation.isDistant && !view.sendsMost(nodeId)) {
-            probation.onOutside(
-                Reason.SLOW_LINK, ticks, Math.max(SLOW_AFTER_TICKS, 2 * timeoutTicks));
+            probation.onOutside(Reason.SLOW_LINK, ticks, slowTicks);
           } else {
             probation.onInside(ticks);
           }
@@ -324,6 +327,7 @@ final class BadLinks {
     private @Nullable Reason fault;
     private int faults;
     private long outsideTicks;
+    private long cutOffTicks;
     private long insideTicks;
     private long quietTicks;
     private long faultTicks;

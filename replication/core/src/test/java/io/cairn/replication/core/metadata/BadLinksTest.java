@@ -119,6 +119,19 @@ class BadLinksTest {
     assertThat(rule.isKnownToRun(3)).isTrue();
   }
 
+  /**
+   * A paused node keeps its last round trips, while those of the others may have become shorter.
+   */
+  @Test
+  void theTimeInWhichALinkSeemedSlowDoesNotCountAsBroken() {
+    assertThat(asideAfter(1, third(State.UP, 60, 0))).isEmpty();
+
+    tick(third(State.UNREACHABLE, 60, 0));
+
+    assertThat(rule.standsAside(3)).isFalse();
+    assertThat(asideAfter(1, third(State.UNREACHABLE, 60, 0))).containsExactly(3);
+  }
+
   @Test
   void aPauseDoesNotExcuseALinkThatBrokeBeforeIt() {
     assertThat(asideAfter(5, third(State.UNREACHABLE, 1, 0))).containsExactly(3);
