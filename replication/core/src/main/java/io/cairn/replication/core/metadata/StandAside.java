@@ -159,13 +159,16 @@ public final class StandAside {
   /**
    * Amends the proposal of a leader on this node, so that its own view of the network never takes
    * the in-sync replicas below a majority. The leader may be the one that is cut off, and would
-   * then leave nobody to replace it. If all followers are behind slow links, writes wait for them.
+   * then leave nobody to replace it. So one that reaches no majority drops no follower at all. If
+   * all followers are behind slow links, writes wait for them.
    *
    * @return null if nothing remains to be changed
    */
   public @Nullable AlterIsr keepMajorityOrNull(AlterIsr change) {
     ShardMetadata shard = metadata.shards().get(change.shard());
-    if (shard == null || change.isr().size() >= ShardMetadata.majority(shard.replicas().size())) {
+    if (shard == null
+        || (change.isr().size() >= ShardMetadata.majority(shard.replicas().size())
+            && reachesMajority(change.leader()))) {
       return change;
     }
     boolean allowsWrites = change.isr().size() >= metadata.smallestIsr(shard);

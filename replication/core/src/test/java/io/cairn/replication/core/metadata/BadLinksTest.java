@@ -253,6 +253,16 @@ class BadLinksTest {
     assertThat(rule.keepMajorityOrNull(cluster.alterIsr(1))).isNotNull();
   }
 
+  /** It is about to fail, and would leave a single replica in sync. */
+  @Test
+  void aLeaderThatReachesNoMajorityDropsNobody() {
+    tick((from, to) -> new Link(to, from == 1 ? State.UNREACHABLE : State.UP, 1_000, 0, false));
+    assertThat(rule.keepMajorityOrNull(cluster.alterIsr(1, 2))).isNull();
+
+    tick(third(State.UNREACHABLE, 1, 0));
+    assertThat(rule.keepMajorityOrNull(cluster.alterIsr(1, 2))).isNotNull();
+  }
+
   @Test
   void aRelapseLengthensTheQuietPeriod() {
     assertThat(asideAfter(2, third(State.UNREACHABLE, 1, 0))).containsExactly(3);
