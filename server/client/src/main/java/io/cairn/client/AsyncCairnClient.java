@@ -24,6 +24,7 @@ import io.cairn.v1.TxnRequest;
 import io.cairn.v1.WriteId;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -197,6 +198,19 @@ public final class AsyncCairnClient {
                 .setTtlMillis(ttlMillis)
                 .setKeepExpiry(keepsExpiry)
                 .build());
+  }
+
+  /**
+   * Like {@link CairnClient#putAll}. The calling thread reads the first few thousand entries, and a
+   * thread of the client reads the rest, so they must not change until the future completes. It
+   * counts as one outstanding call.
+   *
+   * @return fails with a {@link PutAllException}, or with the exception of the iterator. Cancelling
+   *     it stops the call, and leaves open which entries were written.
+   */
+  public CompletableFuture<@Nullable Void> putAll(
+      Iterable<? extends Map.Entry<byte[], byte[]>> entries, WriteOption... options) {
+    return PutAll.ofBytes(client, entries, options).start();
   }
 
   /** Deletes a key. Returns the version of the deletion, even if the key did not exist. */

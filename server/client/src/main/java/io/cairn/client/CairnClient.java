@@ -10,6 +10,7 @@ import io.cairn.v1.StatusResponse;
 import io.cairn.v1.WriteOutcome;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -124,6 +125,27 @@ public final class CairnClient implements AutoCloseable {
   /** Sets a key to a value, which may be empty. Returns the key's new version. */
   public long put(byte[] key, byte[] value, WriteOption... options) {
     return await(awaited.put(key, value, options), true);
+  }
+
+  /**
+   * Sets any number of keys to their values, in large batches. This is the fastest way to load
+   * data, but it is not atomic: readers and watches see the entries appear in no fixed order. If a
+   * key occurs more than once, its last entry wins.
+   *
+   * <p>The entries are read once, and only a few megabytes ahead of the answers, so they need not
+   * fit in memory. The deadline applies to each batch, not to the whole call. EVENTUAL entries are
+   * sent as single puts, which is slower.
+   *
+   * <p>The call stops reading at the first failure, and waits for the entries that it has read. It
+   * also does so before it passes on an exception of the iterator.
+   *
+   * @param options apply to every entry
+   * @throws PutAllException if an entry has failed or the thread is interrupted. It tells which
+   *     entries were written.
+   */
+  public void putAll(
+      Iterable<? extends Map.Entry<byte[], byte[]>> entries, WriteOption... options) {
+    PutAll.ofBytes(client, entries, options).run();
   }
 
   /** Deletes a key. Returns the version of the deletion, even if the key did not exist. */
@@ -290,8 +312,8 @@ public final class CairnClient implements AutoCloseable {
     return new Mirror<>(client, prefix, keys, values, maxBytes);
   }
 
-  PutWindow putWindow() {
-    return new PutWindow(awaited);
+  ClientState state() {
+    return client;
   }
 
   ResumingScan<?, ?, KeyValue> openScan(ScanOptions options) {

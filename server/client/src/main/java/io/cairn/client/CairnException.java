@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@link UnavailableException}: nothing was done; the same call may succeed later.
  *   <li>{@link OutcomeUnknownException}: a write that may have been applied.
  *   <li>{@link BelowLevelException}: a write that was applied, but on too few replicas.
+ *   <li>{@link PutAllException}: a {@code putAll} that has not written all its entries.
  * </ul>
  *
  * <p>Other failures, such as a full disk, are a plain {@code CairnException}.

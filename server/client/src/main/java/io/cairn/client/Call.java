@@ -60,6 +60,12 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
   /** True if the call must not wait behind others in this client, such as a lock's renewal. */
   private boolean isUrgent;
 
+  /** True if the call belongs to a bulk write, whose window limits it instead of the client. */
+  private boolean isPart;
+
+  /** True if the caller can write the keys one by one, instead of waiting until none is locked. */
+  private boolean isDivisible;
+
   private @Nullable FailureStatus lastFailure;
   private @Nullable Node answeredBy;
 
@@ -110,6 +116,19 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
     client.enter();
     begin();
     return this;
+  }
+
+  /** Starts a part of a bulk write, which does not count as an outstanding call. */
+  void startAsPart(boolean divisible) {
+    isPart = true;
+    isDivisible = divisible;
+    begin();
+  }
+
+  private void leave() {
+    if (!isPart) {
+      client.leave();
+    }
   }
 
   boolean isPatient() {
@@ -171,7 +190,7 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
 
   private void send() {
     if (isDone()) {
-      client.leave(); // the caller has cancelled it
+      leave(); // the caller has cancelled it
       return;
     }
     if (client.isClosed()) {
@@ -202,7 +221,7 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
         probe -> {
           FailureStatus loss = probe.lossOrNull();
           if (isDone()) {
-            client.leave(); // the caller has cancelled it
+            leave(); // the caller has cancelled it
           } else if (loss == null) {
             sendTo(node);
           } else {
@@ -303,7 +322,7 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
     route.onAnswer(header, Rpc.positionsOrNull(answer));
     answeredBy = node;
     node.retryBudget().onSuccess();
-    client.leave();
+    leave();
     if (route.isToLeader()) {
       client.waiting().onLeaderAnswered(route);
     }
@@ -398,7 +417,7 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
    */
   private void retryOrFail(@Nullable Node node, FailureStatus failure, @Nullable Throwable cause) {
     if (isDone()) {
-      client.leave(); // the caller has cancelled it
+      leave(); // the caller has cancelled it
       return;
     }
     lastFailure = failure;
@@ -440,6 +459,7 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
   private boolean mayRetry(FailureStatus failure) {
     return attempts < client.options().maxAttempts()
         && !route.fallsApart(failure)
+        && !(isDivisible && !maybeApplied && failure.failure() == Failure.TRANSACTION_PENDING)
         && !(client.isLastHop() && Failures.isLost(failure)) // the first hop has other paths
         && (write == null || write.mayOvercome(failure))
         && rpc.retryRule().allows(failure, maybeApplied, attempts >= client.nodes().size());
@@ -457,7 +477,7 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
   }
 
   private void fail(FailureStatus failure, @Nullable Throwable cause) {
-    client.leave();
+    leave();
     if (budget != null
         && (failure.failure() == Failure.OVERLOADED
             || failure.failure() == Failure.DEADLINE_EXCEEDED)) {

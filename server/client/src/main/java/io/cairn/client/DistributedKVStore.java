@@ -111,6 +111,31 @@ public final class DistributedKVStore implements AutoCloseable {
   }
 
   /**
+   * Sets any number of keys to their values, in large batches. Not atomic.
+   *
+   * @throws PutAllException tells which entries were written, in the order of the map's entry set
+   * @see CairnClient#putAll
+   */
+  public void putAll(Map<String, String> entries, WriteOption... options) {
+    putAll(entries.entrySet(), options);
+  }
+
+  /**
+   * Like {@link #putAll(Map, WriteOption...)}, for entries that need not fit in memory. If a key
+   * occurs more than once, its last entry wins.
+   */
+  public void putAll(
+      Iterable<? extends Map.Entry<String, String>> entries, WriteOption... options) {
+    new PutAll<>(
+            client.state(),
+            entries,
+            entry -> Text.encode("key", entry.getKey()),
+            entry -> Text.encode("value", entry.getValue()),
+            WriteOptions.of(ConsistencyLevel.STRONG, options))
+        .run();
+  }
+
+  /**
    * Returns the value of a key, or null if the key does not exist.
    *
    * @throws InvalidRequestException if the value is not text

@@ -157,16 +157,25 @@ final class PrefixMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K
   public void putAll(Map<? extends K, ? extends V> entries) {
     call(
         () -> {
-          try (PutWindow puts = client.putWindow()) {
-            entries.forEach(
-                (key, value) -> {
-                  byte[] stored = stored(key);
-                  puts.put(stored, bytes(value), options);
-                  ownWrites.onWrite(stored);
-                });
+          try {
+            new PutAll<>(
+                    client.state(),
+                    entries.entrySet(),
+                    entry -> storedForWrite(entry.getKey()),
+                    entry -> bytes(entry.getValue()),
+                    WriteOptions.ofStrong(options))
+                .run();
+          } catch (PutAllException failed) {
+            throw failed.asSingleFailure();
           }
           return true;
         });
+  }
+
+  private byte[] storedForWrite(K key) {
+    byte[] stored = stored(key);
+    ownWrites.onWrite(stored);
+    return stored;
   }
 
   @Override

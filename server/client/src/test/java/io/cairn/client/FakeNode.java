@@ -35,6 +35,10 @@ import io.cairn.v1.ScanResponse;
 import io.cairn.v1.ShardStatus;
 import io.cairn.v1.StatusRequest;
 import io.cairn.v1.StatusResponse;
+import io.cairn.v1.TxnPut;
+import io.cairn.v1.TxnRequest;
+import io.cairn.v1.TxnResponse;
+import io.cairn.v1.TxnWrite;
 import io.cairn.v1.Value;
 import io.cairn.v1.WriteId;
 import io.grpc.ClientInterceptor;
@@ -402,6 +406,24 @@ final class FakeNode implements AutoCloseable {
               header.setShard(cluster.shardOf(request.getKey()));
             }
             return PutResponse.newBuilder().setHeader(header).setVersion(version).build();
+          });
+    }
+
+    /** Knows only puts. */
+    @Override
+    public void txn(TxnRequest request, StreamObserver<TxnResponse> caller) {
+      List<TxnPut> puts = request.getWritesList().stream().map(TxnWrite::getPut).toList();
+      answer(
+          request,
+          led(Consistency.CONSISTENCY_STRONG, puts.stream().map(TxnPut::getKey).toList()),
+          caller,
+          () -> {
+            write(
+                request.getWriteId(),
+                () ->
+                    puts.forEach(
+                        put -> cluster.change(put.getKey(), value(put.getValue(), offset))));
+            return TxnResponse.newBuilder().setHeader(header()).build();
           });
     }
 

@@ -15,6 +15,7 @@ import io.cairn.api.Tokens;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnException;
 import io.cairn.client.ConsistencyLevel;
+import io.cairn.client.PutAllException;
 import io.cairn.client.WatchOptions;
 import io.cairn.node.CairnNode;
 import io.cairn.node.TestNodes;
@@ -49,6 +50,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -158,6 +160,23 @@ class RightsTest {
               assertThat(denied.reason()).isEqualTo(Failure.PERMISSION_DENIED);
               assertThat(denied.outcomeUnknown()).isFalse();
             });
+  }
+
+  @Test
+  void aForbiddenEntryOfPutAllFailsAlone() {
+    List<Map.Entry<byte[], byte[]>> entries =
+        Stream.of("kept/a", "users/bert", "kept/b")
+            .map(key -> Map.entry(bytes(key), bytes("")))
+            .toList();
+    assertThatThrownBy(() -> client("temp").putAll(entries))
+        .isInstanceOfSatisfying(
+            PutAllException.class,
+            failed -> {
+              assertThat(failed.reason()).isEqualTo(Failure.PERMISSION_DENIED);
+              assertThat(failed.failures()).containsOnlyKeys(1L);
+            });
+    assertThat(root.getAndDelete(bytes("kept/a"))).isNotNull();
+    assertThat(root.getAndDelete(bytes("kept/b"))).isNotNull();
   }
 
   @Test

@@ -1,0 +1,319 @@
+package io.cairn.client;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Internal: the batching behind {@link CairnClient#putAll}, imports and restores; programs must not
+ * use it. It writes any number of entries through a bounded window, and tells its {@link Listener}
+ * how each one ended.
+ *
+ * <p>The writer gathers half a window of entries while the other half is under way, and sends them
+ * as {@code Batches}. An entry that is invalid or forbidden fails alone. Any other failure stops
+ * the writer: it sends nothing more.
+ *
+ * <p>Calls may overtake each other, so only one entry of a key is under way at a time. Later
+ * entries of that key wait. Then only the last of them is sent, and counts for the others too.
+ *
+ * <p>One thread adds the entries.
+ *
+ * @param <E> the caller's entries
+ */
+public final class BulkWriter<E extends BulkWriter.Entry> implements AutoCloseable {
+
+  /** Well within a shard's retry window, so that a batch can be retried after a failover. */
+  public static final int MAX_ENTRIES = 4096;
+
+  /** Half of what a node takes on one stream by default. */
+  public static final long MAX_BYTES = 4 << 20;
+
+  private static final long LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+  /** A put or a delete. Its arrays are not copied, and must not change. */
+  public interface Entry {
+    byte[] key();
+
+    /** Returns null to delete the key. */
+    byte @Nullable [] value();
+
+    /** Returns 0 for a key that does not expire. Asked again whenever the entry is sent anew. */
+    long ttlMillis();
+  }
+
+  /**
+   * @param restoreLease fences every write, as in {@link Txn#ifRestoreLease}; 0 for none
+   * @param maxEntries the most entries in the window
+   * @param maxBytes the size of the window, which its last entry may exceed
+   * @param lingers true if the next entry may be long in coming, so that a timer must send those
+   *     that are gathered
+   */
+  public record Options(
+      ConsistencyLevel level,
+      boolean keepsExpiry,
+      long restoreLease,
+      int maxEntries,
+      long maxBytes,
+      boolean lingers) {}
+
+  /** Learns how each entry has ended, on any thread, but on one at a time. */
+  public interface Listener<E> {
+    /** Must not block. */
+    default void onWritten(E entry) {}
+
+    /** The first failure that is not an entry's own is the one that has stopped the writer. */
+    void onFailed(E entry, CairnException failure);
+
+    /**
+     * Returns true to send a failed batch again, as a new write. May block, and may run beside the
+     * other methods. Must not throw.
+     */
+    default boolean shouldRepeat(Setback setback) {
+      return false;
+    }
+  }
+
+  /**
+   * A batch that the client has given up. Times are those of {@link System#nanoTime}.
+   *
+   * @param failure has the reason LOCK_LOST if the batch was fenced off. After INVALID_TRANSACTION
+   *     with a known outcome, the node knows no fences, and a repetition has none.
+   * @param repetitions how often the listener has had this batch repeated
+   * @param beganNanos when the batch first failed
+   * @param sentNanos when it was last sent
+   */
+  public record Setback(
+      CairnException failure, int repetitions, long beganNanos, long sentNanos, long failedNanos) {
+
+    /** Waits until this long after the failure, so that batches that fail together wait once. */
+    public void pause(long millis) {
+      long leftNanos = failedNanos + TimeUnit.MILLISECONDS.toNanos(millis) - System.nanoTime();
+      Uninterruptibles.sleepUninterruptibly(leftNanos, TimeUnit.NANOSECONDS);
+    }
+  }
+
+  /** An entry in the window. */
+  private final class Slot {
+    final E entry;
+    final ByteString key;
+    final long bytes;
+    long position;
+
+    /** Only in the slot that holds its key: the key's other entries, in their order. */
+    @Nullable Deque<Slot> others;
+
+    Slot(E entry) {
+      this.entry = entry;
+      key = UnsafeByteOperations.unsafeWrap(entry.key());
+      bytes = Batches.bytesOf(entry);
+    }
+  }
+
+  private final ClientState client;
+  private final Options options;
+  private final Listener<? super E> listener;
+  private final Batches<Slot> batches;
+  private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
+
+  // Guarded by this
+  private final Map<ByteString, Slot> holders = new HashMap<>();
+  private List<Slot> gathered = new ArrayList<>();
+  private long added;
+  private int openEntries;
+  private long openBytes;
+
+  /** What was added since the last flush, including entries that wait for their key. */
+  private int newEntries;
+
+  private long newBytes;
+  private boolean isLingering;
+  private boolean isFinishing;
+
+  public BulkWriter(CairnClient client, Options options, Listener<? super E> listener) {
+    this(client.state(), options, listener);
+  }
+
+  BulkWriter(ClientState client, Options options, Listener<? super E> listener) {
+    this.client = client;
+    this.options = options;
+    this.listener = listener;
+    batches =
+        new Batches<>(client, options, slot -> slot.entry, listener::shouldRepeat, this::onEnd);
+  }
+
+  // The thread that adds
+
+  /** Takes an entry, and waits until the window has room for more. */
+  public void add(E entry) throws InterruptedException {
+    if (!offer(entry)) {
+      awaitRoom();
+    }
+  }
+
+  /** Takes an entry. Returns false if {@link #awaitRoom} must come before the next one. */
+  boolean offer(E entry) {
+    Slot slot = new Slot(entry);
+    boolean isFull;
+    boolean startsTimer;
+    synchronized (this) {
+      slot.position = added++;
+      openEntries++;
+      openBytes += slot.bytes;
+      Slot holder = holders.putIfAbsent(slot.key, slot);
+      if (holder == null) {
+        gathered.add(slot);
+      } else {
+        holder.others = holder.others == null ? new ArrayDeque<>() : holder.others;
+        holder.others.add(slot);
+      }
+      newEntries++;
+      newBytes += slot.bytes;
+      isFull =
+          newEntries >= options.maxEntries / 2
+              || newBytes >= options.maxBytes / 2
+              || openEntries >= options.maxEntries
+              || openBytes >= options.maxBytes;
+      startsTimer = options.lingers && !isFull && !isLingering;
+      isLingering |= startsTimer;
+    }
+    if (isFull) {
+      flush();
+    } else if (startsTimer) {
+      client.timer().schedule(this::onLingered, LINGER_NANOS);
+    }
+    return !isFull;
+  }
+
+  private void onLingered() {
+    synchronized (this) {
+      isLingering = false;
+    }
+    flush();
+  }
+
+  private void flush() {
+    List<Slot> slots;
+    synchronized (this) {
+      slots = gathered;
+      gathered = new ArrayList<>();
+      newEntries = 0;
+      newBytes = 0;
+    }
+    batches.send(slots);
+  }
+
+  /** Waits for half the window, because room for a few entries would give batches of a few. */
+  synchronized void awaitRoom() throws InterruptedException {
+    if (Thread.interrupted()) {
+      throw new InterruptedException();
+    }
+    while (!hasRoom()) {
+      wait();
+    }
+  }
+
+  private boolean hasRoom() {
+    return openEntries <= options.maxEntries / 2 && openBytes <= options.maxBytes / 2;
+  }
+
+  /** Sends the last entries, and waits until the listener knows the end of each. */
+  public void finish() throws InterruptedException {
+    var unused = finishLater(); // it does not fail
+    synchronized (this) {
+      while (openEntries > 0) {
+        wait();
+      }
+    }
+  }
+
+  /** Like {@link #finish}, without waiting. */
+  CompletableFuture<?> finishLater() {
+    synchronized (this) {
+      isFinishing = true;
+    }
+    flush();
+    maybeEnd();
+    return ended;
+  }
+
+  /** Stops the writer, and cancels its calls. The entries of those have an unknown outcome. */
+  @Override
+  public void close() {
+    batches.cancel();
+  }
+
+  // The ends of entries
+
+  private void onEnd(List<Slot> slots, @Nullable CairnException failure) {
+    List<Slot> next = new ArrayList<>();
+    synchronized (this) {
+      boolean stops = failure != null && !Batches.isOfEntry(failure);
+      if (stops) {
+        batches.stop(); // under the lock, so that the listener learns the cause first
+      }
+      for (Slot slot : slots) {
+        leave(slot, failure);
+        Slot successor = successorOrNull(slot, failure == null, stops);
+        if (successor == null) {
+          holders.remove(slot.key);
+        } else {
+          holders.put(slot.key, successor);
+          next.add(successor);
+        }
+      }
+      if (isFinishing ? openEntries == 0 : hasRoom()) {
+        notifyAll();
+      }
+    }
+    batches.send(next);
+    maybeEnd();
+  }
+
+  /** Returns the key's entry to send next. An earlier one gets its turn if the last is refused. */
+  private @Nullable Slot successorOrNull(Slot ended, boolean isWritten, boolean stops) {
+    Deque<Slot> others = ended.others;
+    if (others == null) {
+      return null;
+    }
+    while (isWritten && !others.isEmpty() && others.getFirst().position < ended.position) {
+      leave(others.removeFirst(), null);
+    }
+    while (stops && !others.isEmpty()) {
+      leave(others.removeFirst(), batches.notSent());
+    }
+    Slot last = others.pollLast();
+    if (last != null) {
+      last.others = others;
+    }
+    return last;
+  }
+
+  private void leave(Slot slot, @Nullable CairnException failure) {
+    openEntries--;
+    openBytes -= slot.bytes;
+    if (failure == null) {
+      listener.onWritten(slot.entry);
+    } else {
+      listener.onFailed(slot.entry, failure);
+    }
+  }
+
+  private void maybeEnd() {
+    boolean hasEnded;
+    synchronized (this) {
+      hasEnded = isFinishing && openEntries == 0;
+    }
+    if (hasEnded) {
+      ended.complete(true);
+    }
+  }
+}

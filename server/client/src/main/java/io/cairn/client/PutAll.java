@@ -1,0 +1,226 @@
+package io.cairn.client;
+
+import io.cairn.api.Failure;
+import io.cairn.api.FailureStatus;
+import java.util.Collection;
+import java.util.Iterator;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One call of {@code putAll}: it feeds a {@link BulkWriter} from an iterator. It reads no further
+ * after a failure, so it has at most a window of failures to remember.
+ *
+ * @param <T> the caller's entries
+ */
+final class PutAll<T> {
+
+  private record Put(long position, byte[] key, byte[] value, long ttlMillis)
+      implements BulkWriter.Entry {}
+
+  private final ClientState client;
+  private final Iterator<? extends T> entries;
+  private final Function<T, byte[]> keyOf;
+  private final Function<T, byte[]> valueOf;
+  private final long ttlMillis;
+  private final BulkWriter<Put> writer;
+
+  // Of the thread that reads
+  private long entriesRead;
+  private @Nullable Throwable ofIterator;
+
+  private final NavigableMap<Long, CairnException> failures = new TreeMap<>(); // guarded by this
+  private volatile @Nullable CairnException firstFailure;
+
+  /**
+   * @param keyOf like {@code valueOf}, returns an array that nobody changes. A {@link
+   *     CairnException} of either is the failure of that entry.
+   */
+  PutAll(
+      ClientState client,
+      Iterable<? extends T> entries,
+      Function<T, byte[]> keyOf,
+      Function<T, byte[]> valueOf,
+      WriteOptions options) {
+    this.client = client;
+    this.entries = entries.iterator();
+    this.keyOf = keyOf;
+    this.valueOf = valueOf;
+    ttlMillis = options.ttlMillis();
+    writer =
+        new BulkWriter<>(
+            client,
+            new BulkWriter.Options(
+                options.level(),
+                options.keepsExpiry(),
+                0,
+                BulkWriter.MAX_ENTRIES,
+                BulkWriter.MAX_BYTES,
+                !(entries instanceof Collection)),
+            (put, failure) -> onFailed(put.position, failure));
+  }
+
+  static PutAll<Map.Entry<byte[], byte[]>> ofBytes(
+      ClientState client,
+      Iterable<? extends Map.Entry<byte[], byte[]>> entries,
+      WriteOption... options) {
+    return new PutAll<>(
+        client,
+        entries,
+        entry -> entry.getKey().clone(),
+        entry -> entry.getValue().clone(),
+        WriteOptions.of(client.options().defaultWriteLevel(), options));
+  }
+
+  /** Writes the entries, and waits for the end. */
+  void run() {
+    boolean isInterrupted = false;
+    boolean hasReadAll = !enter(true);
+    try {
+      while (!hasReadAll) {
+        hasReadAll = readUntilFull();
+        if (!hasReadAll) {
+          writer.awaitRoom();
+        }
+      }
+      writer.finish();
+    } catch (InterruptedException e) {
+      isInterrupted = true;
+      if (!hasReadAll) {
+        stop(cancelled("The thread was interrupted."));
+      }
+      writer.close();
+      writer.finishLater().join(); // it waits for no node
+    }
+    client.leave();
+    if (isInterrupted) {
+      Thread.currentThread().interrupt();
+    }
+    Throwable failure = failureOrNull();
+    if (failure != null) {
+      PutAll.<RuntimeException>rethrow(failure);
+    }
+  }
+
+  /** An iterator of another JVM language may have thrown a checked exception. */
+  @SuppressWarnings("unchecked")
+  private static <X extends Throwable> void rethrow(Throwable thrown) throws X {
+    throw (X) thrown;
+  }
+
+  /** Begins to write the entries. Only a call that exceeds half a window needs a thread. */
+  CompletableFuture<@Nullable Void> start() {
+    CompletableFuture<@Nullable Void> result =
+        new CompletableFuture<>() {
+          @Override
+          public boolean cancel(boolean mayInterruptIfRunning) {
+            boolean cancelled = super.cancel(mayInterruptIfRunning);
+            if (cancelled) {
+              stop(cancelled("The caller cancelled the call."));
+              writer.close();
+            }
+            return cancelled;
+          }
+        };
+    if (!enter(false) || readUntilFull()) {
+      completeAtEnd(result);
+    } else {
+      client.callbacks().execute(() -> readRest(result));
+    }
+    return result;
+  }
+
+  private void readRest(CompletableFuture<@Nullable Void> result) {
+    try {
+      do {
+        writer.awaitRoom();
+      } while (!readUntilFull());
+    } catch (InterruptedException e) { // only the iterator can have done that
+      stop(cancelled("The thread was interrupted."));
+    }
+    completeAtEnd(result);
+  }
+
+  private void completeAtEnd(CompletableFuture<@Nullable Void> result) {
+    var unused = // it does not fail
+        writer
+            .finishLater()
+            .thenRun(
+                () -> {
+                  client.leave();
+                  client.callbacks().complete(result, null, failureOrNull());
+                });
+  }
+
+  private boolean enter(boolean mayWait) {
+    FailureStatus refusal = client.enterOrRefuse(mayWait);
+    if (refusal != null) {
+      stop(CairnException.of(refusal, null));
+    }
+    return refusal == null;
+  }
+
+  /** Returns true if there is nothing more to read, and false if the writer needs room first. */
+  private boolean readUntilFull() {
+    while (firstFailure == null) {
+      Put put = nextOrNull();
+      if (put == null) {
+        break;
+      }
+      if (!writer.offer(put)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private @Nullable Put nextOrNull() {
+    try {
+      if (!entries.hasNext()) {
+        return null;
+      }
+      T entry = entries.next();
+      try {
+        Put put = new Put(entriesRead, keyOf.apply(entry), valueOf.apply(entry), ttlMillis);
+        entriesRead++;
+        return put;
+      } catch (CairnException notText) {
+        onFailed(entriesRead++, notText);
+      }
+    } catch (Throwable thrown) {
+      ofIterator = thrown;
+    }
+    return null;
+  }
+
+  private synchronized void onFailed(long position, CairnException failure) {
+    failures.put(position, failure);
+    stop(failure);
+  }
+
+  private synchronized void stop(CairnException cause) {
+    if (firstFailure == null) {
+      firstFailure = cause;
+    }
+  }
+
+  private static CairnException cancelled(String message) {
+    return CairnException.of(FailureStatus.ofRead(Failure.CANCELLED, message), null);
+  }
+
+  private synchronized @Nullable Throwable failureOrNull() {
+    CairnException cause = firstFailure;
+    if (cause == null) {
+      return ofIterator;
+    }
+    PutAllException failure = new PutAllException(cause, entriesRead, failures);
+    if (ofIterator != null) {
+      failure.addSuppressed(ofIterator);
+    }
+    return failure;
+  }
+}

@@ -1,0 +1,88 @@
+package io.cairn.node.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.cairn.client.DistributedKVStore;
+import io.cairn.replication.core.metadata.ChangeSetting;
+import io.cairn.replication.core.metadata.ClusterSetting;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** One putAll runs while its shards split, lose their leader and merge. */
+@Tag("cluster")
+@Tag("soak")
+@Timeout(400)
+@SuppressWarnings("StreamToIterable") // putAll iterates once
+class PutAllUnderChangesTest {
+  private static final Duration PATIENCE = Duration.ofMinutes(2);
+
+  private final AtomicLong read = new AtomicLong();
+  private final AtomicLong seen = new AtomicLong();
+  private final AtomicBoolean ends = new AtomicBoolean();
+
+  /** Only unused shards are merged, so the source waits for that. */
+  private final Semaphore mayRead = new Semaphore(1, true);
+
+  @Test
+  void aWatchSeesEveryEntryOnce(@TempDir Path directory) {
+    Set<String> distinct = ConcurrentHashMap.newKeySet();
+    try (TestCluster cluster = TestCluster.started(directory, 3, Map.of());
+        DistributedKVStore store = DistributedKVStore.over(cluster.patientClient())) {
+      store.watch(
+          "",
+          change -> {
+            distinct.add(change.key());
+            seen.incrementAndGet();
+          });
+      Stream<Map.Entry<String, String>> entries =
+          LongStream.iterate(0, i -> hasNext(), i -> read.incrementAndGet())
+              .mapToObj(i -> Map.entry(i % 10 + "/" + i, ""));
+      CompletableFuture<?> call = CompletableFuture.runAsync(() -> store.putAll(entries::iterator));
+
+      awaitProgress(call);
+      cluster.split(0, "5");
+      awaitProgress(call);
+      int leader = cluster.metadataOf(0).leader();
+      cluster.stop(leader);
+      awaitProgress(call);
+      mayRead.acquireUninterruptibly();
+      cluster.start(leader, Map.of());
+      cluster.awaitInSync(3);
+      cluster.propose(new ChangeSetting(ClusterSetting.MERGE_AFTER, 1_000));
+      await().atMost(PATIENCE).until(() -> cluster.metadata().shards().size() == 1);
+      mayRead.release();
+      awaitProgress(call);
+      ends.set(true);
+      call.join();
+
+      await().atMost(PATIENCE).until(() -> distinct.size() == read.get());
+      assertThat(seen).hasValue(read.get());
+    }
+  }
+
+  private boolean hasNext() {
+    mayRead.acquireUninterruptibly();
+    mayRead.release();
+    return !ends.get();
+  }
+
+  private void awaitProgress(CompletableFuture<?> call) {
+    long goal = read.get() + 10_000;
+    await().atMost(PATIENCE).until(() -> call.isDone() || read.get() > goal);
+    assertThat(call).isNotDone();
+  }
+}
