@@ -1,5 +1,6 @@
 package io.cairn.compare;
 
+import io.cairn.compare.Options.Command;
 import io.cairn.compare.process.Children;
 import io.cairn.compare.process.Forces;
 import io.cairn.compare.report.Machine;
@@ -8,12 +9,14 @@ import io.cairn.compare.servers.CairnStore;
 import io.cairn.compare.servers.EchoStore;
 import io.cairn.compare.servers.EtcdStore;
 import io.cairn.compare.servers.Installation;
+import io.cairn.compare.servers.KvrocksStore;
 import io.cairn.compare.servers.RedisStore;
 import io.cairn.compare.servers.Store;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
@@ -51,10 +54,15 @@ public final class Main {
       throws IOException, InterruptedException {
     boolean outage =
         !arguments.isEmpty() && Set.of("failover", "restart").contains(arguments.get(0));
-    boolean inTurns = arguments.indexOf("turns") == 0;
+    Command command =
+        arguments.indexOf("large") == 0
+            ? Command.LARGE
+            : arguments.indexOf("turns") == 0 ? Command.TURNS : Command.PLAIN;
     Options options =
         Options.parse(
-            outage || inTurns ? arguments.subList(1, arguments.size()) : arguments, home, inTurns);
+            outage || command != Command.PLAIN ? arguments.subList(1, arguments.size()) : arguments,
+            home,
+            command);
     Path directory = Directories.onDisk(options.directory());
     Installation installation = new Installation(home, cairn, directory);
     Children children = new Children();
@@ -80,15 +88,12 @@ public final class Main {
       Forces forces = Forces.preload(children, home, directory);
       for (int nodes : options.nodes()) {
         List<Workload> loads =
-            inTurns
-                ? options.loads().stream()
-                    .distinct()
-                    .map(text -> Workload.parse(text, nodes))
-                    .toList()
-                : Workload.preset(options, nodes).stream()
+            command == Command.PLAIN
+                ? Workload.preset(options, nodes).stream()
                     .filter(load -> sides.stream().anyMatch(load::suits))
-                    .toList();
-        if (!loads.isEmpty()) {
+                    .toList()
+                : namedLoads(options, nodes);
+        if (!loads.isEmpty() || command == Command.LARGE) {
           new SideBySide(options, nodes, sides, loads, forces, report).run(children, directory);
         }
       }
@@ -108,6 +113,16 @@ public final class Main {
     report.forEach(System.out::println);
   }
 
+  private static List<Workload> namedLoads(Options options, int nodes) {
+    Options.Large large = options.large();
+    return options.loads().stream()
+        .filter(text -> large == null || !text.equals("none"))
+        .distinct()
+        .map(text -> Workload.parse(text, nodes))
+        .map(load -> large == null ? load : load.onLargeData(large.valueBytes()))
+        .toList();
+  }
+
   private static List<Store> stores(Installation installation, Options options) {
     List<Store> all =
         List.of(
@@ -119,6 +134,7 @@ public final class Main {
             new EtcdStore(installation),
             new RedisStore(installation, "Redis"),
             new RedisStore(installation, "Valkey"),
+            new KvrocksStore(installation, false, List.of()),
             new EchoStore(installation));
     return all.stream().filter(store -> options.stores().contains(store.name())).toList();
   }
@@ -132,7 +148,7 @@ public final class Main {
     List<String> about = new ArrayList<>();
     about.add(("`benchmarks/compare/run " + String.join(" ", arguments)).strip() + "` on:");
     about.add(Machine.describe(data) + ".");
-    about.add(String.join("; ", versions) + ".");
+    about.add(String.join("; ", new LinkedHashSet<>(versions)) + ".");
     return about;
   }
 }

@@ -1,6 +1,7 @@
 package io.cairn.compare;
 
 import io.cairn.compare.client.Dataset;
+import io.cairn.compare.process.Limits;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -12,6 +13,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.MissingParameterException;
 import picocli.CommandLine.Model.CommandSpec;
@@ -27,6 +29,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
  * @param keyCount keys in each data set
  * @param sides what takes turns; see {@link Side#parse}
  * @param loads the loads of the turns; see {@link Workload#parse}
+ * @param large null unless the command is {@code large}
  */
 record Options(
     Set<String> stores,
@@ -40,7 +43,22 @@ record Options(
     List<String> sides,
     List<String> loads,
     Path directory,
-    Path output) {
+    Path output,
+    @Nullable Large large) {
+
+  /** The commands that compare rates. The outages have the options of the plain one. */
+  enum Command {
+    PLAIN,
+    TURNS,
+    LARGE
+  }
+
+  /**
+   * The options for data that is larger than memory, and stays between runs.
+   *
+   * @param age see {@link KeptData#prepare}
+   */
+  record Large(int valueBytes, Limits limits, double age) {}
 
   static final List<String> STORES =
       List.of(
@@ -52,6 +70,7 @@ record Options(
           "etcd",
           "redis",
           "valkey",
+          "kvrocks",
           "echo");
 
   static final int SMALL_BYTES = 128;
@@ -73,6 +92,20 @@ record Options(
   private static final Map<String, String> TURNS_DEFAULTS =
       Map.of("--nodes", "3", "--rounds", "15", "--seconds", "0.5", "--warm-up", "420");
 
+  private static final Map<String, String> LARGE_DEFAULTS =
+      Map.of(
+          "--rounds", "3",
+          "--seconds", "60",
+          "--keys", "4000000",
+          "--value-bytes", "1024",
+          "--memory", "1024",
+          "--disk", "20",
+          "--age", "1",
+          "--sides", "cairn,kvrocks,kvrocks-blob",
+          "--loads",
+              "strong-put,strong-get,eventual-get,ycsb-a,ycsb-b,ycsb-c,ycsb-e,transact-two,"
+                  + "transact-two:hot,strong-put:2000/s,strong-get:2000/s");
+
   private static final Map<String, String> QUICK_DEFAULTS =
       Map.of(
           "--rounds", "1",
@@ -88,7 +121,8 @@ record Options(
    * @param home default directory of the data and the report
    * @throws IllegalArgumentException with a sentence for the user
    */
-  static Options parse(List<String> arguments, Path home, boolean inTurns) {
+  static Options parse(List<String> arguments, Path home, Command command) {
+    boolean inTurns = command != Command.PLAIN;
     Map<String, String> defaults = new HashMap<>(DEFAULTS);
     defaults.put("--dir", home.resolve("target/data").toString());
     defaults.put("--output", home.resolve("target/report").toString());
@@ -96,6 +130,9 @@ record Options(
     defaults.put("--loads", "strong-put,strong-put:1,eventual-get,ycsb-a");
     if (inTurns) {
       defaults.putAll(TURNS_DEFAULTS);
+    }
+    if (command == Command.LARGE) {
+      defaults.putAll(LARGE_DEFAULTS);
     }
     if (arguments.contains("--quick")) {
       defaults.putAll(QUICK_DEFAULTS);
@@ -135,7 +172,21 @@ record Options(
         inTurns ? List.of(text(given, "--sides").split(",", -1)) : List.copyOf(stores),
         List.of(text(given, "--loads").split(",", -1)),
         Path.of(text(given, "--dir")).toAbsolutePath(),
-        Path.of(text(given, "--output")).toAbsolutePath());
+        Path.of(text(given, "--output")).toAbsolutePath(),
+        command == Command.LARGE ? large(given, nodes) : null);
+  }
+
+  private static Large large(CommandSpec given, Set<Integer> nodes) {
+    if (!nodes.contains(3)) {
+      throw new IllegalArgumentException("large runs three nodes");
+    }
+    if (!text(given, "--age").matches("\\d+(\\.\\d+)?")) {
+      throw new IllegalArgumentException("--age takes a number from 0 on, such as 0.5");
+    }
+    return new Large(
+        numbers(given, "--value-bytes").get(0),
+        new Limits(numbers(given, "--memory").get(0), numbers(given, "--disk").get(0)),
+        Double.parseDouble(text(given, "--age")));
   }
 
   private static CommandSpec read(List<String> arguments, Map<String, String> defaults) {
@@ -209,7 +260,11 @@ record Options(
   /** Returns the keys that divide the small values evenly among so many shards. */
   List<String> splitKeys(int shards) {
     return IntStream.range(1, shards)
-        .mapToObj(shard -> Dataset.name(SMALL_BYTES, (int) ((long) shard * keyCount / shards)))
+        .mapToObj(
+            shard ->
+                Dataset.name(
+                    large == null ? SMALL_BYTES : large.valueBytes(),
+                    (int) ((long) shard * keyCount / shards)))
         .toList();
   }
 }

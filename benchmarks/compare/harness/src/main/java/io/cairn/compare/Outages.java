@@ -54,7 +54,7 @@ final class Outages {
     for (int i = 0; i < times; i++) {
       for (Store store : stores) {
         try (Session session =
-            new Session(children, store, directory.resolve(store.name()), nodes)) {
+            new Session(children, store, directory.resolve(store.name()), nodes, null)) {
           double took = trial.seconds(session);
           System.err.printf(Locale.ROOT, "%s: %.2f s%n", store.name(), took);
           seconds.computeIfAbsent(store.name(), name -> new ArrayList<>()).add(took);

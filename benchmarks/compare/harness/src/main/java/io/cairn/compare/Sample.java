@@ -1,13 +1,38 @@
 package io.cairn.compare;
 
 import io.cairn.compare.client.Measured;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One measurement.
  *
  * @param section id of its section
  * @param contender label of its contender
- * @param cpuSeconds CPU time of all servers and the client during the window
+ * @param cpuSeconds CPU time of all servers and the client, until the servers were at rest
+ * @param costs null unless the data is large
  */
 public record Sample(
-    String section, String contender, Work work, int round, Measured measured, double cpuSeconds) {}
+    String section,
+    String contender,
+    Work work,
+    int round,
+    Measured measured,
+    double cpuSeconds,
+    @Nullable Costs costs) {
+
+  /**
+   * What a turn on large data has cost. Times and traffic are sums over all nodes.
+   *
+   * @param debtSeconds the time for which the nodes were still busy after the last answer
+   * @param memoryBytes of the node that uses most
+   * @param othersCpus the processors that the nodes of the other sides used meanwhile
+   */
+  public record Costs(
+      double debtSeconds,
+      double nodesCpuSeconds,
+      long writtenBytes,
+      long readBytes,
+      long diskBytes,
+      long memoryBytes,
+      double othersCpus) {}
+}

@@ -4,32 +4,63 @@ import io.cairn.compare.client.Measured;
 import io.cairn.compare.client.Operation;
 import io.cairn.compare.process.Children;
 import io.cairn.compare.process.ClientProcess;
+import io.cairn.compare.process.Hosts;
+import io.cairn.compare.process.Limits;
 import io.cairn.compare.servers.Server;
 import io.cairn.compare.servers.Store;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
-/** A running store that began with an empty directory, and its clients. */
+/** A running store and its clients. */
 final class Session implements AutoCloseable {
-  private static final int READY_SECONDS = 60;
+  private static final int READY_SECONDS = 600;
+  private static final int STOP_SECONDS = 30;
 
   private final Children children;
   private final Store store;
   private final Path directory;
+  private final Hosts hosts;
   private final List<Server> servers;
-  private final Map<String, ClientProcess> clients = new LinkedHashMap<>();
+  private final Map<String, ClientProcess> clients = new ConcurrentHashMap<>();
 
-  /** Starts the servers. */
-  Session(Children children, Store store, Path directory, int nodes) throws IOException {
+  /**
+   * Starts the servers.
+   *
+   * @param limits null for an empty directory that is deleted at the end, and no limits
+   */
+  Session(Children children, Store store, Path directory, int nodes, @Nullable Limits limits)
+      throws IOException {
     this.children = children;
     this.store = store;
     this.directory = Files.createDirectories(directory);
-    this.servers = store.start(children, directory, nodes);
+    this.hosts = new Hosts(children, limits == null ? null : store.limits(limits));
+    this.servers = store.start(hosts, directory, nodes);
+    if (limits != null) {
+      // A client could wait for ever for a node that has run out of memory.
+      for (ProcessHandle node : processes()) {
+        var unused = node.onExit().thenRun(this::killClients);
+      }
+    }
+  }
+
+  private void killClients() {
+    clients.values().forEach(client -> client.child().kill());
+  }
+
+  List<ProcessHandle> processes() {
+    return servers.stream().map(server -> server.child().handle()).toList();
+  }
+
+  Hosts hosts() {
+    return hosts;
   }
 
   List<Server> servers() {
@@ -45,6 +76,9 @@ final class Session implements AutoCloseable {
     if (running != null) {
       return running;
     }
+    for (Server server : servers) {
+      server.awaitListening(READY_SECONDS);
+    }
     String endpoints = servers.stream().map(Server::endpoint).collect(Collectors.joining(","));
     ClientProcess client =
         children.client(
@@ -54,14 +88,29 @@ final class Session implements AutoCloseable {
                 .java(store.module(), store.clientClass(), List.of(variant, endpoints)),
             directory.resolve("client-" + variant + ".log"));
     clients.put(variant, client);
-    client.ask("ready " + READY_SECONDS);
-    for (Server server : servers) {
-      server.child().requireAlive();
-    }
+    ask(client, "ready " + READY_SECONDS);
     if (clients.size() == 1) {
       store.prepare(servers);
     }
     return client;
+  }
+
+  /** Sends a command. If a server has ended, that is the failure to report. */
+  private String ask(ClientProcess client, String command)
+      throws IOException, InterruptedException {
+    try {
+      return client.ask(command);
+    } finally {
+      for (Server server : servers) {
+        server.child().requireAlive();
+      }
+    }
+  }
+
+  /** Puts a part of a large data set, in key order. */
+  void load(int keyCount, int valueBytes, int from, int to)
+      throws IOException, InterruptedException {
+    ask(client(""), "load " + keyCount + " " + valueBytes + " " + from + " " + to);
   }
 
   /** Puts all keys of one data set. */
@@ -83,13 +132,25 @@ final class Session implements AutoCloseable {
             Integer.toString(keyCount),
             Integer.toString(work.valueBytes()),
             Integer.toString(work.perSecond()),
+            Integer.toString(work.hotKeys()),
             Long.toString(windowMillis));
-    return Measured.parse(client.ask(command));
+    return Measured.parse(ask(client, command));
+  }
+
+  /** Lets the servers shut down in order, so that a profiler can write its recording. */
+  void stop() {
+    processes().forEach(ProcessHandle::destroy);
+    CompletableFuture.allOf(
+            processes().stream().map(ProcessHandle::onExit).toArray(CompletableFuture<?>[]::new))
+        .completeOnTimeout(null, STOP_SECONDS, TimeUnit.SECONDS)
+        .join();
   }
 
   @Override
   public void close() {
     children.killAll();
-    Directories.delete(directory);
+    if (hosts.limitsOrNull() == null) {
+      Directories.delete(directory);
+    }
   }
 }

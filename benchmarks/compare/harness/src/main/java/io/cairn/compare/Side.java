@@ -2,6 +2,7 @@ package io.cairn.compare;
 
 import io.cairn.compare.servers.CairnStore;
 import io.cairn.compare.servers.Installation;
+import io.cairn.compare.servers.KvrocksStore;
 import io.cairn.compare.servers.Store;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,8 +18,9 @@ import java.util.stream.Stream;
  *
  * @param name as on the command line
  * @param label its name in the samples
+ * @param folder the name of the folder in which it keeps large data
  */
-record Side(String name, String label, Store store) {
+record Side(String name, String label, Store store, String folder) {
   private static final Map<String, String> LABELS =
       Map.of(
           "cairn-lease",
@@ -37,17 +39,36 @@ record Side(String name, String label, Store store) {
           "gRPC echo, stores nothing");
   private static final Pattern BUILD =
       Pattern.compile("(cairn|[^:]*/[^:]*)(?::([1-9]\\d{0,2}))?((?::[^:=]+=[^:]*)*)");
+  private static final Pattern KVROCKS = Pattern.compile("kvrocks(-blob)?((?::[^:=]+=[^:]*)*)");
+  private static final Pattern FOLDER = Pattern.compile("(.+)@(\\w[\\w.-]*)");
 
   /**
    * Parses the name of a store, or {@code BUILD[:SHARDS][:SETTING=VALUE]...}. BUILD is "cairn" or
-   * the path of another built checkout.
+   * the path of another built checkout. Kvrocks takes settings too. Each form may end in {@code
+   * "@FOLDER"}; without that, sides that differ only in their settings have the same folder.
    */
   static Side parse(String text, List<Store> stores, Options options) {
+    Matcher named = FOLDER.matcher(text);
+    if (named.matches()) {
+      Side side = parse(named.group(1), stores, options);
+      return new Side(text, side.label + ", data " + named.group(2), side.store, named.group(2));
+    }
+    String folder =
+        text.replaceAll(":[^:=]+=[^:]*", "").replaceAll("\\W+", "-").replaceAll("^-", "");
+    Matcher kvrocks = KVROCKS.matcher(text);
+    if (kvrocks.matches()) {
+      boolean blobs = kvrocks.group(1) != null;
+      return new Side(
+          text,
+          (blobs ? "Kvrocks, blob files" : "Kvrocks") + kvrocks.group(2).replace(":", ", "),
+          new KvrocksStore(stores.get(0).installation(), blobs, settings(kvrocks.group(2))),
+          folder);
+    }
     Matcher parts = BUILD.matcher(text);
     if (!parts.matches()) {
       return stores.stream()
           .filter(store -> store.name().equals(text))
-          .map(store -> new Side(text, LABELS.getOrDefault(text, text), store))
+          .map(store -> new Side(text, LABELS.getOrDefault(text, text), store, folder))
           .findFirst()
           .orElseThrow(() -> new IllegalArgumentException("there is no side \"" + text + "\""));
     }
@@ -65,12 +86,17 @@ record Side(String name, String label, Store store) {
     if (shards > 1) {
       label.add(shards + " shards");
     }
-    List<String> settings = Stream.of(parts.group(3).split(":", -1)).skip(1).toList();
+    List<String> settings = settings(parts.group(3));
     label.addAll(settings);
     return new Side(
         text,
         String.join(", ", label),
-        new CairnStore(build, false, 0, options.splitKeys(shards), settings));
+        new CairnStore(build, false, 0, options.splitKeys(shards), settings),
+        folder);
+  }
+
+  private static List<String> settings(String text) {
+    return Stream.of(text.split(":", -1)).skip(1).toList();
   }
 
   boolean isThisBuild() {

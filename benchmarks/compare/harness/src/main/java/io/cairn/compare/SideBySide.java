@@ -1,6 +1,7 @@
 package io.cairn.compare;
 
 import io.cairn.compare.client.Measured;
+import io.cairn.compare.process.Activity;
 import io.cairn.compare.process.Children;
 import io.cairn.compare.process.Forces;
 import io.cairn.compare.report.Report;
@@ -18,11 +19,12 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Compares clusters that all run at once, and get their load in {@link Turns}. Each round goes
- * through all loads, so one warm-up serves them all.
+ * through all loads, so one warm-up serves them all. With {@link LargeData}, a turn lasts until its
+ * nodes are at rest again, so each side pays for its own compactions and disturbs no other.
  */
 final class SideBySide {
   /** The processors that the compilers of a warm side use at most. */
@@ -40,6 +42,7 @@ final class SideBySide {
   private final int nodes;
   private final Map<Side, Session> sessions = new HashMap<>();
   private final Report report;
+  private final @Nullable LargeData large;
 
   /** From 1 on while the turns count; otherwise 0. */
   private int round;
@@ -54,7 +57,11 @@ final class SideBySide {
     this.report = report;
     this.options = options;
     this.sides =
-        sides.stream().filter(side -> loads.stream().anyMatch(load -> load.suits(side))).toList();
+        sides.stream()
+            .filter(side -> loads.isEmpty() || loads.stream().anyMatch(load -> load.suits(side)))
+            .toList();
+    this.large =
+        options.large() == null ? null : new LargeData(options, options.large(), this.sides);
     this.loads = loads;
     this.forces = forces;
     this.nodes = nodes;
@@ -69,9 +76,12 @@ final class SideBySide {
   void run(Children children, Path directory) throws IOException, InterruptedException {
     for (Side side : sides) {
       System.err.println("starting " + side.name());
-      sessions.put(
-          side,
-          new Session(children, side.store(), directory.resolve("side-" + sessions.size()), nodes));
+      if (large != null) {
+        sessions.put(side, large.start(children, side));
+        continue;
+      }
+      Path empty = directory.resolve("side-" + sessions.size());
+      sessions.put(side, new Session(children, side.store(), empty, nodes, null));
       for (int bytes :
           loads.stream()
               .filter(load -> load.suits(side))
@@ -80,6 +90,9 @@ final class SideBySide {
               .toList()) {
         session(side).fill("", options.keyCount(), bytes);
       }
+    }
+    if (large != null) {
+      report.put("data at the start", large.describe());
     }
     warmUp();
     Map<Workload, Turns> all = new LinkedHashMap<>();
@@ -94,7 +107,11 @@ final class SideBySide {
       }
     }
     round = 0;
-    report.put(nodes == 1 ? "counts of one node" : "counts", count());
+    if (large == null) {
+      report.put(nodes == 1 ? "counts of one node" : "counts", count());
+    } else {
+      sessions.values().forEach(Session::stop);
+    }
     sessions.values().forEach(Session::close);
   }
 
@@ -104,6 +121,7 @@ final class SideBySide {
   private void warmUp() throws IOException, InterruptedException {
     long began = System.nanoTime();
     Map<Side, Double> cold = new LinkedHashMap<>();
+    long endNanos = began + options.warmUpMillis() * 1_000_000;
     long millis = 0;
     sides.forEach(side -> cold.put(side, 1.0));
     while (!cold.isEmpty() && millis < options.warmUpMillis()) {
@@ -111,10 +129,13 @@ final class SideBySide {
         DoubleSummaryStatistics compilers = new DoubleSummaryStatistics();
         for (Workload load : loads) {
           if (load.suits(each.getKey())) {
-            compilers.accept(warm(each.getKey(), load));
+            compilers.accept(warm(each.getKey(), load, endNanos));
           }
         }
         each.setValue(compilers.getAverage());
+        if (large != null) {
+          Activity.awaitRest(servers(each.getKey()));
+        }
       }
       cold.values().removeIf(compilers -> compilers < QUIET_COMPILERS);
       millis = (System.nanoTime() - began) / 1_000_000;
@@ -133,39 +154,69 @@ final class SideBySide {
    * Repeats a load while it is cold, because a slow one needs more turns to be compiled. Returns
    * the processors that the compilers used in its first turn.
    */
-  private double warm(Side side, Workload load) throws IOException, InterruptedException {
+  private double warm(Side side, Workload load, long endNanos)
+      throws IOException, InterruptedException {
     double first = turn(side, load).compilers();
     double last = first;
-    for (int turns = 1; turns < MOST_TURNS_IN_A_ROW && last >= 2 * QUIET_COMPILERS; turns++) {
+    for (int turns = 1;
+        turns < MOST_TURNS_IN_A_ROW
+            && System.nanoTime() - endNanos < 0
+            && last >= 2 * QUIET_COMPILERS;
+        turns++) {
       last = turn(side, load).compilers();
     }
     return first;
   }
 
   private Turn turn(Side side, Workload load) throws IOException, InterruptedException {
-    ProcessorTime ofClient = new ProcessorTime(List.of(client(side, load)));
-    ProcessorTime ofNodes = new ProcessorTime(servers(side));
-    Measured result = runLoad(side, load);
-    Turn turn =
-        new Turn(
-            result.operations(),
-            result.failed(),
-            Math.round(result.seconds() * 1e9),
-            result.p50Micros(),
-            ofNodes.usedSince(),
-            ofClient.usedSince());
-    if (round > 0) {
-      double seconds = (turn.nodes().workNanos() + turn.client().workNanos()) / 1e9;
-      report.add(new Sample(load.section(), load.label(side), load.work(), round, result, seconds));
+    boolean isCharged = large != null && round > 0;
+    if (isCharged) {
+      System.err.println("round " + round + ": " + load.name() + " on " + side.name());
     }
-    return turn;
+    ProcessorTime ofClient = new ProcessorTime(List.of(client(side, load)));
+    Activity ofOthers = new Activity(isCharged ? serversBeside(side) : List.of());
+    Activity ofNodes = new Activity(servers(side));
+    Measured result = runLoad(side, load);
+    ProcessorTime.Used client = ofClient.usedSince();
+    long debtNanos = isCharged ? Activity.awaitRest(servers(side)) : 0;
+    Activity.Used used = ofNodes.usedSince();
+    if (round > 0) {
+      double seconds = (used.processor().workNanos() + client.workNanos()) / 1e9;
+      Sample.Costs costs = costsOrNull(side, used, debtNanos, ofOthers.usedSince());
+      report.add(
+          new Sample(load.section(), load.label(side), load.work(), round, result, seconds, costs));
+    }
+    if (large != null) {
+      large.onLoad(side, load, result);
+    }
+    return new Turn(
+        result.operations(),
+        result.failed(),
+        Math.round(result.seconds() * 1e9) + (load.work().perSecond() == 0 ? debtNanos : 0),
+        result.p50Micros(),
+        used.processor(),
+        client);
+  }
+
+  private Sample.@Nullable Costs costsOrNull(
+      Side side, Activity.Used used, long debtNanos, Activity.Used others)
+      throws IOException, InterruptedException {
+    return large == null
+        ? null
+        : new Sample.Costs(
+            debtNanos / 1e9,
+            used.processor().workNanos() / 1e9,
+            used.writtenBytes(),
+            used.readBytes(),
+            large.diskBytes(side),
+            session(side).hosts().mostMemoryBytes(),
+            (double) others.processor().workNanos() / others.nanos());
   }
 
   private Measured runLoad(Side side, Workload load) throws IOException, InterruptedException {
     forces.delayEach(load.hasSlowDisk() ? SLOW_DISK_MICROS : 0);
     // A fixed rate would take hours to warm a side up.
-    Work work =
-        round > 0 ? load.work() : new Work(load.work().inFlight(), load.work().valueBytes());
+    Work work = round > 0 ? load.work() : load.work().unpaced();
     long millis =
         round > 0 ? options.windowMillis() : Math.min(UNMEASURED_MILLIS, options.windowMillis());
     return session(side)
@@ -179,9 +230,16 @@ final class SideBySide {
         turns.report(
             (side, other) ->
                 here.get(side).isThisBuild() && (other < side || !here.get(other).isThisBuild()));
-    return here.stream()
-        .map(side -> report.latencies(load.section(), load.label(side), load.work()))
-        .collect(Collectors.joining("\n", table.stripTrailing() + "\n", ""));
+    List<String> lines = new ArrayList<>(List.of(table.stripTrailing()));
+    List<String> labels = here.stream().map(load::label).toList();
+    labels.forEach(label -> lines.add(report.latencies(load.section(), label, load.work())));
+    if (large != null) {
+      lines.add(report.costs(load.section(), labels, load.work()));
+      sides.stream()
+          .filter(side -> !load.suits(side))
+          .forEach(side -> lines.add(side.name() + ": not measured"));
+    }
+    return String.join("\n", lines);
   }
 
   /** Counts in turns of their own, because reading the metrics would wake the compilers. */
@@ -211,7 +269,14 @@ final class SideBySide {
   }
 
   private List<ProcessHandle> servers(Side side) {
-    return session(side).servers().stream().map(server -> server.child().handle()).toList();
+    return session(side).processes();
+  }
+
+  private List<ProcessHandle> serversBeside(Side side) {
+    return sides.stream()
+        .filter(other -> !other.equals(side))
+        .flatMap(other -> servers(other).stream())
+        .toList();
   }
 
   private ProcessHandle client(Side side, Workload load) throws IOException, InterruptedException {

@@ -5,9 +5,20 @@ package io.cairn.compare;
  *
  * @param inFlight operations under way at the same time
  * @param perSecond a fixed rate; 0 to begin an operation whenever one ends
+ * @param hotKeys how many keys get all operations, spread evenly over the data set; 0 for all keys
  */
-public record Work(int inFlight, int valueBytes, int perSecond) {
+public record Work(int inFlight, int valueBytes, int perSecond, int hotKeys) {
   public Work(int inFlight, int valueBytes) {
-    this(inFlight, valueBytes, 0);
+    this(inFlight, valueBytes, 0, 0);
+  }
+
+  /** Returns how many keys of a data set the load uses. */
+  public int keysOf(int keyCount) {
+    return hotKeys == 0 ? keyCount : Math.min(hotKeys, keyCount);
+  }
+
+  /** Returns the same work without a fixed rate. */
+  Work unpaced() {
+    return new Work(inFlight, valueBytes, 0, hotKeys);
   }
 }

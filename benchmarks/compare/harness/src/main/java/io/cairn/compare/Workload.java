@@ -1,11 +1,15 @@
 package io.cairn.compare;
 
+import static io.cairn.compare.client.Operation.CONDITIONAL_PUT;
 import static io.cairn.compare.client.Operation.EVENTUAL_PUT;
 import static io.cairn.compare.client.Operation.INCREMENT;
+import static io.cairn.compare.client.Operation.PUT_ALL;
 import static io.cairn.compare.client.Operation.PUT_TWO;
 import static io.cairn.compare.client.Operation.TRANSACT;
+import static io.cairn.compare.client.Operation.TRANSACT_TWO;
 import static io.cairn.compare.client.Operation.TRANSFER;
 import static io.cairn.compare.client.Operation.WATCHED_PUT;
+import static io.cairn.compare.client.Operation.YCSB_E;
 
 import io.cairn.compare.client.Operation;
 import io.cairn.compare.servers.CairnStore;
@@ -33,8 +37,11 @@ record Workload(
     boolean isUnary,
     boolean hasSlowDisk) {
   private static final Pattern FORM =
-      Pattern.compile("([^:]+)(?::([1-9]\\d{0,3}))?(?::([1-9]\\d{0,5})/s)?(:1k)?(:unary)?(:slow)?");
+      Pattern.compile(
+          "([^:]+)(?::([1-9]\\d{0,3}))?(?::([1-9]\\d{0,5})/s)?(:1k)?(:unary)?(:slow)?"
+              + "(:hot(?:=([2-9]|[1-9]\\d{1,6}))?)?");
   private static final int IN_FLIGHT = 256;
+  private static final int HOT_KEYS = 10_000;
 
   static Workload parse(String text, int nodes) {
     Map<String, Operation> operations = operations(nodes);
@@ -42,14 +49,17 @@ record Workload(
     Operation operation = parts.matches() ? operations.get(parts.group(1)) : null;
     if (operation == null) {
       throw new IllegalArgumentException(
-          "\"%s\" is not NAME[:IN_FLIGHT][:RATE/s][:1k][:unary][:slow] with a name of %s"
+          "\"%s\" is not NAME[:IN_FLIGHT][:RATE/s][:1k][:unary][:slow][:hot[=KEYS]] with a name of %s"
               .formatted(text, operations.keySet()));
     }
     Work work =
         new Work(
             parts.group(2) == null ? IN_FLIGHT : Integer.parseInt(parts.group(2)),
             parts.group(4) == null ? Options.SMALL_BYTES : Options.LARGE_BYTES,
-            parts.group(3) == null ? 0 : Integer.parseInt(parts.group(3)));
+            parts.group(3) == null ? 0 : Integer.parseInt(parts.group(3)),
+            parts.group(8) != null
+                ? Integer.parseInt(parts.group(8))
+                : parts.group(7) != null ? HOT_KEYS : 0);
     return new Workload(
         text,
         (nodes == 1 ? "one-" : "three-") + parts.group(1),
@@ -57,6 +67,20 @@ record Workload(
         work,
         parts.group(5) != null,
         parts.group(6) != null);
+  }
+
+  /** Returns the same load for the large data set, whose values have this size. */
+  Workload onLargeData(int valueBytes) {
+    if (!isNoneOf(TRANSFER, INCREMENT)) {
+      throw new IllegalArgumentException(name + " would add keys to the data that is kept");
+    }
+    return new Workload(
+        name,
+        section.replace("three-", "large-"),
+        operation,
+        new Work(work.inFlight(), valueBytes, work.perSecond(), work.hotKeys()),
+        isUnary,
+        hasSlowDisk);
   }
 
   /** Returns the loads of the plain command: each chosen operation in each chosen size. */
@@ -103,15 +127,26 @@ record Workload(
 
   boolean suits(Side side) {
     boolean isAlone = section.startsWith("one-");
-    return switch (side.name()) {
+    return switch (side.store().name()) {
       case "etcd" -> // Go does not force through the C library
           !hasSlowDisk && isNoneOf(EVENTUAL_PUT, INCREMENT);
       case "redis", "valkey" ->
           !isUnary
               && (isAlone
-                  || isNoneOf(Operation.STRONG_GET, TRANSACT, TRANSFER, PUT_TWO, WATCHED_PUT));
+                  || isNoneOf(
+                      Operation.STRONG_GET,
+                      TRANSACT,
+                      TRANSFER,
+                      TRANSACT_TWO,
+                      PUT_TWO,
+                      WATCHED_PUT,
+                      YCSB_E));
+      case "kvrocks", "kvrocks-blob" ->
+          !isUnary
+              && isNoneOf(
+                  EVENTUAL_PUT, CONDITIONAL_PUT, TRANSACT, TRANSFER, INCREMENT, WATCHED_PUT);
       case "echo" -> isAlone && work.valueBytes() == Options.SMALL_BYTES;
-      default -> true;
+      default -> side.isThisBuild() || isNoneOf(PUT_ALL); // older clients lack putAll
     };
   }
 
@@ -129,6 +164,7 @@ record Workload(
     return side.label()
         + (isUnary ? ", a call each" : "")
         + (hasSlowDisk ? ", slow disk" : "")
+        + (work.hotKeys() > 0 ? ", " + work.hotKeys() + " hot keys" : "")
         + (work.perSecond() > 0 ? ", " + work.perSecond() + " a second" : "");
   }
 }

@@ -4,17 +4,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.cairn.compare.Options.Command;
+import io.cairn.compare.process.Limits;
 import io.cairn.compare.servers.EtcdStore;
 import io.cairn.compare.servers.Installation;
 import io.cairn.compare.servers.Store;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class OptionsTest {
   private static Options parse(String... arguments) {
-    return Options.parse(List.of(arguments), Path.of("/home"), false);
+    return Options.parse(List.of(arguments), Path.of("/home"), Command.PLAIN);
   }
 
   @Test
@@ -51,7 +55,7 @@ class OptionsTest {
     wrong("--rounds takes numbers from 1 on", "--rounds", "0");
     wrong("--nodes is 1, 3 or 1,3", "--nodes", "5");
     wrong(
-        "--stores takes some of cairn,cairn-lease,cairn-two-shards,cairn-3-shards,cairn-24-shards,etcd,redis,valkey,echo",
+        "--stores takes some of cairn,cairn-lease,cairn-two-shards,cairn-3-shards,cairn-24-shards,etcd,redis,valkey,kvrocks,echo",
         "--stores",
         "zookeeper");
     wrong("--seconds takes seconds, more than 0, below 3600", "--seconds", "-1");
@@ -76,7 +80,7 @@ class OptionsTest {
   @Test
   void aSideTakesTurnsUnderTheLoadsThatItCanRun() {
     Path home = Path.of("/home");
-    Options options = Options.parse(List.of(), home, true);
+    Options options = Options.parse(List.of(), home, Command.TURNS);
     List<Store> stores = List.of(new EtcdStore(new Installation(home, home, home)));
     Side etcd = Side.parse("etcd", stores, options);
     Side cairn = Side.parse("cairn:3:a=b", stores, options);
@@ -86,11 +90,41 @@ class OptionsTest {
     assertThat(slow.label(cairn)).contains("Cairn, 3 shards, a=b, slow disk");
     assertThat(slow.suits(etcd)).isFalse();
     assertThat(Workload.parse("put-two:unary", 3).suits(etcd)).isTrue();
-    assertThat(Workload.parse("put:500/s:1k", 1).work()).isEqualTo(new Work(256, 1024, 500));
+    assertThat(Workload.parse("put:500/s:1k", 1).work()).isEqualTo(new Work(256, 1024, 500, 0));
     assertThatIllegalArgumentException().isThrownBy(() -> Workload.parse("watch:0", 3));
     assertThatIllegalArgumentException()
         .isThrownBy(() -> Side.parse("no/build", stores, options))
         .withMessageContaining("build that checkout");
+  }
+
+  @Test
+  void largeDataBelongsToABuildAndNotToItsSettings() {
+    Path home = Path.of("/home");
+    Options options = Options.parse(List.of("--value-bytes", "128"), home, Command.LARGE);
+    List<Store> stores = List.of(new EtcdStore(new Installation(home, home, home)));
+    List<Side> sides =
+        Stream.of("cairn", "cairn:a=b", "cairn:3:a=b", "cairn:a=b@other", "kvrocks-blob:a=b")
+            .map(text -> Side.parse(text, stores, options))
+            .toList();
+    Options.Large large = Objects.requireNonNull(options.large());
+
+    assertThat(large).isEqualTo(new Options.Large(128, new Limits(1024, 20), 1));
+    assertThat(sides)
+        .extracting(Side::folder)
+        .containsExactly("cairn", "cairn", "cairn-3", "other", "kvrocks-blob");
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> new LargeData(options, large, sides))
+        .withMessageContaining("the same data");
+  }
+
+  @Test
+  void aLoadOnLargeDataKeepsItsKeys() {
+    assertThat(Workload.parse("transact-two:hot", 3).onLargeData(1024).work())
+        .isEqualTo(new Work(256, 1024, 0, 10_000));
+    assertThat(Workload.parse("strong-get:hot=50", 3).work().keysOf(1_000)).isEqualTo(50);
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> Workload.parse("transfer", 3).onLargeData(1024))
+        .withMessageContaining("would add keys");
   }
 
   @Test

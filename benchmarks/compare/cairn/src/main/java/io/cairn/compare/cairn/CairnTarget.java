@@ -4,6 +4,8 @@ import io.cairn.client.AsyncCairnClient;
 import io.cairn.client.CairnClient;
 import io.cairn.client.Condition;
 import io.cairn.client.ConsistencyLevel;
+import io.cairn.client.KeyRange;
+import io.cairn.client.ScanOptions;
 import io.cairn.client.Txn;
 import io.cairn.client.TxnResult;
 import io.cairn.client.VersionedValue;
@@ -11,15 +13,16 @@ import io.cairn.client.Watch;
 import io.cairn.client.WatchOptions;
 import io.cairn.compare.client.Call;
 import io.cairn.compare.client.Client;
+import io.cairn.compare.client.Entry;
+import io.cairn.compare.client.GroupCall;
 import io.cairn.compare.client.Operation;
 import io.cairn.compare.client.Target;
 import io.cairn.compare.client.WatchedPuts;
-import io.cairn.compare.client.Ycsb;
 import io.cairn.v1.DescribeResponse;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,8 +53,6 @@ public final class CairnTarget implements Target {
   public Call call(Operation operation) {
     AsyncCairnClient async = client.async();
     return switch (operation) {
-      case YCSB_A, YCSB_B, YCSB_C ->
-          Ycsb.mix(operation, call(Operation.STRONG_GET), call(Operation.STRONG_PUT));
       case STRONG_PUT -> put(async, ConsistencyLevel.STRONG);
       case EVENTUAL_PUT -> put(async, ConsistencyLevel.EVENTUAL);
       case CONDITIONAL_PUT ->
@@ -61,13 +62,12 @@ public final class CairnTarget implements Target {
                   written -> written != null && written.done());
       case TRANSACT ->
           (key, value, answer) ->
-              answer.from(transact(async, List.of(key), value), result -> result != null);
+              answer.from(
+                  transact(async, List.of(new Entry(key, value))), result -> result != null);
       case TRANSFER ->
           (key, value, answer) ->
               answer.from(
-                  transact(async, List.of(key, Operation.counterpart(key)), value),
-                  result -> result != null);
-      case PUT_TWO -> putTwo(async);
+                  transact(async, Entry.withCounterpart(key, value)), result -> result != null);
       case INCREMENT ->
           (key, value, answer) ->
               answer.from(async.increment(Operation.counter(key), 1), sum -> sum != null);
@@ -82,6 +82,33 @@ public final class CairnTarget implements Target {
       }
       case STRONG_GET -> get(async, ConsistencyLevel.STRONG);
       case EVENTUAL_GET -> get(async, ConsistencyLevel.EVENTUAL);
+      case TRANSACT_TWO, PUT_TWO, PUT_ALL, YCSB_A, YCSB_B, YCSB_C, YCSB_E ->
+          throw new IllegalArgumentException(operation + " has several keys");
+    };
+  }
+
+  @Override
+  public GroupCall groupCall(Operation operation) {
+    AsyncCairnClient async = client.async();
+    return switch (operation) {
+      case TRANSACT_TWO -> (entries, answer) -> answer.from(transact(async, entries));
+      case PUT_TWO ->
+          (entries, answer) -> {
+            Txn txn = new Txn();
+            entries.forEach(entry -> txn.put(entry.key(), entry.value()));
+            answer.from(async.txn(txn), result -> result != null && result.done());
+          };
+      case YCSB_E ->
+          (entries, answer) -> {
+            List<Entry> found = new ArrayList<>();
+            KeyRange range = KeyRange.between(entries.get(0).key(), Entry.keyAfter(entries));
+            answer.from(
+                async.scan(
+                    ScanOptions.in(range).at(ConsistencyLevel.STRONG),
+                    row -> found.add(new Entry(row.key(), row.value().value()))),
+                count -> Entry.match(entries, found));
+          };
+      default -> throw new IllegalArgumentException(operation + " has one key");
     };
   }
 
@@ -90,33 +117,23 @@ public final class CairnTarget implements Target {
         answer.from(async.put(key, value, level), version -> version != null);
   }
 
-  /** The second key is a neighbour of the previous call's key, so the two calls do not conflict. */
-  private static Call putTwo(AsyncCairnClient async) {
-    AtomicReference<byte[]> neighbour = new AtomicReference<>(new byte[1]);
-    return (key, value, answer) -> {
-      byte[] second = neighbour.getAndSet(Arrays.copyOf(key, key.length + 1));
-      answer.from(
-          async.txn(new Txn().put(key, value).put(second, value)),
-          result -> result != null && result.done());
-    };
-  }
-
   /** Does the same as {@link CairnClient#transact}, but blocks no thread. */
   private static CompletableFuture<TxnResult> transact(
-      AsyncCairnClient async, List<byte[]> keys, byte[] value) {
+      AsyncCairnClient async, List<Entry> entries) {
     List<CompletableFuture<@Nullable VersionedValue>> reads =
-        keys.stream().map(key -> async.get(key, ConsistencyLevel.STRONG)).toList();
+        entries.stream().map(entry -> async.get(entry.key(), ConsistencyLevel.STRONG)).toList();
     return CompletableFuture.allOf(reads.toArray(new CompletableFuture<?>[0]))
         .thenCompose(
             all -> {
               Txn txn = new Txn();
-              for (int i = 0; i < keys.size(); i++) {
+              for (int i = 0; i < entries.size(); i++) {
                 VersionedValue found = reads.get(i).join();
-                byte[] key = keys.get(i);
+                Entry entry = entries.get(i);
+                entry.requireValue(found == null ? null : found.value());
                 txn.check(
-                        key,
+                        entry.key(),
                         found == null ? Condition.absent() : Condition.version(found.version()))
-                    .put(key, value);
+                    .put(entry.key(), entry.value());
               }
               return async.txn(txn);
             })
@@ -124,11 +141,13 @@ public final class CairnTarget implements Target {
             result ->
                 result.done()
                     ? CompletableFuture.completedFuture(result)
-                    : transact(async, keys, value));
+                    : transact(async, entries));
   }
 
   private static Call get(AsyncCairnClient async, ConsistencyLevel level) {
-    return (key, value, answer) -> answer.from(async.get(key, level), found -> found != null);
+    return (key, value, answer) ->
+        answer.from(
+            async.get(key, level), found -> found != null && Arrays.equals(found.value(), value));
   }
 
   @Override

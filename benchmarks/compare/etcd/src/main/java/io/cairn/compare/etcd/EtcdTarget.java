@@ -1,10 +1,11 @@
 package io.cairn.compare.etcd;
 
 import io.cairn.compare.client.Call;
+import io.cairn.compare.client.Entry;
+import io.cairn.compare.client.GroupCall;
 import io.cairn.compare.client.Operation;
 import io.cairn.compare.client.Target;
 import io.cairn.compare.client.WatchedPuts;
-import io.cairn.compare.client.Ycsb;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.KV;
@@ -18,11 +19,9 @@ import io.etcd.jetcd.op.Op;
 import io.etcd.jetcd.options.GetOption;
 import io.etcd.jetcd.options.PutOption;
 import io.etcd.jetcd.options.WatchOption;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,8 +64,6 @@ public final class EtcdTarget implements Target {
     KV kv = client().getKVClient();
     GetOption serializable = GetOption.builder().withSerializable(true).build();
     return switch (operation) {
-      case YCSB_A, YCSB_B, YCSB_C ->
-          Ycsb.mix(operation, call(Operation.STRONG_GET), call(Operation.STRONG_PUT));
       case STRONG_PUT -> put(kv);
       case WATCHED_PUT -> {
         if (watcher == null) {
@@ -100,25 +97,45 @@ public final class EtcdTarget implements Target {
                 done -> done != null && done.isSucceeded());
           };
       case TRANSACT ->
-          (key, value, answer) ->
-              answer.from(
-                  transact(kv, List.of(ByteSequence.from(key)), ByteSequence.from(value)),
-                  done -> done != null);
+          (key, value, answer) -> answer.from(transact(kv, List.of(new Entry(key, value))));
       case TRANSFER ->
-          (key, value, answer) ->
-              answer.from(
-                  transact(
-                      kv,
-                      List.of(
-                          ByteSequence.from(key), ByteSequence.from(Operation.counterpart(key))),
-                      ByteSequence.from(value)),
-                  done -> done != null);
+          (key, value, answer) -> answer.from(transact(kv, Entry.withCounterpart(key, value)));
       case STRONG_GET -> get(kv, GetOption.DEFAULT);
       case EVENTUAL_GET -> get(kv, serializable);
-      case PUT_TWO -> putTwo(kv);
+      case TRANSACT_TWO, PUT_TWO, PUT_ALL, YCSB_A, YCSB_B, YCSB_C, YCSB_E ->
+          throw new IllegalArgumentException(operation + " has several keys");
       case INCREMENT -> throw new IllegalArgumentException("etcd has no increment");
       case EVENTUAL_PUT -> throw new IllegalArgumentException("etcd has no weaker put");
     };
+  }
+
+  @Override
+  public GroupCall groupCall(Operation operation) throws Exception {
+    KV kv = client().getKVClient();
+    return switch (operation) {
+      case TRANSACT_TWO -> (entries, answer) -> answer.from(transact(kv, entries));
+      case PUT_TWO, PUT_ALL ->
+          (entries, answer) ->
+              answer.from(
+                  kv.txn().Then(puts(entries)).commit(),
+                  done -> done != null && done.isSucceeded());
+      case YCSB_E ->
+          (entries, answer) ->
+              answer.from(
+                  kv.get(
+                      ByteSequence.from(entries.get(0).key()),
+                      GetOption.builder()
+                          .withRange(ByteSequence.from(Entry.keyAfter(entries)))
+                          .build()),
+                  got -> got != null && Entry.match(entries, entries(got)));
+      default -> throw new IllegalArgumentException(operation + " has one key");
+    };
+  }
+
+  private static List<Entry> entries(GetResponse got) {
+    return got.getKvs().stream()
+        .map(row -> new Entry(row.getKey().getBytes(), row.getValue().getBytes()))
+        .toList();
   }
 
   private static Call put(KV kv) {
@@ -126,50 +143,46 @@ public final class EtcdTarget implements Target {
         answer.from(kv.put(ByteSequence.from(key), ByteSequence.from(value)), put -> put != null);
   }
 
-  private static Call putTwo(KV kv) {
-    AtomicReference<byte[]> neighbour = new AtomicReference<>(new byte[1]);
-    return (key, value, answer) -> {
-      byte[] second = neighbour.getAndSet(Arrays.copyOf(key, key.length + 1));
-      ByteSequence data = ByteSequence.from(value);
-      answer.from(
-          kv.txn()
-              .Then(
-                  Op.put(ByteSequence.from(key), data, PutOption.DEFAULT),
-                  Op.put(ByteSequence.from(second), data, PutOption.DEFAULT))
-              .commit(),
-          done -> done != null && done.isSucceeded());
-    };
+  private static Op[] puts(List<Entry> entries) {
+    return entries.stream()
+        .map(
+            entry ->
+                Op.put(
+                    ByteSequence.from(entry.key()),
+                    ByteSequence.from(entry.value()),
+                    PutOption.DEFAULT))
+        .toArray(Op[]::new);
   }
 
   /** Works like the STM of etcd's Go client. jetcd has no STM. */
-  private static CompletableFuture<TxnResponse> transact(
-      KV kv, List<ByteSequence> keys, ByteSequence value) {
+  private static CompletableFuture<TxnResponse> transact(KV kv, List<Entry> entries) {
+    List<ByteSequence> keys =
+        entries.stream().map(entry -> ByteSequence.from(entry.key())).toList();
     List<CompletableFuture<GetResponse>> reads = keys.stream().map(kv::get).toList();
     return CompletableFuture.allOf(reads.toArray(new CompletableFuture<?>[0]))
         .thenCompose(
             all -> {
               Cmp[] unchanged = new Cmp[keys.size()];
-              Op[] writes = new Op[keys.size()];
               for (int i = 0; i < unchanged.length; i++) {
                 GetResponse found = reads.get(i).join();
                 long revision = found.getCount() == 0 ? 0 : found.getKvs().get(0).getModRevision();
-                ByteSequence key = keys.get(i);
-                unchanged[i] = new Cmp(key, Cmp.Op.EQUAL, CmpTarget.modRevision(revision));
-                writes[i] = Op.put(key, value, PutOption.DEFAULT);
+                entries.get(i).requireValue(revision == 0 ? null : entries(found).get(0).value());
+                unchanged[i] = new Cmp(keys.get(i), Cmp.Op.EQUAL, CmpTarget.modRevision(revision));
               }
-              return kv.txn().If(unchanged).Then(writes).commit();
+              return kv.txn().If(unchanged).Then(puts(entries)).commit();
             })
         .thenCompose(
             done ->
                 done.isSucceeded()
                     ? CompletableFuture.completedFuture(done)
-                    : transact(kv, keys, value));
+                    : transact(kv, entries));
   }
 
   private static Call get(KV kv, GetOption option) {
     return (key, value, answer) ->
         answer.from(
-            kv.get(ByteSequence.from(key), option), got -> got != null && got.getCount() == 1);
+            kv.get(ByteSequence.from(key), option),
+            got -> got != null && Entry.match(List.of(new Entry(key, value)), entries(got)));
   }
 
   private Client client() throws Exception {

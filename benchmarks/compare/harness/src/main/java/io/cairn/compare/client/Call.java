@@ -9,7 +9,7 @@ public interface Call {
   /**
    * Starts the operation.
    *
-   * @param value ignored by a get
+   * @param value what a put writes, and what a get must find
    * @param answer may be called on any thread, even before this returns
    */
   void start(byte[] key, byte[] value, Answer answer);

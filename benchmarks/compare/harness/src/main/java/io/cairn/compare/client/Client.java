@@ -1,5 +1,6 @@
 package io.cairn.compare.client;
 
+import io.cairn.compare.Work;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
@@ -23,7 +24,6 @@ public final class Client {
   private final Target.Factory factory;
   private final List<String> endpoints;
   private final String variant;
-  private final Map<String, Dataset> datasets = new HashMap<>();
   private final Map<String, IntSupplier> keys = new HashMap<>();
   private final Target target;
 
@@ -63,17 +63,32 @@ public final class Client {
     switch (words[0]) {
       case "ready" -> awaitReady(Integer.parseInt(words[1]));
       case "fill" -> Load.fill(target.call(Operation.STRONG_PUT), data(words[1], words[2]));
+      case "load" ->
+          Load.fill(
+              target.groupCall(Operation.PUT_TWO),
+              data(words[1], words[2]),
+              Integer.parseInt(words[3]),
+              Integer.parseInt(words[4]));
       case "run" -> {
         Operation operation = Operation.valueOf(words[1]);
         Dataset data = data(words[3], words[4]);
-        return Load.measure(
-                target.call(operation),
-                data,
-                keys.computeIfAbsent(
-                    operation + "/" + data.size(), name -> Ycsb.keys(operation, data.size())),
+        Work work =
+            new Work(
                 Integer.parseInt(words[2]),
+                data.valueBytes(),
                 Integer.parseInt(words[5]),
-                Long.parseLong(words[6]))
+                Integer.parseInt(words[6]));
+        int count = work.keysOf(data.size());
+        int step = data.size() / count;
+        IntSupplier drawn =
+            keys.computeIfAbsent(operation + "/" + count, name -> Ycsb.keys(operation, count));
+        return Load.measure(
+                target,
+                operation,
+                data,
+                () -> drawn.getAsInt() * step,
+                work,
+                Long.parseLong(words[7]))
             .toLine();
       }
       case "failover" -> {
@@ -86,10 +101,8 @@ public final class Client {
     return "done";
   }
 
-  private Dataset data(String keyCount, String valueBytes) {
-    return datasets.computeIfAbsent(
-        keyCount + "/" + valueBytes,
-        name -> new Dataset(Integer.parseInt(keyCount), Integer.parseInt(valueBytes)));
+  private static Dataset data(String keyCount, String valueBytes) {
+    return new Dataset(Integer.parseInt(keyCount), Integer.parseInt(valueBytes));
   }
 
   private void awaitReady(int seconds) throws Exception {

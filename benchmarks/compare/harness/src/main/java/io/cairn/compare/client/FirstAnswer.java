@@ -62,8 +62,8 @@ final class FirstAnswer {
       fresh
           .call(Operation.STRONG_GET)
           .start(
-              data.key(data.size() - 1),
-              data.value(0),
+              data,
+              data.size() - 1,
               new Answer() {
                 @Override
                 public void succeeded() {

@@ -21,6 +21,12 @@ public record Measured(
     return operations / seconds;
   }
 
+  /** Returns the same results for calls that each had so many operations. */
+  Measured times(int size) {
+    return new Measured(
+        operations * size, seconds, p50Micros, p99Micros, p999Micros, failed * size);
+  }
+
   /** Returns one line for {@link #parse}. */
   String toLine() {
     return String.format(

@@ -26,8 +26,12 @@ public enum Operation {
    * store has them in different shards.
    */
   TRANSFER,
-  /** A transaction that puts two keys, each in a random shard, and reads nothing. */
+  /** Like {@link #TRANSACT}, but with two random keys of the data set. */
+  TRANSACT_TWO,
+  /** A transaction that puts two random keys of the data set, and reads nothing. */
   PUT_TWO,
+  /** STRONG_PUTs that the application hands over in groups. Each entry counts as an operation. */
+  PUT_ALL,
   /** Adds 1 to a number, as durably as a STRONG_PUT. */
   INCREMENT,
   /** A STRONG_PUT that ends when a watch of all keys has reported it to the same client. */
@@ -41,10 +45,24 @@ public enum Operation {
   /** The same with 95 % gets. */
   YCSB_B,
   /** The same with gets alone. */
-  YCSB_C;
+  YCSB_C,
+  /** 95 % linearizable scans of 1 to 100 keys, and 5 % STRONG_PUT. */
+  YCSB_E;
 
   /** The first byte of every {@link #counterpart} key, and of no other key. */
   public static final char COUNTERPARTS = 'z';
+
+  /** Returns how many keys one operation writes, on average. */
+  public double writtenKeys() {
+    return switch (this) {
+      case STRONG_GET, EVENTUAL_GET, YCSB_C -> 0;
+      case YCSB_B, YCSB_E -> 0.05;
+      case YCSB_A -> 0.5;
+      case TRANSFER, TRANSACT_TWO, PUT_TWO -> 2;
+      case STRONG_PUT, EVENTUAL_PUT, CONDITIONAL_PUT, TRANSACT, PUT_ALL, INCREMENT, WATCHED_PUT ->
+          1;
+    };
+  }
 
   /** Returns the second key of a transfer. */
   public static byte[] counterpart(byte[] key) {

@@ -24,6 +24,17 @@ public interface Target extends AutoCloseable {
    */
   Call call(Operation operation) throws Exception;
 
+  /**
+   * Returns the store's call for an operation on several keys. For YCSB_E that is a scan, which
+   * must find exactly the given entries. PUT_TWO takes up to 128 entries, and also loads large data
+   * sets.
+   *
+   * @throws IllegalArgumentException if the store has no match
+   */
+  default GroupCall groupCall(Operation operation) throws Exception {
+    throw new IllegalArgumentException("there is no call for " + operation);
+  }
+
   /** Ends what a call has set up, because an open watch would slow down the next load. */
   default void endLoad() {}
 

@@ -1,48 +1,61 @@
 package io.cairn.compare.client;
 
-import java.util.Arrays;
-import java.util.Collections;
-import java.util.List;
-import java.util.Map;
-import java.util.Random;
+import io.cairn.rig.load.Operations;
+import java.util.EnumSet;
+import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.IntSupplier;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** YCSB's workloads A, B and C: their share of reads, and their popular keys. */
-public final class Ycsb {
-  private static final Map<Operation, Double> GETS =
-      Map.of(Operation.YCSB_A, 0.5, Operation.YCSB_B, 0.95, Operation.YCSB_C, 1.0);
-
+/** YCSB's workloads A, B, C and E: their share of reads, and their popular keys. */
+final class Ycsb {
+  private static final Set<Operation> WORKLOADS = EnumSet.range(Operation.YCSB_A, Operation.YCSB_E);
   private static final double ZIPF_EXPONENT = 0.99;
+  private static final int LONGEST_SCAN = 100;
+
+  /** A prime above every count of keys. Multiplying by it scatters the ranks over all keys. */
+  private static final long SCATTER = 2_654_435_761L;
 
   private Ycsb() {}
 
-  /** Returns a call that is a get or a put, by chance. A put replaces the whole value. */
-  public static Call mix(Operation workload, Call get, Call put) {
-    Double gets = GETS.get(workload);
-    if (gets == null) {
-      throw new IllegalArgumentException(workload + " is no workload of YCSB");
-    }
-    return (key, value, answer) ->
-        (ThreadLocalRandom.current().nextDouble() < gets ? get : put).start(key, value, answer);
+  /** Returns operations that are reads or puts, by chance. A put replaces the whole value. */
+  static Operations mix(Operation workload, Operations read, Operations put) {
+    double puts = workload.writtenKeys();
+    return (number, answer) ->
+        (ThreadLocalRandom.current().nextDouble() < puts ? put : read).start(number, answer);
+  }
+
+  /** Returns scans of random lengths that begin at the drawn keys. */
+  static Operations scans(GroupCall scan, Dataset data, IntSupplier keys) {
+    return (number, answer) -> {
+      int from = keys.getAsInt();
+      int length = 1 + ThreadLocalRandom.current().nextInt(LONGEST_SCAN);
+      scan.start(data.range(from, Math.min(from + length, data.size())), answer);
+    };
   }
 
   /** Draws indexes of keys: by Zipf's law for a workload of YCSB, otherwise evenly. */
   static IntSupplier keys(Operation operation, int count) {
-    if (!GETS.containsKey(operation)) {
+    if (!WORKLOADS.contains(operation)) {
       return () -> ThreadLocalRandom.current().nextInt(count);
     }
-    double[] sums = new double[count];
-    Arrays.setAll(sums, rank -> Math.pow(rank + 1, -ZIPF_EXPONENT));
-    Arrays.parallelPrefix(sums, Double::sum);
-    List<Integer> byRank = IntStream.range(0, count).boxed().collect(Collectors.toList());
-    Collections.shuffle(byRank, new Random(count)); // popular keys are not neighbours
+    // The method of Gray et al., which YCSB uses too. It needs no table.
+    double all = weightOfFirst(count);
+    double two = weightOfFirst(2);
+    double eta = (1 - Math.pow(2.0 / count, 1 - ZIPF_EXPONENT)) / (1 - two / all);
     return () -> {
-      int found =
-          Arrays.binarySearch(sums, ThreadLocalRandom.current().nextDouble(sums[count - 1]));
-      return byRank.get(found < 0 ? -found - 1 : found);
+      double share = ThreadLocalRandom.current().nextDouble();
+      long rank =
+          share * all < two
+              ? (long) (share * all)
+              : (long) (count * Math.pow(eta * share - eta + 1, 1 / (1 - ZIPF_EXPONENT)));
+      return (int) ((rank + 1) * SCATTER % count);
     };
+  }
+
+  private static double weightOfFirst(int ranks) {
+    return IntStream.rangeClosed(1, ranks)
+        .mapToDouble(rank -> Math.pow(rank, -ZIPF_EXPONENT))
+        .sum();
   }
 }

@@ -13,6 +13,7 @@ import java.util.Map;
 public final class Children {
   private final List<Child> all = new ArrayList<>();
   private final Map<String, String> serverEnvironment = new HashMap<>();
+  private final List<Runnable> cleanUps = new ArrayList<>();
   private boolean closed;
 
   /** Sets a variable for all servers that start from now on. */
@@ -57,6 +58,13 @@ public final class Children {
   public synchronized void killAll() {
     all.forEach(Child::kill);
     all.clear();
+    cleanUps.forEach(Runnable::run);
+    cleanUps.clear();
+  }
+
+  /** Runs an action once, after the processes have been killed. */
+  synchronized void afterKill(Runnable cleanUp) {
+    cleanUps.add(cleanUp);
   }
 
   /** Kills all processes and prevents new ones. */

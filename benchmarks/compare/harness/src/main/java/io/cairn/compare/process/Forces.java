@@ -16,12 +16,23 @@ public final class Forces {
     this.shared = shared;
   }
 
-  /** Builds the library in the directory. Servers that start afterwards load it. */
+  /**
+   * Builds the library in the directory, together with {@code disk.c}. Servers that start
+   * afterwards load it.
+   */
   public static Forces preload(Children children, Path home, Path directory)
       throws IOException, InterruptedException {
     String library = directory.resolve("forces.so").toString();
     Installation.run(
-        "cc", "-O2", "-shared", "-fPIC", "-o", library, home.resolve("forces.c").toString());
+        "cc",
+        "-O2",
+        "-shared",
+        "-fPIC",
+        "-o",
+        library,
+        home.resolve("forces.c").toString(),
+        home.resolve("disk.c").toString(),
+        "-ldl");
     String path = directory.resolve("forces").toString();
     children.setForServers("LD_PRELOAD", library);
     children.setForServers("COMPARE_FORCES", path);

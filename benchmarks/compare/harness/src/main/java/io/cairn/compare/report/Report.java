@@ -1,6 +1,7 @@
 package io.cairn.compare.report;
 
 import io.cairn.compare.Sample;
+import io.cairn.compare.Sample.Costs;
 import io.cairn.compare.Work;
 import io.cairn.compare.client.Measured;
 import io.cairn.rig.load.Spread;
@@ -12,10 +13,15 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Function;
+import java.util.function.ToDoubleFunction;
+import org.jspecify.annotations.Nullable;
 
 /** The files of a comparison: tables in report.md, and each measurement in samples.csv. */
 public final class Report {
+  private static final double MIB = 1 << 20;
+
   private final Path folder;
   private final List<String> about;
   private final Map<String, String> tables = new LinkedHashMap<>();
@@ -48,14 +54,7 @@ public final class Report {
   /** Returns a line with a contender's latencies, each the median of the rounds. */
   public String latencies(String section, String contender, Work work) {
     List<Measured> rounds =
-        all.stream()
-            .filter(
-                one ->
-                    one.section().equals(section)
-                        && one.contender().equals(contender)
-                        && one.work().equals(work))
-            .map(Sample::measured)
-            .toList();
+        samples(section, contender, work).stream().map(Sample::measured).toList();
     return String.format(
         Locale.ROOT,
         "%s: p50 %.2f, p99 %.2f, p99.9 %.2f ms",
@@ -63,6 +62,55 @@ public final class Report {
         millis(rounds, Measured::p50Micros),
         millis(rounds, Measured::p99Micros),
         millis(rounds, Measured::p999Micros));
+  }
+
+  private List<Sample> samples(String section, String contender, Work work) {
+    return all.stream()
+        .filter(
+            one ->
+                one.section().equals(section)
+                    && one.contender().equals(contender)
+                    && one.work().equals(work))
+        .toList();
+  }
+
+  /** Returns a table of what the contenders' turns on large data have cost. */
+  public String costs(String section, List<String> contenders, Work work) {
+    List<String> lines = new ArrayList<>();
+    lines.add(
+        String.format(
+            Locale.ROOT,
+            "%-31s %11s %7s %13s %10s %9s %11s %11s",
+            "means; bytes of all nodes",
+            "window op/s",
+            "debt s",
+            "written B/op",
+            "read B/op",
+            "disk MiB",
+            "memory MiB",
+            "others CPUs"));
+    for (String contender : contenders) {
+      List<Sample> rounds = samples(section, contender, work);
+      List<Costs> costs = rounds.stream().map(one -> Objects.requireNonNull(one.costs())).toList();
+      double operations = mean(rounds, one -> (double) one.measured().operations());
+      lines.add(
+          String.format(
+              Locale.ROOT,
+              "%-31s %,11.0f %7.1f %,13.0f %,10.0f %,9.0f %,11.0f %11.2f",
+              contender,
+              mean(rounds, one -> one.measured().rate()),
+              mean(costs, Costs::debtSeconds),
+              mean(costs, one -> (double) one.writtenBytes()) / operations,
+              mean(costs, one -> (double) one.readBytes()) / operations,
+              mean(costs, one -> one.diskBytes() / MIB),
+              mean(costs, one -> one.memoryBytes() / MIB),
+              mean(costs, Costs::othersCpus)));
+    }
+    return String.join("\n", lines);
+  }
+
+  private static <T> double mean(List<T> rounds, ToDoubleFunction<T> figure) {
+    return rounds.stream().mapToDouble(figure).average().orElseThrow();
   }
 
   private static double millis(List<Measured> rounds, Function<Measured, Double> micros) {
@@ -80,26 +128,42 @@ public final class Report {
     List<String> lines = new ArrayList<>();
     lines.add(
         "section,contender,in_flight,value_bytes,round,operations,seconds,rate,p50_us,p99_us,"
-            + "failed,cpu_seconds,p999_us");
+            + "failed,cpu_seconds,p999_us,debt_seconds,nodes_cpu_seconds,written_bytes,read_bytes,"
+            + "disk_bytes,memory_bytes");
     for (Sample sample : all) {
       lines.add(
           String.format(
-              Locale.ROOT,
-              "%s,\"%s\",%d,%d,%d,%d,%.3f,%.1f,%.1f,%.1f,%d,%.2f,%.1f",
-              sample.section(),
-              sample.contender(),
-              sample.work().inFlight(),
-              sample.work().valueBytes(),
-              sample.round(),
-              sample.measured().operations(),
-              sample.measured().seconds(),
-              sample.measured().rate(),
-              sample.measured().p50Micros(),
-              sample.measured().p99Micros(),
-              sample.measured().failed(),
-              sample.cpuSeconds(),
-              sample.measured().p999Micros()));
+                  Locale.ROOT,
+                  "%s,\"%s\",%d,%d,%d,%d,%.3f,%.1f,%.1f,%.1f,%d,%.2f,%.1f",
+                  sample.section(),
+                  sample.contender(),
+                  sample.work().inFlight(),
+                  sample.work().valueBytes(),
+                  sample.round(),
+                  sample.measured().operations(),
+                  sample.measured().seconds(),
+                  sample.measured().rate(),
+                  sample.measured().p50Micros(),
+                  sample.measured().p99Micros(),
+                  sample.measured().failed(),
+                  sample.cpuSeconds(),
+                  sample.measured().p999Micros())
+              + cells(sample.costs()));
     }
     return lines;
+  }
+
+  private static String cells(@Nullable Costs costs) {
+    return costs == null
+        ? ",,,,,,"
+        : String.format(
+            Locale.ROOT,
+            ",%.2f,%.2f,%d,%d,%d,%d",
+            costs.debtSeconds(),
+            costs.nodesCpuSeconds(),
+            costs.writtenBytes(),
+            costs.readBytes(),
+            costs.diskBytes(),
+            costs.memoryBytes());
   }
 }

@@ -1,13 +1,12 @@
 package io.cairn.compare.servers;
 
 import io.cairn.compare.client.Operation;
-import io.cairn.compare.process.Children;
+import io.cairn.compare.process.Hosts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
@@ -61,8 +60,8 @@ public record CairnStore(
   }
 
   @Override
-  public List<Server> start(Children children, Path directory, int nodes) throws IOException {
-    List<Integer> ports = Ports.free(4 * nodes);
+  public List<Server> start(Hosts hosts, Path directory, int nodes) throws IOException {
+    List<Integer> ports = Ports.of(directory, 4 * nodes);
     List<String> members = new ArrayList<>();
     for (int i = 0; i < nodes; i++) {
       String peer = Ports.endpoint(ports.get(3 * i + 1));
@@ -89,11 +88,10 @@ public record CairnStore(
       Files.write(config, lines);
       servers.add(
           new Server(
-              children.server(
+              hosts.start(
                   "cairn " + (i + 1),
                   List.of(launcher(), "start", "--config", config.toString()),
-                  Map.of(),
-                  directory.resolve("node-" + (i + 1) + ".log")),
+                  directory.resolve("node-" + (i + 1))),
               endpoint,
               metrics));
     }

@@ -1,10 +1,9 @@
 package io.cairn.compare.servers;
 
-import io.cairn.compare.process.Children;
+import io.cairn.compare.process.Hosts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 
 /**
  * A gRPC server without a store, which returns what it receives. Uses the libraries of Cairn's
@@ -23,15 +22,13 @@ public record EchoStore(Installation installation) implements Store {
   }
 
   @Override
-  public List<Server> start(Children children, Path directory, int nodes) throws IOException {
-    int port = Ports.free(1).get(0);
+  public List<Server> start(Hosts hosts, Path directory, int nodes) throws IOException {
+    int port = Ports.of(directory, 1).get(0);
     List<String> command =
         installation.java(
             module(), "io.cairn.compare.cairn.EchoServer", List.of(Integer.toString(port)));
     return List.of(
-        new Server(
-            children.server("echo", command, Map.of(), directory.resolve("echo.log")),
-            Ports.endpoint(port)));
+        new Server(hosts.start("echo", command, directory.resolve("echo")), Ports.endpoint(port)));
   }
 
   @Override

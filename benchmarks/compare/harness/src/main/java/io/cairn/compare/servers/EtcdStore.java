@@ -1,14 +1,21 @@
 package io.cairn.compare.servers;
 
-import io.cairn.compare.process.Children;
+import io.cairn.compare.process.Hosts;
+import io.cairn.compare.process.Limits;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 
 /** etcd with its defaults. Its log is forced to disk before an entry is committed. */
 public record EtcdStore(Installation installation) implements Store {
+  /** The default quota is 2 GiB, and by default old revisions stay for ever. */
+  private static final List<String> FOR_LARGE_DATA =
+      List.of(
+          "--quota-backend-bytes=" + (16L << 30),
+          "--auto-compaction-mode=periodic",
+          "--auto-compaction-retention=1m",
+          "--snapshot-count=10000");
 
   @Override
   public String name() {
@@ -23,8 +30,8 @@ public record EtcdStore(Installation installation) implements Store {
   }
 
   @Override
-  public List<Server> start(Children children, Path directory, int nodes) throws IOException {
-    List<Integer> ports = Ports.free(2 * nodes);
+  public List<Server> start(Hosts hosts, Path directory, int nodes) throws IOException {
+    List<Integer> ports = Ports.of(directory, 2 * nodes);
     List<String> members = new ArrayList<>();
     for (int i = 0; i < nodes; i++) {
       members.add("node-" + i + "=" + url(ports.get(2 * i + 1)));
@@ -34,22 +41,31 @@ public record EtcdStore(Installation installation) implements Store {
       int port = ports.get(2 * i);
       String peer = url(ports.get(2 * i + 1));
       List<String> command =
-          List.of(
-              "etcd",
-              "--name=node-" + i,
-              "--data-dir=" + directory.resolve("node-" + i),
-              "--listen-client-urls=" + url(port),
-              "--advertise-client-urls=" + url(port),
-              "--listen-peer-urls=" + peer,
-              "--initial-advertise-peer-urls=" + peer,
-              "--initial-cluster=" + String.join(",", members));
+          new ArrayList<>(
+              List.of(
+                  "etcd",
+                  "--name=node-" + i,
+                  "--data-dir=" + directory.resolve("node-" + i),
+                  "--listen-client-urls=" + url(port),
+                  "--advertise-client-urls=" + url(port),
+                  "--listen-peer-urls=" + peer,
+                  "--initial-advertise-peer-urls=" + peer,
+                  "--initial-cluster=" + String.join(",", members)));
+      if (hosts.limitsOrNull() != null) {
+        command.addAll(FOR_LARGE_DATA);
+      }
       servers.add(
           new Server(
-              children.server(
-                  "etcd " + i, command, Map.of(), directory.resolve("node-" + i + ".log")),
+              hosts.start("etcd " + i, command, directory.resolve("node-" + i)),
               Ports.endpoint(port)));
     }
     return servers;
+  }
+
+  /** etcd keeps an index of all keys in its heap, and maps its whole database. */
+  @Override
+  public Limits limits(Limits asked) {
+    return new Limits(0, asked.diskGib());
   }
 
   private static String url(int port) {

@@ -1,13 +1,12 @@
 package io.cairn.compare.servers;
 
-import io.cairn.compare.process.Children;
+import io.cairn.compare.process.Hosts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 
 /**
  * Redis or Valkey with an append-only file that is forced to disk before each answer, on replicas
@@ -40,8 +39,8 @@ public record RedisStore(Installation installation, String product) implements S
   }
 
   @Override
-  public List<Server> start(Children children, Path directory, int nodes) throws IOException {
-    List<Integer> ports = Ports.free(nodes);
+  public List<Server> start(Hosts hosts, Path directory, int nodes) throws IOException {
+    List<Integer> ports = Ports.of(directory, nodes);
     List<Server> servers = new ArrayList<>();
     for (int i = 0; i < nodes; i++) {
       Path data = Files.createDirectories(directory.resolve("node-" + i));
@@ -64,11 +63,7 @@ public record RedisStore(Installation installation, String product) implements S
       Files.write(config, lines);
       servers.add(
           new Server(
-              children.server(
-                  name() + " " + i,
-                  List.of(name() + "-server", config.toString()),
-                  Map.of(),
-                  directory.resolve("node-" + i + ".log")),
+              hosts.start(name() + " " + i, List.of(name() + "-server", config.toString()), data),
               Ports.endpoint(ports.get(i))));
     }
     return servers;

@@ -1,6 +1,7 @@
 package io.cairn.compare.servers;
 
-import io.cairn.compare.process.Children;
+import io.cairn.compare.process.Hosts;
+import io.cairn.compare.process.Limits;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -18,9 +19,14 @@ public interface Store {
   /**
    * Starts the servers on loopback. They may not be ready yet.
    *
-   * @param directory an empty directory for these servers
+   * @param directory for these servers alone; empty, or as an earlier start has left it
    */
-  List<Server> start(Children children, Path directory, int nodes) throws IOException;
+  List<Server> start(Hosts hosts, Path directory, int nodes) throws IOException;
+
+  /** Returns the limits within which the store can run, given those of the comparison. */
+  default Limits limits(Limits asked) {
+    return asked;
+  }
 
   /** Changes settings that need running servers. Called once they answer. */
   default void prepare(List<Server> servers) throws IOException, InterruptedException {}

@@ -3,12 +3,19 @@ package io.cairn.compare.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
+import java.io.ByteArrayOutputStream;
+import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.zip.DeflaterOutputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -52,12 +59,10 @@ class LoadTest {
     try {
       measured =
           Load.measure(
-              (key, value, answer) -> {
+              (number, answer) -> {
                 all.incrementAndGet();
                 store.execute(answer::succeeded);
               },
-              new Dataset(10, 128),
-              () -> 0,
               1,
               perSecond,
               50);
@@ -67,6 +72,73 @@ class LoadTest {
 
     assertThat(measured.operations()).isEqualTo(all.get());
     assertThat(measured.failed()).isZero();
+  }
+
+  @Test
+  void aFixedRateAlsoSendsWhatAStallHasHeldBack() throws Exception {
+    // The first answer comes long after the window has ended.
+    Executor late = CompletableFuture.delayedExecutor(200, TimeUnit.MILLISECONDS);
+    Measured measured =
+        Load.measure(
+            (number, answer) -> {
+              if (number == 0) {
+                late.execute(answer::succeeded);
+              } else {
+                answer.succeeded();
+              }
+            },
+            1,
+            1_000,
+            20);
+
+    assertThat(measured.operations()).isEqualTo(20);
+  }
+
+  @Test
+  void aRangeIsLoadedAgainAfterAFailure() throws Exception {
+    Set<String> put = new TreeSet<>();
+    AtomicLong calls = new AtomicLong();
+
+    Load.fill(
+        (entries, answer) -> {
+          if (calls.incrementAndGet() == 2) {
+            answer.failed(new IllegalStateException("overloaded"));
+            return;
+          }
+          entries.forEach(entry -> put.add(new String(entry.key(), StandardCharsets.US_ASCII)));
+          answer.succeeded();
+        },
+        new Dataset(1_000, 1024),
+        100,
+        205);
+
+    assertThat(put).hasSize(105).startsWith("0010240000000100").endsWith("0010240000000204");
+  }
+
+  @Test
+  void valuesCannotBeCompressed() throws Exception {
+    ByteArrayOutputStream packed = new ByteArrayOutputStream();
+    try (OutputStream out = new DeflaterOutputStream(packed)) {
+      for (Entry entry : new Dataset(1_000, 100).range(0, 1_000)) {
+        out.write(entry.value());
+      }
+    }
+    assertThat(packed.size()).isGreaterThanOrEqualTo(100_000);
+  }
+
+  @Test
+  void aScanMustFindExactlyItsEntries() {
+    Dataset data = new Dataset(10, 128);
+    List<Entry> expected = data.range(2, 4);
+    Entry first = expected.get(0);
+    Entry counter = new Entry(Operation.counter(first.key()), new byte[1]);
+
+    assertThat(Entry.match(expected, List.of(first, counter, expected.get(1)))).isTrue();
+    assertThat(Entry.match(expected, data.range(2, 3))).isFalse();
+    assertThat(Entry.match(expected, data.range(2, 5))).isFalse();
+    assertThat(Entry.match(expected, List.of(first, new Entry(data.key(3), data.value(4)))))
+        .isFalse();
+    assertThatIllegalStateException().isThrownBy(() -> first.requireValue(null));
   }
 
   @Test

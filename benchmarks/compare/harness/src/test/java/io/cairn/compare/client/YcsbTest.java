@@ -3,6 +3,7 @@ package io.cairn.compare.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.rig.load.Answer;
+import io.cairn.rig.load.Operations;
 import java.util.Arrays;
 import java.util.function.IntSupplier;
 import org.junit.jupiter.api.Test;
@@ -13,11 +14,8 @@ class YcsbTest {
   @Test
   void workloadBPutsOnceInTwentyCalls() {
     int[] calls = new int[2];
-    Call mix =
-        Ycsb.mix(
-            Operation.YCSB_B,
-            (key, value, answer) -> calls[0]++,
-            (key, value, answer) -> calls[1]++);
+    Operations mix =
+        Ycsb.mix(Operation.YCSB_B, (number, answer) -> calls[0]++, (number, answer) -> calls[1]++);
     Answer unused =
         new Answer() {
           @Override
@@ -27,7 +25,7 @@ class YcsbTest {
           public void failed(Throwable cause) {}
         };
     for (int i = 0; i < DRAWS; i++) {
-      mix.start(new byte[0], new byte[0], unused);
+      mix.start(i, unused);
     }
     assertThat(calls[0] + calls[1]).isEqualTo(DRAWS);
     assertThat(calls[1]).isBetween(9_000, 11_000);

@@ -20,7 +20,7 @@ class ReportTest {
 
   private static Sample sample(String who, double p999Micros, long failed) {
     return new Sample(
-        "put", who, WORK, 2, new Measured(150_000, 2, 500, 12_000, p999Micros, failed), 3);
+        "put", who, WORK, 2, new Measured(150_000, 2, 500, 12_000, p999Micros, failed), 3, null);
   }
 
   @Test
@@ -33,6 +33,16 @@ class ReportTest {
   }
 
   @Test
+  void costsAreDividedByTheOperations() {
+    Report report = new Report(folder, List.of());
+    Sample.Costs costs = new Sample.Costs(1.5, 2, 9_000_000, 400_000, 5 << 20, 3 << 20, 0.01);
+    report.add(new Sample("put", "Cairn", WORK, 1, new Measured(1_000, 2, 1, 1, 1, 0), 3, costs));
+
+    assertThat(report.costs("put", List.of("Cairn"), WORK).replaceAll(" +", " "))
+        .endsWith("\nCairn 500 1.5 9,000 400 5 3 0.01");
+  }
+
+  @Test
   void theFilesHaveTheNewestTablesAndEachSample() throws IOException {
     Report report = new Report(folder, List.of("about"));
     report.put("put", "old");
@@ -40,7 +50,7 @@ class ReportTest {
     report.put("put", "new");
     assertThat(folder.resolve("report.md")).hasContent("about\n\n### put\n\n    new");
     assertThat(Files.readAllLines(folder.resolve("samples.csv")))
-        .endsWith("put,\"Peer\",64,1024,2,150000,2.000,75000.0,500.0,12000.0,1,3.00,13000.0");
+        .endsWith("put,\"Peer\",64,1024,2,150000,2.000,75000.0,500.0,12000.0,1,3.00,13000.0,,,,,,");
     assertThatThrownBy(report::requireNoFailure).hasMessageContaining("calls have failed");
   }
 }
