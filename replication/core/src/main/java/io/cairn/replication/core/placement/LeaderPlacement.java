@@ -159,9 +159,11 @@ final class LeaderPlacement {
     }
   }
 
+  /** Equal shards take turns: a move raises the epoch, so the next one falls on another shard. */
   private List<ShardMetadata> busiestFirst() {
     List<ShardMetadata> busiestFirst = new ArrayList<>(metadata.shards().values());
-    busiestFirst.sort(Comparator.comparing(this::load).reversed());
+    busiestFirst.sort(
+        Comparator.comparing(this::load).reversed().thenComparing(ShardMetadata::epoch));
     return busiestFirst;
   }
 
