@@ -97,7 +97,7 @@ final class KeyEstimate {
       TableProperties table = tables.get(name(file.fileName()));
       long own = table == null ? 0 : table.getNumEntries();
       for (; table != null && next < own; next += step) {
-        byte[] place = sizes.place(file.smallestKey(), file.largestKey(), next / own);
+        byte[] place = sizes.place(file.smallestKey(), file.largestKey(), next / own, BLOCK_BYTES);
         shares += liveShare(place, (table.getRawKeySize() + table.getRawValueSize()) / own);
         samples++;
       }

@@ -88,7 +88,7 @@ final class RangeSize {
         return null;
       }
       long all = bytes();
-      byte[] place = place(start, first, last, all / 2.0);
+      byte[] place = place(start, first, last, all / 2.0, 0);
       iterator.seek(place);
       byte[] key = keyOrNull(iterator);
       iterator.seekForPrev(place);
@@ -119,12 +119,16 @@ final class RangeSize {
   /**
    * Returns the smallest stored key, existing or not, with this share of the data between two keys
    * before it.
+   *
+   * @param slackBytes the key may lie less than this far behind that place. Most steps of an exact
+   *     search only look for the end of a block.
    */
-  byte[] place(byte[] first, byte[] last, double share) {
-    return place(first, first, last, share * bytes(first, Arrays.copyOf(last, last.length + 1)));
+  byte[] place(byte[] first, byte[] last, double share, long slackBytes) {
+    double wanted = share * bytes(first, Arrays.copyOf(last, last.length + 1));
+    return place(first, first, last, wanted, slackBytes);
   }
 
-  private byte[] place(byte[] from, byte[] first, byte[] last, double wanted) {
+  private byte[] place(byte[] from, byte[] first, byte[] last, double wanted, long slackBytes) {
     byte[] low = first;
     byte[] high = last;
     for (int step = 0; step < MAX_STEPS; step++) {
@@ -132,8 +136,11 @@ final class RangeSize {
       if (middle == null) {
         break;
       }
-      if (bytes(from, middle) < wanted) {
+      long before = bytes(from, middle);
+      if (before < wanted) {
         low = middle;
+      } else if (before < wanted + slackBytes) {
+        return middle;
       } else {
         high = middle;
       }

@@ -83,7 +83,7 @@ final class ShrunkValues {
         for (int sample = 0; sample < SAMPLES; sample++) {
           // A large value ends its block, and the place lies just behind a block.
           byte[] place =
-              sizes.place(file.smallestKey(), file.largestKey(), (sample + 0.5) / SAMPLES);
+              sizes.place(file.smallestKey(), file.largestKey(), (sample + 0.5) / SAMPLES, 0);
           entries.seekForPrev(place);
           if (entries.isValid()) {
             byte[] key = entries.key();
