@@ -20,7 +20,8 @@ final class Backlog {
   // Guarded by this
 
   private long measuredVersion = -1;
-  private int files;
+  private long inLevel0;
+  private long elsewhere;
 
   Backlog(RocksHandles handles, long writeBufferBytes) {
     this.handles = handles;
@@ -33,13 +34,13 @@ final class Backlog {
     if (version != measuredVersion) {
       LevelMetaData newest = handles.db.getColumnFamilyMetaData(handles.data).levels().get(0);
       // RocksDB joins files within level 0 while it cannot move them down, so bytes count too.
-      long inLevel0 = Math.max(newest.files().size(), newest.size() / writeBufferBytes);
+      inLevel0 = Math.max(newest.files().size(), newest.size() / writeBufferBytes);
       long unflushed = (property("num-immutable-mem-table") - 1) * FILES_PER_WAITING_BUFFER;
       long pending = property("estimate-pending-compaction-bytes") / PENDING_BYTES_PER_FILE;
-      files = (int) Math.max(inLevel0, Math.max(unflushed, pending));
+      elsewhere = Math.max(unflushed, pending);
       measuredVersion = version;
     }
-    return files;
+    return (int) Math.max(inLevel0 - handles.shape.gatheredFiles(), elsewhere);
   }
 
   private long property(String name) throws RocksDBException {

@@ -172,6 +172,7 @@ final class KeyReader {
   /** Reads a key's record into this thread's buffer, and copies it from there into the result. */
   private @Nullable StoredRecord read(ReadOptions readOptions, byte[] key, long stamp)
       throws RocksDBException {
+    handles.shape.onGet();
     ReadScratch scratch = ReadScratch.ofThread();
     byte[] storedKey = scratch.storedKey(key);
     int keyLength = key.length + 1;

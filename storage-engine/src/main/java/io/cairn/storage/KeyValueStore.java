@@ -209,7 +209,8 @@ public interface KeyValueStore extends AutoCloseable {
 
   /**
    * Takes a step in removing the garbage that {@link #deletedBytes} does not know: the deadlines of
-   * renewed keys, and values that were replaced by smaller ones. One thread at a time.
+   * renewed keys, and values that were replaced by smaller ones. Also adapts the store's
+   * compactions to its size, and to its load since the last step. One thread at a time.
    *
    * @param roomBytes as for {@link #reclaim}
    */

@@ -63,6 +63,7 @@ final class RocksDbCursor implements StoreCursor, OpenCursor {
       keys.close();
       throw e;
     }
+    handles.shape.onScan();
     handles.add(this);
   }
 

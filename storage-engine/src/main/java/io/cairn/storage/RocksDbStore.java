@@ -402,7 +402,7 @@ public final class RocksDbStore implements KeyValueStore {
   public Tidiness tidy(long roomBytes) {
     handles.enter();
     try {
-      handles.maybePartition();
+      handles.shape.adapt(handles, roomBytes);
       return tidying.step(appliedOffset, roomBytes);
     } catch (RocksDBException e) {
       throw handles.errors.of("removing garbage", e);

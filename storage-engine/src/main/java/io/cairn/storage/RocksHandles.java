@@ -47,6 +47,7 @@ final class RocksHandles {
   final ReadOptions persistedReadOptions;
   final FlushOptions flushOptions;
   final DeletedData deleted;
+  final TreeShape shape;
   final Backlog backlog;
   final StoreRows rows;
   final Gaps gaps;
@@ -58,8 +59,6 @@ final class RocksHandles {
   private volatile long writtenBytes;
 
   private final CloseGuard guard;
-  private final long cacheBytes;
-  private boolean isPartitioned; // guarded by this
   private final Deque<AutoCloseable> owned;
   private final Set<RocksDbCursor> cursors = ConcurrentHashMap.newKeySet();
   private final int mostOpenFiles;
@@ -113,11 +112,12 @@ final class RocksHandles {
       dbOptions.setMaxOpenFiles(openFiles);
     }
     long storeBytes = bytesIn(path);
-    cacheBytes = options.blockCacheBytes();
-    isPartitioned = RocksOptions.partitions(cacheBytes, storeBytes);
     ColumnFamilyOptions familyOptions =
         own(resources.use((cache, buffers) -> RocksOptions.family(options, cache, storeBytes)));
     familyOptions.setDisableAutoCompactions(!compacts);
+    ColumnFamilyOptions dataOptions = own(new ColumnFamilyOptions(familyOptions));
+    shape = new TreeShape(options, storeBytes);
+    shape.begin(dataOptions);
     writeOptions = own(new WriteOptions().setDisableWAL(true).setNoSlowdown(true));
     readOptions = own(new ReadOptions());
     cachedReadOptions = own(new ReadOptions().setReadTier(ReadTier.BLOCK_CACHE_TIER));
@@ -130,7 +130,7 @@ final class RocksHandles {
                 dbOptions,
                 path.toString(),
                 List.of(
-                    new ColumnFamilyDescriptor(RocksDB.DEFAULT_COLUMN_FAMILY, familyOptions),
+                    new ColumnFamilyDescriptor(RocksDB.DEFAULT_COLUMN_FAMILY, dataOptions),
                     new ColumnFamilyDescriptor(bytes(StoreFormat.META_FAMILY), familyOptions)),
                 families));
     data = own(families.get(0));
@@ -251,16 +251,6 @@ final class RocksHandles {
     if (wanted != openFiles) {
       db.setDBOptions(MutableDBOptions.builder().setMaxOpenFiles(wanted).build());
       openFiles = wanted;
-    }
-  }
-
-  /** Gives new files partitioned filters and indexes once the store has outgrown the cache. */
-  synchronized void maybePartition() throws RocksDBException {
-    if (!isPartitioned
-        && RocksOptions.partitions(
-            cacheBytes, db.getLongProperty(data, "rocksdb.live-sst-files-size"))) {
-      db.setOptions(data, RocksOptions.partitioning());
-      isPartitioned = true;
     }
   }
 

@@ -68,6 +68,7 @@ final class RocksOptions {
         .setMaxOpenFiles(options.maxOpenFiles())
         .setTableCacheNumshardbits(1) // each part of that cache rounds its limit up
         .setMaxBackgroundJobs(options.backgroundJobs())
+        .setMaxSubcompactions(Math.max(1, options.backgroundJobs() / 2))
         .setAvoidUnnecessaryBlockingIO(true)
         .setAvoidFlushDuringShutdown(true) // close() flushes first, to detect a failure
         .setBytesPerSync(1 << 20)
@@ -144,7 +145,7 @@ final class RocksOptions {
         .setLevel0StopWritesTrigger(MOST_LEVEL_0_FILES)
         .setSoftPendingCompactionBytesLimit(MOST_PENDING_BYTES)
         .setHardPendingCompactionBytesLimit(MOST_PENDING_BYTES)
-        .setMaxBytesForLevelBase(4 * options.writeBufferBytes())
+        .setMaxBytesForLevelBase(TreeShape.FEW_FILES * options.writeBufferBytes())
         .setCompressionPerLevel(compression(options.compressionByLevel()));
   }
 

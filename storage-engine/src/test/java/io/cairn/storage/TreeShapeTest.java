@@ -1,0 +1,144 @@
+package io.cairn.storage;
+
+import static io.cairn.storage.StoreTesting.bytes;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Random;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.rocksdb.RocksDBException;
+
+/** A store of 8 MiB with write buffers of 64 KiB has the shape of 4 GiB with the defaults. */
+class TreeShapeTest {
+  private static final StoreOptions OPTIONS = StoreTesting.SMALL.withWriteBufferBytes(64 << 10);
+  private static final int LARGE_KEYS = 8 << 10;
+  private static final int KEYS_PER_FILE = 40;
+  private static final long ROOM = Long.MAX_VALUE;
+
+  @TempDir Path directory;
+  private final Random random = new Random(1);
+  @AutoClose private final StoreResources resources = StoreResources.open(OPTIONS);
+  @AutoClose private RocksDbStore store;
+  private int keys;
+
+  @BeforeEach
+  void open() {
+    store = RocksDbStore.open(directory, OPTIONS, resources);
+  }
+
+  @Test
+  void aLargeStoreGathersFilesWhileItIsWrittenAndTheyAreNoBacklog() throws RocksDBException {
+    load(LARGE_KEYS, ROOM);
+    assertThat(mostFilesInLevel0(15)).isEqualTo(15);
+    assertThat(store.backlog()).isLessThan(TreeShape.FEW_FILES);
+    assertThat(mostFilesInLevel0(1)).isZero();
+  }
+
+  @Test
+  void aSmallStoreDoesNot() throws RocksDBException {
+    load(LARGE_KEYS / 4, ROOM);
+    assertThat(mostFilesInLevel0(8)).isEqualTo(3);
+  }
+
+  @Test
+  void norDoesAStoreWithoutRoomForTheirCompaction() throws RocksDBException {
+    load(LARGE_KEYS, 1 << 20);
+    assertThat(mostFilesInLevel0(8)).isEqualTo(3);
+  }
+
+  @Test
+  void aFewReadsChangeNothing() throws RocksDBException {
+    load(LARGE_KEYS, ROOM);
+    mostFilesInLevel0(6);
+    read("scan", 2);
+    read("get", 100);
+    store.tidy(ROOM);
+    assertThat(mostFilesInLevel0(1)).isEqualTo(7);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"get", "scan", "nothing"})
+  void theFilesAreCompactedWhenTheWritesNoLongerOutweighTheReads(String kind)
+      throws RocksDBException {
+    load(LARGE_KEYS, ROOM);
+    mostFilesInLevel0(6);
+    read(kind, kind.equals("get") ? 1_000 : 20);
+    store.tidy(ROOM);
+    if (kind.equals("nothing")) {
+      store.tidy(ROOM);
+    }
+    assertThat(settledFilesInLevel0()).isZero();
+  }
+
+  @Test
+  void aRestartBeginsNoCompaction() throws RocksDBException {
+    load(LARGE_KEYS, ROOM);
+    mostFilesInLevel0(10);
+    store.close();
+    open();
+    assertThat(settledFilesInLevel0()).isEqualTo(10);
+  }
+
+  private void load(int count, long roomBytes) throws RocksDBException {
+    keys = count;
+    write(count, false);
+    store.handles().db.compactRange(store.handles().data);
+    store.tidy(roomBytes);
+  }
+
+  /** Overwrites random keys, and returns the most files that level 0 kept meanwhile. */
+  private int mostFilesInLevel0(int flushes) {
+    int most = 0;
+    for (int i = 0; i < flushes; i++) {
+      write(KEYS_PER_FILE, true);
+      most = Math.max(most, settledFilesInLevel0());
+    }
+    return most;
+  }
+
+  private void write(int count, boolean isRandom) {
+    byte[] value = new byte[1024];
+    try (StoreBatch batch = store.newBatch()) {
+      for (int i = 0; i < count; i++) {
+        random.nextBytes(value);
+        StoreTesting.put(batch, key(isRandom ? random.nextInt(keys) : i), value, 1);
+      }
+      store.apply(batch, store.appliedOffset() + 1);
+    }
+    store.flush();
+  }
+
+  private void read(String kind, int count) {
+    for (int i = 0; i < count; i++) {
+      if (kind.equals("get")) {
+        assertThat(store.get(key(i))).isNotNull();
+      } else if (kind.equals("scan")) {
+        assertThat(StoreTesting.scan(store, new ScanRange(key(i), key(i + 1), false, true)))
+            .hasSize(1);
+      }
+    }
+  }
+
+  private int settledFilesInLevel0() {
+    RocksHandles handles = store.handles();
+    await()
+        .pollDelay(Duration.ZERO)
+        .pollInterval(Duration.ofMillis(2))
+        .until(
+            () ->
+                handles.db.getLongProperty(handles.data, "rocksdb.compaction-pending") == 0
+                    && store.statistics().runningCompactions() == 0);
+    return handles.db.getColumnFamilyMetaData(handles.data).levels().get(0).files().size();
+  }
+
+  private static byte[] key(int number) {
+    return bytes("key" + (100_000 + number));
+  }
+}
