@@ -204,7 +204,7 @@
 
 # Threads for reads that must go to the disk.
 # 1 to 256
-#storage.read-threads: 4
+#storage.read-threads: 8
 
 # Calls that take at least this long are logged, at most one per second. 0s: disabled.
 # 0ms to 1h

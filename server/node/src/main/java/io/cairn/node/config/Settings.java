@@ -396,7 +396,7 @@ public final class Settings {
           TIB,
           "Rate limit of the scrub, in bytes per second.");
   public static final Setting READ_THREADS =
-      number("storage.read-threads", 4, 1, 256, "Threads for reads that must go to the disk.");
+      number("storage.read-threads", 8, 1, 256, "Threads for reads that must go to the disk.");
 
   public static final Setting SLOW_CALL =
       duration(

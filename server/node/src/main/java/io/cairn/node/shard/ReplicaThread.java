@@ -37,6 +37,9 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
   private static final Object TICK = new Object();
   private static final long PROMPT_NANOS = Shards.TICK_MILLIS * 1_000_000L;
 
+  /** One object, so that a round wakes the replica once. */
+  final Runnable wakeUp = this::wake;
+
   private final int shard;
   private final Replica replica;
   private final ShardLog log;

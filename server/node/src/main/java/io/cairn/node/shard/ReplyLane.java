@@ -73,7 +73,7 @@ public final class ReplyLane {
     if (!isCurrent()) {
       ReplicaThread replica = putOrRefuse(shard, item);
       if (replica != null) {
-        replica.wake();
+        Round.atEnd(replica.wakeUp);
       }
       return;
     }

@@ -111,7 +111,7 @@ class ShardHost implements CommandHost {
             }
 
             @Override
-            public void flush() {
+            public void finish() {
               ShardHost.this.flush();
             }
 

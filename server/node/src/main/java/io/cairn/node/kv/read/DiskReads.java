@@ -2,6 +2,7 @@ package io.cairn.node.kv.read;
 
 import io.cairn.api.StandingQueue;
 import io.cairn.node.metrics.Limit;
+import io.cairn.node.thread.Round;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -9,12 +10,16 @@ import java.util.Queue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads that may wait for the disk. A reader thread performs reads until none is left, and sends
- * their answers in groups. One wake-up per read and one message per answer would cost more than a
- * read from the system's file cache.
+ * Reads that may wait for the disk. A reader thread performs reads until none is left.
+ *
+ * <p>While reads are waiting, the threads gather those that are done into one group. The group
+ * shares a message to the client and, if its reads are STRONG, a round with the followers. Each of
+ * these costs more than a read. A read is held for only a fraction of its time in the queue, so
+ * there is no delay without a queue.
  *
  * <p>The queue sheds load by the rule of {@link StandingQueue}. It needs no limit of its own,
  * because each call holds a share of the node's bytes in flight.
@@ -25,8 +30,8 @@ public final class DiskReads implements Executor {
   public interface DiskRead {
     void read();
 
-    /** Sends the answer. */
-    default void flush() {}
+    /** Sends the answer, or passes the call on. Runs in a {@link Round}, on any reader thread. */
+    default void finish() {}
 
     /** By {@link System#nanoTime}; {@link Long#MAX_VALUE} for a read that is never shed. */
     default long deadlineNanos() {
@@ -49,24 +54,27 @@ public final class DiskReads implements Executor {
   }
 
   /** The most answers that leave together. */
-  private static final int GROUP = 32;
+  private static final int GROUP = 64;
 
-  /** A group of answers is sent once its reads have taken this long, even if it is not full. */
-  private static final long GROUP_NANOS = 200_000;
+  /** A read that is done waits for its group for one part in this many of its time in the queue. */
+  private static final int HELD_PARTS = 2;
 
   /** A shorter queue is not searched for abandoned reads. */
   private static final int FIRST_SWEEP = 1_024;
 
   private final Executor readers;
   private final int maxReaders;
+  private final LongSupplier nanoTime;
 
-  /** For each reader thread, when its group of reads began; 0 if the slot is free. */
+  /** For each reader thread, when its current read began; 0 if the slot is free. */
   private final AtomicLongArray began;
 
   // Guarded by this
   private final Queue<Waiting> waiting = new ArrayDeque<>();
   private final StandingQueue rule = new StandingQueue();
   private int nextSweep = FIRST_SWEEP;
+  private final List<DiskRead> held = new ArrayList<>();
+  private long dueNanos;
 
   /** The number of reader threads that are running or scheduled. Guarded by this. */
   private int atWork;
@@ -74,7 +82,8 @@ public final class DiskReads implements Executor {
   /**
    * @param readers has a thread for each of {@code maxReaders} tasks
    */
-  DiskReads(Executor readers, int maxReaders) {
+  DiskReads(Executor readers, int maxReaders, LongSupplier nanoTime) {
+    this.nanoTime = nanoTime;
     this.readers = readers;
     this.maxReaders = maxReaders;
     began = new AtomicLongArray(maxReaders);
@@ -85,7 +94,7 @@ public final class DiskReads implements Executor {
     long longest = 0;
     for (int slot = 0; slot < maxReaders; slot++) {
       long since = began.get(slot);
-      longest = Math.max(longest, since == 0 ? 0 : System.nanoTime() - since);
+      longest = Math.max(longest, since == 0 ? 0 : nanoTime.getAsLong() - since);
     }
     return TimeUnit.NANOSECONDS.toMillis(longest);
   }
@@ -101,7 +110,7 @@ public final class DiskReads implements Executor {
    * @throws java.util.concurrent.RejectedExecutionException if the readers have been shut down
    */
   public void add(DiskRead read) {
-    long nowNanos = System.nanoTime();
+    long nowNanos = nanoTime.getAsLong();
     long deadlineNanos = read.deadlineNanos();
     boolean isRefused;
     boolean needsReader = false;
@@ -133,32 +142,50 @@ public final class DiskReads implements Executor {
   }
 
   private void readAll() {
-    List<DiskRead> done = new ArrayList<>(GROUP);
     do {
-      long beganNanos = System.nanoTime();
-      long nowNanos = beganNanos;
+      long nowNanos = nanoTime.getAsLong();
       int slot = 0;
-      while (!began.compareAndSet(slot, 0, beganNanos | 1)) {
+      while (!began.compareAndSet(slot, 0, nowNanos | 1)) {
         slot = (slot + 1) % maxReaders;
       }
       for (Waiting next = nextOrNull(nowNanos); next != null; next = nextOrNull(nowNanos)) {
+        began.lazySet(slot, nowNanos | 1);
+        long patienceNanos = (nowNanos - next.sinceNanos) / HELD_PARTS;
         if (next.isLate(nowNanos)) {
           next.read.shed(Limit.DEADLINE);
         } else {
           next.read.read();
         }
-        done.add(next.read);
-        nowNanos = System.nanoTime();
-        if (done.size() == GROUP || nowNanos - beganNanos > GROUP_NANOS) {
-          flush(done);
-          beganNanos = System.nanoTime();
-          nowNanos = beganNanos;
-          began.lazySet(slot, beganNanos | 1);
+        nowNanos = nanoTime.getAsLong();
+        if (hold(next.read, nowNanos, patienceNanos)) {
+          finishHeld();
+          nowNanos = nanoTime.getAsLong();
         }
       }
-      flush(done);
+      finishHeld();
       began.set(slot, 0);
     } while (!mayRest());
+  }
+
+  /** Adds a read to the group. Returns true if the group is due. */
+  private synchronized boolean hold(DiskRead read, long nowNanos, long patienceNanos) {
+    if (held.isEmpty() || nowNanos + patienceNanos - dueNanos < 0) {
+      dueNanos = nowNanos + patienceNanos;
+    }
+    held.add(read);
+    return held.size() >= GROUP || nowNanos - dueNanos >= 0;
+  }
+
+  private void finishHeld() {
+    List<DiskRead> group;
+    synchronized (this) {
+      if (held.isEmpty()) {
+        return;
+      }
+      group = List.copyOf(held);
+      held.clear();
+    }
+    Round.run(() -> group.forEach(DiskRead::finish));
   }
 
   private synchronized @Nullable Waiting nextOrNull(long nowNanos) {
@@ -182,10 +209,5 @@ public final class DiskReads implements Executor {
     atWork--;
     nextSweep = FIRST_SWEEP;
     return true;
-  }
-
-  private static void flush(List<DiskRead> done) {
-    done.forEach(DiskRead::flush);
-    done.clear();
   }
 }

@@ -193,7 +193,7 @@ public final class MultiGetCall {
     }
 
     @Override
-    public void flush() {
+    public void finish() {
       caller.flush();
     }
 

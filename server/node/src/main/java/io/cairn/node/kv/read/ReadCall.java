@@ -61,6 +61,11 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
 
   private @Nullable SessionRead session;
   private boolean waited;
+  private boolean isOnReader;
+
+  /** True if a read from the disk has yet to ask the replica, which it does with its group. */
+  private boolean isUnconfirmed;
+
   private ReplicaStatus.Due overdue = ReplicaStatus.NOTHING_OVERDUE;
   private @Nullable Value found;
 
@@ -250,10 +255,20 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
     if (caller.isGone()) {
       return;
     }
+    isOnReader = true;
     try {
       onStored(shard.store().get(key));
     } catch (RuntimeException failed) {
       fail(failed);
+    }
+  }
+
+  @Override
+  public void finish() {
+    if (isUnconfirmed) {
+      shard.whenCommitted(epoch, ReadBarrier.NOTHING_PENDING, this);
+    } else {
+      caller.flush();
     }
   }
 
@@ -322,6 +337,8 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
                     shard.status(), epoch, ledAlone, pendingOffset, System::nanoTime);
     if (certain) {
       onReadable();
+    } else if (isOnReader) {
+      isUnconfirmed = true;
     } else {
       shard.whenCommitted(epoch, pendingOffset, this);
     }
@@ -346,7 +363,7 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
   }
 
   @Override
-  public void flush() {
+  protected void flush() {
     caller.flush();
   }
 }

@@ -25,9 +25,9 @@ public final class ReadPool implements AutoCloseable {
   public ReadPool(NodeConfig config, FailStop failStop) {
     int threads = config.storage().readThreads();
     readers = pool(NodeThread.factory("cairn-read-%d", failStop), threads, threads);
-    diskReads = new DiskReads(readers, threads);
+    diskReads = new DiskReads(readers, threads, System::nanoTime);
     multiReaders = pool(NodeThread.factory("cairn-multi-read-%d", failStop), threads, threads);
-    multiReads = new DiskReads(multiReaders, threads);
+    multiReads = new DiskReads(multiReaders, threads, System::nanoTime);
     // At most two tasks are queued per slot in OpenScans: one for the scan that holds the slot, and
     // one for the scan that lost it.
     scanners =

@@ -1,9 +1,9 @@
 package io.cairn.node.kv.read;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.cairn.node.metrics.Limit;
+import io.cairn.node.thread.Round;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,26 +12,68 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class DiskReadsTest {
+  private static final long MILLISECOND = 1_000_000;
+
   private final List<String> done = new ArrayList<>();
   private final Queue<Runnable> readers = new ArrayDeque<>();
+  private long nowNanos = 1_000;
 
   @Test
-  void answersOfReadsThatHaveGatheredLeaveTogether() {
-    DiskReads reads = new DiskReads(readers::add, 1);
-    reads.add(new Read("a", () -> reads.add(new Read("c", () -> {}))));
-    reads.add(new Read("b", () -> {}));
+  void readsThatHaveQueuedFinishTogetherAndWakeOthersOnce() {
+    DiskReads reads = new DiskReads(readers::add, 1, () -> nowNanos);
+    Runnable wakeUp = () -> done.add("wake");
+    for (String name : List.of("a", "b")) {
+      reads.add(
+          new Read(name, () -> nowNanos += MILLISECOND) {
+            @Override
+            public void finish() {
+              super.finish();
+              Round.atEnd(wakeUp);
+            }
+          });
+    }
+    nowNanos += 10 * MILLISECOND;
 
-    assertThat(readers).hasSize(1);
     readers.remove().run();
 
-    assertThat(done).containsSubsequence("read a", "read b", "read c", "flush c");
-    assertThat(done).hasSize(6);
+    assertThat(done).containsExactly("read a", "read b", "finish a", "finish b", "wake");
     assertThat(readers).isEmpty();
   }
 
   @Test
+  void aReadThatHasNotQueuedWaitsForNoOther() {
+    DiskReads reads = new DiskReads(readers::add, 1, () -> nowNanos);
+    reads.add(new Read("a", () -> reads.add(new Read("b", () -> {}))));
+    readers.remove().run();
+    assertThat(done).containsExactly("read a", "finish a", "read b", "finish b");
+  }
+
+  @Test
+  void aSlowDiskHoldsAnAnswerForLessThanItHasQueued() {
+    DiskReads reads = new DiskReads(readers::add, 1, () -> nowNanos);
+    for (int i = 0; i < 20; i++) {
+      reads.add(new Read("" + i, () -> nowNanos += MILLISECOND));
+    }
+    nowNanos += 10 * MILLISECOND;
+    readers.remove().run();
+    assertThat(done).containsSubsequence("read 2", "finish 0", "read 9");
+  }
+
+  @Test
+  void theReadersShareOneGroup() {
+    DiskReads reads = new DiskReads(readers::add, 2, () -> nowNanos);
+    reads.add(new Read("a", () -> {}));
+    reads.add(new Read("b", () -> readers.remove().run()));
+    reads.add(new Read("c", () -> {}));
+    nowNanos += MILLISECOND;
+    readers.remove().run();
+    assertThat(done)
+        .containsExactly("read a", "read b", "read c", "finish a", "finish c", "finish b");
+  }
+
+  @Test
   void eachReadHasAReaderAsLongAsThereAreSome() {
-    DiskReads reads = new DiskReads(readers::add, 2);
+    DiskReads reads = new DiskReads(readers::add, 2, () -> nowNanos);
     for (String name : List.of("a", "b", "c")) {
       reads.add(new Read(name, () -> {}));
     }
@@ -47,12 +89,12 @@ class DiskReadsTest {
 
   @Test
   void aReadThatComesWithTheLastAnswersIsDone() {
-    DiskReads reads = new DiskReads(readers::add, 1);
+    DiskReads reads = new DiskReads(readers::add, 1, () -> nowNanos);
     Read last =
         new Read("a", () -> {}) {
           @Override
-          public void flush() {
-            super.flush();
+          public void finish() {
+            super.finish();
             reads.add(new Read("b", () -> {}));
           }
         };
@@ -61,20 +103,26 @@ class DiskReadsTest {
     readers.remove().run();
 
     assertThat(readers).isEmpty();
-    assertThat(done).containsExactly("read a", "flush a", "read b", "flush b");
+    assertThat(done).containsExactly("read a", "finish a", "read b", "finish b");
   }
 
   @Test
   void aReadCountsAsWaitingWhileItLasts() {
-    DiskReads reads = new DiskReads(readers::add, 2);
-    reads.add(new Read("a", () -> await().until(() -> reads.waitMillis() > 0)));
+    DiskReads reads = new DiskReads(readers::add, 2, () -> nowNanos);
+    Runnable slow =
+        () -> {
+          nowNanos += 50 * MILLISECOND;
+          assertThat(reads.waitMillis()).isBetween(49L, 50L);
+        };
+    reads.add(new Read("a", slow));
+    reads.add(new Read("b", slow));
     readers.remove().run();
     assertThat(reads.waitMillis()).isZero();
   }
 
   @Test
   void aBurstWaitsForItsTurn() {
-    DiskReads reads = new DiskReads(readers::add, 1);
+    DiskReads reads = new DiskReads(readers::add, 1, () -> nowNanos);
     for (int i = 0; i < 5_000; i++) {
       reads.add(within("a", TimeUnit.HOURS.toNanos(1)));
     }
@@ -84,16 +132,16 @@ class DiskReadsTest {
 
   @Test
   void aReadWhoseDeadlineHasPassedIsNotDone() {
-    DiskReads reads = new DiskReads(readers::add, 1);
+    DiskReads reads = new DiskReads(readers::add, 1, () -> nowNanos);
     reads.add(within("a", -1));
     reads.add(within("b", TimeUnit.HOURS.toNanos(1)));
     readers.remove().run();
-    assertThat(done).containsExactlyInAnyOrder("shed a DEADLINE", "flush a", "read b", "flush b");
+    assertThat(done).containsExactlyInAnyOrder("shed a DEADLINE", "finish a", "read b", "finish b");
   }
 
   @Test
   void abandonedReadsDoNotPileUpBehindADiskThatHangs() {
-    DiskReads reads = new DiskReads(readers::add, 1);
+    DiskReads reads = new DiskReads(readers::add, 1, () -> nowNanos);
     reads.add(new Read("a", () -> {}));
     for (int i = 0; i < 10_000; i++) {
       reads.add(
@@ -109,7 +157,7 @@ class DiskReadsTest {
   }
 
   private Read within(String name, long nanos) {
-    long deadlineNanos = System.nanoTime() + nanos;
+    long deadlineNanos = nowNanos + nanos;
     return new Read(name, () -> {}) {
       @Override
       public long deadlineNanos() {
@@ -139,8 +187,8 @@ class DiskReadsTest {
     }
 
     @Override
-    public void flush() {
-      done.add("flush " + name);
+    public void finish() {
+      done.add("finish " + name);
     }
   }
 }
