@@ -350,6 +350,24 @@ class PlacementProperties {
   }
 
   @Test
+  void equallyQuietShardsTakeTurnsAtBeingMoved() {
+    for (int nodeId = 1; nodeId <= 3; nodeId++) {
+      start(nodeId, "");
+    }
+    for (int number = 0; number < 9; number++) {
+      Key start = number == 0 ? Key.EMPTY : Key.of(new byte[] {(byte) number});
+      apply(new ReplicaChange.CreateShard(number, start, List.of(1, 2, 3), 0));
+    }
+    settle();
+    int overloaded = shard(0).leader() % 3 + 1;
+    apply(new IsrChange.Transfer(0, shard(0).epoch(), overloaded));
+    assertThat(plan().changes())
+        .singleElement()
+        .isInstanceOfSatisfying(
+            IsrChange.Transfer.class, move -> assertThat(move.shard()).isNotZero());
+  }
+
+  @Test
   void busyShardsAreLedByDifferentNodes() {
     for (int nodeId = 1; nodeId <= 3; nodeId++) {
       start(nodeId, "");
