@@ -6,6 +6,9 @@ import io.cairn.client.Condition;
 import io.cairn.client.Txn;
 import io.cairn.rig.load.Lanes;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
@@ -34,6 +37,7 @@ import org.openjdk.jmh.annotations.Warmup;
 @Measurement(iterations = 5, time = 1)
 public class ClientBenchmark {
   private static final int PRELOAD_LANES = 256;
+  private static final int BULK_ENTRIES = 10_000;
 
   @Param("1")
   int nodes;
@@ -90,6 +94,18 @@ public class ClientBenchmark {
           Planted.maybeSlowDown();
           answer.from(async.put(randomKey(), value));
         });
+  }
+
+  /** One entry of a large putAll, which has its own window and ignores {@link #inFlight}. */
+  @Benchmark
+  @OperationsPerInvocation(BULK_ENTRIES)
+  public void putAll() {
+    List<Map.Entry<byte[], byte[]>> entries = new ArrayList<>(BULK_ENTRIES);
+    for (int i = 0; i < BULK_ENTRIES; i++) {
+      Planted.maybeSlowDown();
+      entries.add(Map.entry(randomKey(), value));
+    }
+    client.putAll(entries);
   }
 
   /** Conditional puts. Each expects the one value that this benchmark always writes. */
