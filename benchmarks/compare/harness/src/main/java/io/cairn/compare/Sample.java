@@ -25,7 +25,6 @@ public record Sample(
    *
    * @param debtSeconds the time for which the nodes were still busy after the last answer
    * @param memoryBytes of the node that uses most
-   * @param othersCpus the processors that the nodes of the other sides used meanwhile
    */
   public record Costs(
       double debtSeconds,
@@ -33,6 +32,5 @@ public record Sample(
       long writtenBytes,
       long readBytes,
       long diskBytes,
-      long memoryBytes,
-      double othersCpus) {}
+      long memoryBytes) {}
 }

@@ -2,10 +2,12 @@ package io.cairn.compare;
 
 import io.cairn.compare.client.Measured;
 import io.cairn.compare.client.Operation;
+import io.cairn.compare.process.Activity;
 import io.cairn.compare.process.Children;
 import io.cairn.compare.process.ClientProcess;
 import io.cairn.compare.process.Hosts;
 import io.cairn.compare.process.Limits;
+import io.cairn.compare.servers.Installation;
 import io.cairn.compare.servers.Server;
 import io.cairn.compare.servers.Store;
 import java.io.IOException;
@@ -24,12 +26,16 @@ final class Session implements AutoCloseable {
   private static final int READY_SECONDS = 600;
   private static final int STOP_SECONDS = 30;
 
+  /** The time in which nodes elect again, because their timeouts have expired during a pause. */
+  private static final long RESUME_MILLIS = 4_000;
+
   private final Children children;
   private final Store store;
   private final Path directory;
   private final Hosts hosts;
   private final List<Server> servers;
   private final Map<String, ClientProcess> clients = new ConcurrentHashMap<>();
+  private boolean isPaused;
 
   /**
    * Starts the servers.
@@ -137,8 +143,35 @@ final class Session implements AutoCloseable {
     return Measured.parse(ask(client, command));
   }
 
+  /** Freezes servers and clients, because even their heartbeats would slow down another store. */
+  void pause() throws IOException, InterruptedException {
+    signal("STOP");
+    isPaused = true;
+  }
+
+  /** Undoes a pause, and waits until the servers have found each other again. */
+  void resume() throws IOException, InterruptedException {
+    if (isPaused) {
+      signal("CONT");
+      isPaused = false;
+      Thread.sleep(RESUME_MILLIS);
+      Activity.awaitRest(processes());
+      for (ClientProcess client : clients.values()) {
+        ask(client, "ready " + READY_SECONDS);
+      }
+    }
+  }
+
+  private void signal(String name) throws IOException, InterruptedException {
+    StringBuilder command = new StringBuilder("kill -" + name);
+    servers.forEach(server -> command.append(' ').append(server.child().pid()));
+    clients.values().forEach(client -> command.append(' ').append(client.child().pid()));
+    Installation.run("sh", "-c", command.toString());
+  }
+
   /** Lets the servers shut down in order, so that a profiler can write its recording. */
-  void stop() {
+  void stop() throws IOException, InterruptedException {
+    resume();
     processes().forEach(ProcessHandle::destroy);
     CompletableFuture.allOf(
             processes().stream().map(ProcessHandle::onExit).toArray(CompletableFuture<?>[]::new))

@@ -22,9 +22,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares clusters that all run at once, and get their load in {@link Turns}. Each round goes
- * through all loads, so one warm-up serves them all. With {@link LargeData}, a turn lasts until its
- * nodes are at rest again, so each side pays for its own compactions and disturbs no other.
+ * Compares clusters that stay warm side by side, and get their load in {@link Turns}. Each round
+ * goes through all loads, so one warm-up serves them all. With {@link LargeData}, a turn lasts
+ * until its nodes are at rest again, so each side pays for its own compactions and disturbs no
+ * other.
  */
 final class SideBySide {
   /** The processors that the compilers of a warm side use at most. */
@@ -46,6 +47,8 @@ final class SideBySide {
 
   /** From 1 on while the turns count; otherwise 0. */
   private int round;
+
+  private @Nullable Side active;
 
   SideBySide(
       Options options,
@@ -76,6 +79,7 @@ final class SideBySide {
   void run(Children children, Path directory) throws IOException, InterruptedException {
     for (Side side : sides) {
       System.err.println("starting " + side.name());
+      activate(side);
       if (large != null) {
         sessions.put(side, large.start(children, side));
         continue;
@@ -110,7 +114,9 @@ final class SideBySide {
     if (large == null) {
       report.put(nodes == 1 ? "counts of one node" : "counts", count());
     } else {
-      sessions.values().forEach(Session::stop);
+      for (Session session : sessions.values()) {
+        session.stop();
+      }
     }
     sessions.values().forEach(Session::close);
   }
@@ -133,9 +139,6 @@ final class SideBySide {
           }
         }
         each.setValue(compilers.getAverage());
-        if (large != null) {
-          Activity.awaitRest(servers(each.getKey()));
-        }
       }
       cold.values().removeIf(compilers -> compilers < QUIET_COMPILERS);
       millis = (System.nanoTime() - began) / 1_000_000;
@@ -168,13 +171,29 @@ final class SideBySide {
     return first;
   }
 
+  /** On large data only one side runs. It finishes its compactions before it makes way. */
+  private void activate(Side side) throws IOException, InterruptedException {
+    if (large == null || side.equals(active)) {
+      return;
+    }
+    if (active != null) {
+      Activity.awaitRest(servers(active));
+      session(active).pause();
+    }
+    active = side;
+    if (sessions.containsKey(side)) {
+      session(side).resume();
+    }
+  }
+
   private Turn turn(Side side, Workload load) throws IOException, InterruptedException {
     boolean isCharged = large != null && round > 0;
+    activate(side);
     if (isCharged) {
+      Activity.awaitRest(servers(side)); // after the warm-up
       System.err.println("round " + round + ": " + load.name() + " on " + side.name());
     }
     ProcessorTime ofClient = new ProcessorTime(List.of(client(side, load)));
-    Activity ofOthers = new Activity(isCharged ? serversBeside(side) : List.of());
     Activity ofNodes = new Activity(servers(side));
     Measured result = runLoad(side, load);
     ProcessorTime.Used client = ofClient.usedSince();
@@ -182,7 +201,7 @@ final class SideBySide {
     Activity.Used used = ofNodes.usedSince();
     if (round > 0) {
       double seconds = (used.processor().workNanos() + client.workNanos()) / 1e9;
-      Sample.Costs costs = costsOrNull(side, used, debtNanos, ofOthers.usedSince());
+      Sample.Costs costs = costsOrNull(side, used, debtNanos);
       report.add(
           new Sample(load.section(), load.label(side), load.work(), round, result, seconds, costs));
     }
@@ -198,8 +217,7 @@ final class SideBySide {
         client);
   }
 
-  private Sample.@Nullable Costs costsOrNull(
-      Side side, Activity.Used used, long debtNanos, Activity.Used others)
+  private Sample.@Nullable Costs costsOrNull(Side side, Activity.Used used, long debtNanos)
       throws IOException, InterruptedException {
     return large == null
         ? null
@@ -209,8 +227,7 @@ final class SideBySide {
             used.writtenBytes(),
             used.readBytes(),
             large.diskBytes(side),
-            session(side).hosts().mostMemoryBytes(),
-            (double) others.processor().workNanos() / others.nanos());
+            session(side).hosts().mostMemoryBytes());
   }
 
   private Measured runLoad(Side side, Workload load) throws IOException, InterruptedException {
@@ -270,13 +287,6 @@ final class SideBySide {
 
   private List<ProcessHandle> servers(Side side) {
     return session(side).processes();
-  }
-
-  private List<ProcessHandle> serversBeside(Side side) {
-    return sides.stream()
-        .filter(other -> !other.equals(side))
-        .flatMap(other -> servers(other).stream())
-        .toList();
   }
 
   private ProcessHandle client(Side side, Workload load) throws IOException, InterruptedException {

@@ -129,7 +129,9 @@ record Workload(
     boolean isAlone = section.startsWith("one-");
     return switch (side.store().name()) {
       case "etcd" -> // Go does not force through the C library
-          !hasSlowDisk && isNoneOf(EVENTUAL_PUT, INCREMENT);
+          !hasSlowDisk
+              && isNoneOf(EVENTUAL_PUT, INCREMENT)
+              && (isNoneOf(PUT_ALL) || work.inFlight() <= IN_FLIGHT); // a Txn has at most 128 puts
       case "redis", "valkey" ->
           !isUnary
               && (isAlone

@@ -22,6 +22,7 @@ import io.cairn.v1.DescribeResponse;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -98,6 +99,13 @@ public final class CairnTarget implements Target {
             entries.forEach(entry -> txn.put(entry.key(), entry.value()));
             answer.from(async.txn(txn), result -> result != null && result.done());
           };
+      case PUT_ALL ->
+          (entries, answer) ->
+              answer.from(
+                  async.putAll(
+                      entries.stream()
+                          .map(entry -> Map.entry(entry.key(), entry.value()))
+                          .toList()));
       case YCSB_E ->
           (entries, answer) -> {
             List<Entry> found = new ArrayList<>();

@@ -78,7 +78,7 @@ final class Load {
       return measure(
           operations(target, operation, data, keys), work.inFlight(), work.perSecond(), millis);
     }
-    int size = Math.min(Math.min(GROUP_KEYS, work.inFlight()), work.keysOf(data.size()));
+    int size = Math.min((work.inFlight() + 1) / 2, work.keysOf(data.size()));
     return measure(
             groups(target.groupCall(operation), data, keys, size),
             work.inFlight() / size,

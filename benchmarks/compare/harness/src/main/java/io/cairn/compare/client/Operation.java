@@ -30,7 +30,10 @@ public enum Operation {
   TRANSACT_TWO,
   /** A transaction that puts two random keys of the data set, and reads nothing. */
   PUT_TWO,
-  /** STRONG_PUTs that the application hands over in groups. Each entry counts as an operation. */
+  /**
+   * STRONG_PUTs that the application hands over in groups, two of which are in flight. Each entry
+   * counts as an operation.
+   */
   PUT_ALL,
   /** Adds 1 to a number, as durably as a STRONG_PUT. */
   INCREMENT,

@@ -13,7 +13,7 @@ public final class Activity {
   /** A store is at rest after so many steps in a row below both of the following rates. */
   private static final int QUIET_STEPS = 8;
 
-  private static final double QUIET_PROCESSORS = 0.25;
+  private static final double QUIET_PROCESSORS = 0.5;
   private static final double QUIET_WRITTEN_BYTES_A_SECOND = 2 << 20;
   private static final int MOST_STEPS = 2_400;
 

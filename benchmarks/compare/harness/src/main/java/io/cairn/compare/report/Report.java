@@ -80,15 +80,14 @@ public final class Report {
     lines.add(
         String.format(
             Locale.ROOT,
-            "%-31s %11s %7s %13s %10s %9s %11s %11s",
+            "%-31s %11s %7s %13s %10s %9s %11s",
             "means; bytes of all nodes",
             "window op/s",
             "debt s",
             "written B/op",
             "read B/op",
             "disk MiB",
-            "memory MiB",
-            "others CPUs"));
+            "memory MiB"));
     for (String contender : contenders) {
       List<Sample> rounds = samples(section, contender, work);
       List<Costs> costs = rounds.stream().map(one -> Objects.requireNonNull(one.costs())).toList();
@@ -96,15 +95,14 @@ public final class Report {
       lines.add(
           String.format(
               Locale.ROOT,
-              "%-31s %,11.0f %7.1f %,13.0f %,10.0f %,9.0f %,11.0f %11.2f",
+              "%-31s %,11.0f %7.1f %,13.0f %,10.0f %,9.0f %,11.0f",
               contender,
               mean(rounds, one -> one.measured().rate()),
               mean(costs, Costs::debtSeconds),
               mean(costs, one -> (double) one.writtenBytes()) / operations,
               mean(costs, one -> (double) one.readBytes()) / operations,
               mean(costs, one -> one.diskBytes() / MIB),
-              mean(costs, one -> one.memoryBytes() / MIB),
-              mean(costs, Costs::othersCpus)));
+              mean(costs, one -> one.memoryBytes() / MIB)));
     }
     return String.join("\n", lines);
   }

@@ -35,11 +35,11 @@ class ReportTest {
   @Test
   void costsAreDividedByTheOperations() {
     Report report = new Report(folder, List.of());
-    Sample.Costs costs = new Sample.Costs(1.5, 2, 9_000_000, 400_000, 5 << 20, 3 << 20, 0.01);
+    Sample.Costs costs = new Sample.Costs(1.5, 2, 9_000_000, 400_000, 5 << 20, 3 << 20);
     report.add(new Sample("put", "Cairn", WORK, 1, new Measured(1_000, 2, 1, 1, 1, 0), 3, costs));
 
     assertThat(report.costs("put", List.of("Cairn"), WORK).replaceAll(" +", " "))
-        .endsWith("\nCairn 500 1.5 9,000 400 5 3 0.01");
+        .endsWith("\nCairn 500 1.5 9,000 400 5 3");
   }
 
   @Test

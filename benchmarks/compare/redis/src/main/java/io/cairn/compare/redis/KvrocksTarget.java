@@ -25,10 +25,10 @@ import java.util.stream.Stream;
  * answers a get, so a STRONG get is the same as an EVENTUAL one, and is not linearizable.
  */
 public final class KvrocksTarget implements Target {
-  private static final int WRITERS = Integer.getInteger("kv.w", 4);
-  private static final int MSET_KEYS = Integer.getInteger("kv.wk", 256);
-  private static final int READERS = Integer.getInteger("kv.r", 8);
-  private static final int MGET_KEYS = Integer.getInteger("kv.rk", 32);
+  private static final int WRITERS = Integer.getInteger("kvrocks.writers", 4);
+  private static final int MSET_KEYS = Integer.getInteger("kvrocks.mset", 256);
+  private static final int READERS = Integer.getInteger("kvrocks.readers", 8);
+  private static final int MGET_KEYS = Integer.getInteger("kvrocks.mget", 32);
 
   /** Lua script that sets two keys to the arguments 3 and 4 if their values equal 1 and 2. */
   private static final String PUT_BOTH_IF =
