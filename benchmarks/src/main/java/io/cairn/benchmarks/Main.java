@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.openjdk.jmh.profile.GCProfiler;
 import org.openjdk.jmh.runner.Runner;
@@ -129,6 +130,37 @@ public final class Main {
               + "-Dwarm-up=SECONDS (90), -Dseconds=SECONDS (60)")
   int forward() throws IOException, InterruptedException {
     return ForwardedPuts.run(seconds("warm-up", 90), seconds("seconds", 60), System.out) ? 0 : 1;
+  }
+
+  @Command(
+      name = "lockstep",
+      description =
+          "put|get [CLASS.FIELD] [SETTING=VALUE...]: compare the processor time with a switch on and off.%n"
+              + "-Dwarm-up=SECONDS (60), -Dseconds=SECONDS (30), -Dkeys=N (50000), -Dvalue-bytes=N (128),%n"
+              + "-Dthreads=REGEX (those that serve requests)")
+  void lockstep(@Parameters(paramLabel = "ARGUMENT", arity = "1..*") List<String> words)
+      throws IOException, InterruptedException {
+    require(words.get(0).matches("put|get"), "The load is put or get.");
+    Map<String, String> settings = new HashMap<>();
+    Consumer<Boolean> setSwitch = isOn -> {};
+    for (int i = 1; i < words.size(); i++) {
+      String[] parts = words.get(i).split("=", 2);
+      if (parts.length == 2) {
+        settings.put(parts[0], parts[1]);
+      } else {
+        require(i == 1, "Unexpected argument: " + parts[0]);
+        setSwitch = Lockstep.findSwitch(parts[0]);
+      }
+    }
+    Lockstep.Load load =
+        new Lockstep.Load(
+            words.get(0).equals("get"),
+            within(Integer.getInteger("keys", 50_000), 1, 999_999_999),
+            within(Integer.getInteger("value-bytes", 128), 1, 16_384),
+            settings);
+    String threads = System.getProperty("threads", Lockstep.REQUEST_THREADS);
+    Lockstep.run(
+        setSwitch, load, threads, seconds("warm-up", 60), seconds("seconds", 30), System.out);
   }
 
   @Command(
