@@ -22,6 +22,12 @@ public final class StoreCopies {
     try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
       files.forEach(StoreCopies::verifyFile);
     }
+    return verifyOpens(directory);
+  }
+
+  /** Like {@link #verify}, for a copy whose files have each passed {@link #verifyFile}. */
+  public static long verifyOpens(Path directory) throws IOException {
+    StoreFolder.checkCurrent(directory);
     try {
       return CheckpointReader.read(directory.toAbsolutePath(), false);
     } catch (RocksDBException e) {

@@ -1,5 +1,6 @@
 package io.cairn.node;
 
+import io.cairn.files.DurableFiles;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.CutOffFile;
 import io.cairn.node.data.DamagedReplica;
@@ -178,8 +179,22 @@ final class DiskEngines implements Engines {
 
   @Override
   public void maybeSetAside(int shard, History successor) throws IOException {
-    new DamagedReplica(directory, shard, marks.of(shard), led.getOrDefault(shard, CommitMark.NONE))
-        .maybeSetAside(successor);
+    damaged(shard).maybeSetAside(successor);
+  }
+
+  @Override
+  public boolean isPartOf(int shard, History successor) {
+    return damaged(shard).isPartOf(successor);
+  }
+
+  private DamagedReplica damaged(int shard) {
+    return new DamagedReplica(
+        directory, shard, marks.of(shard), led.getOrDefault(shard, CommitMark.NONE));
+  }
+
+  @Override
+  public void deleteStore(int shard) throws IOException {
+    DurableFiles.delete(directory.store(shard));
   }
 
   @Override

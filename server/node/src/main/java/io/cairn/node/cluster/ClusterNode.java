@@ -249,15 +249,11 @@ public final class ClusterNode implements AutoCloseable {
                 return address == null ? null : peers.newChannel(address);
               },
               quorum,
-              (shard, received) -> {
-                opened.reopen(shard, received);
-                Membership started = membership;
-                if (started != null) {
-                  started.onReopened();
-                }
-              },
+              new CopiedReplicas(opened, this::onReopened),
               failStop,
-              hello);
+              hello,
+              new SnapshotFetcher.Limits(
+                  config.replication().snapshotBytesPerSecond(), config.log().diskReserveBytes()));
       fetcher = copies;
       router.attach(copies);
       PeerService service =
@@ -298,6 +294,13 @@ public final class ClusterNode implements AutoCloseable {
     notes.start();
     accessFiles.start(timer);
     scrub.start(quorumThread, config.storage().scrubEveryMillis());
+  }
+
+  private void onReopened() {
+    Membership started = membership;
+    if (started != null) {
+      started.onReopened();
+    }
   }
 
   /** Checks and repairs this node's files of the metadata, and names the damaged ones. Blocks. */
@@ -394,6 +397,10 @@ public final class ClusterNode implements AutoCloseable {
     }
     if (started != null) {
       problems.addAll(started.clockProblems());
+    }
+    SnapshotFetcher copies = fetcher;
+    if (copies != null) {
+      problems.addAll(copies.problems());
     }
     Shards opened = shards;
     if (opened != null && !opened.unserved().isEmpty()) {

@@ -36,6 +36,10 @@ public final class DamagedReplica {
   public static final String DIVERGED =
       "it has writes that its leader lacks, because another node runs on an old copy of its disk";
 
+  /** Stands for the damage of a sound replica that cannot run, until its copy has arrived. */
+  public static final String STORE_DELETED =
+      "it was out of sync, and its store was deleted to make room for a copy";
+
   private final DataDirectory directory;
   private final int shard;
   private final CommitMark applied;
@@ -64,12 +68,16 @@ public final class DamagedReplica {
     if (Files.exists(draft)) {
       setAside();
     }
-    if ((Files.exists(log) || Files.exists(store)) && !isPartOf(successor)) {
+    boolean wasCompared =
+        STORE_DELETED.equals(directory.shards().damageOrNull(shard))
+            && Files.notExists(store.resolve("CURRENT")); // else it may have run since
+    if ((Files.exists(log) || Files.exists(store)) && !wasCompared && !isPartOf(successor)) {
       setAside();
     }
   }
 
-  private boolean isPartOf(History successor) {
+  /** True if the successor provably has all that log and store may have held. */
+  public boolean isPartOf(History successor) {
     try {
       // The start has restored what the journal had for this log, and other logs write it now.
       LogRemains remains = LogRemains.survey(log, log.resolveSibling(DataDirectory.JOURNAL));

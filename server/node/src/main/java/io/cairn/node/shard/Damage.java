@@ -116,7 +116,7 @@ public final class Damage {
     }
   }
 
-  private void note(int shard, @Nullable String damage) {
+  void note(int shard, @Nullable String damage) {
     try {
       shards.engines().noteDamage(shard, damage);
     } catch (IOException failed) { // after a restart, a read or the scrub finds it again
@@ -139,7 +139,9 @@ public final class Damage {
   /** Called when a copy has replaced the shard's log and store. */
   synchronized void onReplaced(int shard) {
     String damage = found.remove(shard);
-    if (damage != null && !damage.equals(DamagedReplica.DIVERGED)) {
+    if (damage != null
+        && !damage.equals(DamagedReplica.DIVERGED)
+        && !damage.equals(DamagedReplica.STORE_DELETED)) {
       String sentence = "Shard " + shard + " was damaged, and was copied anew: " + damage;
       LOG.warn("{}. Check the disk.", sentence);
       repairs.put(shard, new Repair(sentence + ". Check the disk.", System.nanoTime()));

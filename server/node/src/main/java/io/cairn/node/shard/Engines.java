@@ -61,6 +61,14 @@ public interface Engines extends AutoCloseable {
   /** See {@link io.cairn.node.data.DamagedReplica#maybeSetAside}. */
   default void maybeSetAside(int shard, History successor) throws IOException {}
 
+  /** See {@link io.cairn.node.data.DamagedReplica#isPartOf}. */
+  default boolean isPartOf(int shard, History successor) {
+    return false;
+  }
+
+  /** Deletes the store of a closed shard. Its log stays, and so prevents an empty replica. */
+  default void deleteStore(int shard) throws IOException {}
+
   /**
    * Replaces the shard's log and store by a snapshot, if one was received completely. Called before
    * either is opened.

@@ -2,6 +2,7 @@ package io.cairn.node.shard;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.cairn.node.config.NodeConfig;
+import io.cairn.node.data.DamagedReplica;
 import io.cairn.node.data.History;
 import io.cairn.node.data.NodeStartException;
 import io.cairn.node.metrics.NodeMetrics;
@@ -30,10 +31,13 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** All shards of the node. Opens them, routes keys to them, and closes them. */
 public final class Shards {
 
+  private static final Logger LOG = LoggerFactory.getLogger(Shards.class);
   private static final int OPENERS = 8;
 
   /** The unit in which replicas measure time. */
@@ -350,6 +354,36 @@ public final class Shards {
             metrics.shard(number).snapshotReceived();
           }
         });
+  }
+
+  /**
+   * Deletes the store of a replica that has stopped to be copied, to make room for the copy.
+   * Returns false instead if the replica may have acknowledged a write that the successor lacks.
+   */
+  public boolean deleteStore(int number, History successor) throws IOException {
+    changing.readLock().lock();
+    try {
+      if (stopping || failStop.hasFailed()) {
+        throw new IOException("the node is stopping");
+      }
+      shard(number).slot().stop();
+      shard(number).slot().close();
+      // A sound replica has compared its log with the leader's, and saved what was not committed.
+      boolean isSound = damage.ofOrNull(number) == null;
+      if (isSound
+          ? successor.lacks(engines.commitMark(number))
+          : !engines.isPartOf(number, successor)) {
+        return false;
+      }
+      LOG.warn("Shard {}: its old store is deleted, because the copy needs the space", number);
+      if (isSound) {
+        damage.note(number, DamagedReplica.STORE_DELETED);
+      }
+      engines.deleteStore(number);
+      return true;
+    } finally {
+      changing.readLock().unlock();
+    }
   }
 
   /**

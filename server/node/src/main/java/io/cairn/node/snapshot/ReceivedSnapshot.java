@@ -6,11 +6,14 @@ import io.cairn.node.data.DataDirectory;
 import io.cairn.node.data.History;
 import io.cairn.peer.v1.ReceivedFile;
 import io.cairn.replication.core.log.ReplicaLog;
+import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.storage.StoreCopies;
 import io.cairn.storage.StoreException;
 import java.io.IOException;
 import java.io.StringReader;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,6 +27,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -33,12 +37,13 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  *   snapshot/store      the files
+ *   snapshot/source     the node that has sent them
  *   snapshot/complete   the position at which the log continues, and the copy's history; written
  *                       when all files are on disk
  * </pre>
  *
- * A copy without {@code complete} is ignored. A complete copy replaces log and store, even after a
- * crash.
+ * A complete copy replaces log and store, even after a crash. Of an incomplete one, the next copy
+ * keeps the files that it has too, also in a later process.
  */
 public final class ReceivedSnapshot implements AutoCloseable {
 
@@ -50,14 +55,13 @@ public final class ReceivedSnapshot implements AutoCloseable {
    */
   public record Position(long appliedOffset, int previousCrc, long previousEpoch) {}
 
-  /**
-   * Verifies the files of a copy, and returns its applied offset; see {@link StoreCopies#verify}.
-   */
+  /** Opens a copy, and returns its applied offset; see {@link StoreCopies#verifyOpens}. */
   public interface Check {
     long verify(Path store) throws IOException;
   }
 
   private static final String COMPLETE = "complete";
+  private static final String SOURCE = "source";
 
   private final Path directory;
   private final Check check;
@@ -71,6 +75,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
   private static final class Content {
     final CRC32C crc = new CRC32C();
     long bytes;
+    boolean isVerified;
   }
 
   private @Nullable String id;
@@ -79,31 +84,50 @@ public final class ReceivedSnapshot implements AutoCloseable {
   private @Nullable FileChannel open;
   private String description = "";
 
-  /** Deletes what an earlier copy left in the directory. Needs no free space. */
+  /** Takes over the files that an earlier copy left in the directory. Needs no free space. */
   public ReceivedSnapshot(Path directory, Check check) throws IOException {
     this.check = check;
     this.directory = directory;
-    DurableFiles.delete(directory);
+    markIncomplete();
+  }
+
+  private void markIncomplete() throws IOException {
+    if (DurableFiles.delete(directory.resolve(COMPLETE))) {
+      DurableFiles.forceDirectory(directory);
+    }
+  }
+
+  /** True if the directory has the remains of a copy that was not completed. */
+  static boolean isPartial(Path directory) {
+    return Files.exists(directory) && Files.notExists(directory.resolve(COMPLETE));
   }
 
   private void startOver(Collection<String> reused) throws IOException {
     close();
+    markIncomplete(); // an attempt to complete it may have failed late
     id = null;
     files.clear();
     openName = null;
     contents.keySet().retainAll(reused);
-    Path store = directory.resolve("store");
     if (contents.isEmpty()) {
       DurableFiles.delete(directory);
-      DurableFiles.createDirectory(store);
+      DurableFiles.createDirectory(directory.resolve("store"));
       return;
     }
-    try (Stream<Path> all = Files.walk(store)) {
-      for (Path file : all.filter(Files::isRegularFile).toList()) {
-        if (!contents.containsKey(store.relativize(file).toString())) {
-          DurableFiles.delete(file);
-        }
+    for (Map.Entry<String, Path> file : filesOnDisk().entrySet()) {
+      if (!contents.containsKey(file.getKey())) {
+        DurableFiles.delete(file.getValue());
       }
+    }
+  }
+
+  private Map<String, Path> filesOnDisk() throws IOException {
+    Path store = directory.resolve("store");
+    try (Stream<Path> all = Files.walk(store)) {
+      return all.filter(Files::isRegularFile)
+          .collect(Collectors.toMap(file -> store.relativize(file).toString(), file -> file));
+    } catch (UncheckedIOException failed) {
+      throw new IOException(failed);
     }
   }
 
@@ -122,7 +146,22 @@ public final class ReceivedSnapshot implements AutoCloseable {
     position = known;
   }
 
-  List<ReceivedFile> receivedFiles() {
+  /** Returns the files that are on disk. Reads those that this object has not written. */
+  List<ReceivedFile> receivedFiles() throws IOException {
+    if (Files.notExists(
+        directory.resolve(
+            "store"))) { // the shard's folder may have been deleted since the last call
+      close();
+      contents.clear();
+      return List.of();
+    }
+    Map<String, Path> onDisk = filesOnDisk();
+    contents.keySet().retainAll(onDisk.keySet());
+    for (Map.Entry<String, Path> file : onDisk.entrySet()) {
+      if (!contents.containsKey(file.getKey())) {
+        adopt(file.getKey(), file.getValue());
+      }
+    }
     return contents.entrySet().stream()
         .map(
             file ->
@@ -132,6 +171,40 @@ public final class ReceivedSnapshot implements AutoCloseable {
                     .setCrc((int) file.getValue().crc.getValue())
                     .build())
         .toList();
+  }
+
+  private void adopt(String name, Path file) throws ClosedChannelException {
+    Content content = new Content();
+    try (FileChannel channel = DurableFiles.open(file, StandardOpenOption.READ)) {
+      ByteBuffer buffer = ByteBuffer.allocate(SnapshotChunks.CHUNK_BYTES);
+      while (channel.read(buffer.clear()) > 0) {
+        content.bytes += buffer.position();
+        content.crc.update(buffer.flip());
+      }
+      contents.put(name, content);
+      StoreCopies.verifyFile(file); // now, while the source keeps no log for this node
+      content.isVerified = true;
+    } catch (ClosedChannelException stopping) {
+      throw stopping;
+    } catch (IOException | StoreException unreadableOrPartial) {
+      // The next copy replaces the file, or continues it.
+    }
+  }
+
+  /** Returns the node that has sent the files, or {@link NodeMetadata#NONE}. */
+  int source() {
+    try {
+      return Integer.parseInt(Files.readString(directory.resolve(SOURCE)));
+    } catch (IOException | NumberFormatException unknown) {
+      return NodeMetadata.NONE;
+    }
+  }
+
+  /** Notes the source of the copy that has begun. */
+  void noteSource(int nodeId) throws IOException {
+    if (source() != nodeId) {
+      DurableFiles.write(directory.resolve(SOURCE), Integer.toString(nodeId));
+    }
   }
 
   /** Notes what {@link #successorOrNull} needs. */
@@ -178,6 +251,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
     }
     Content content = contents.computeIfAbsent(file, name -> new Content());
     while (data.hasRemaining()) {
+      content.isVerified = false;
       int from = data.position();
       content.bytes += channel.write(data);
       content.crc.update(data.duplicate().limit(data.position()).position(from));
@@ -199,16 +273,29 @@ public final class ReceivedSnapshot implements AutoCloseable {
     return channel;
   }
 
+  /**
+   * Forces and verifies the file that was written last. If all files were verified at the end, the
+   * source's log could move past a large copy meanwhile.
+   */
   private void closeFile() throws IOException {
     FileChannel channel = open;
+    String name = openName;
     open = null;
-    if (channel != null) {
-      try (channel) {
-        channel.force(true);
-      } catch (IOException lost) {
-        contents.clear(); // the disk may not have what was written
-        throw lost;
+    if (channel == null || name == null) {
+      return;
+    }
+    Path file = directory.resolve("store").resolve(name);
+    Content content = contents.get(name);
+    try (channel) {
+      channel.force(true);
+      if (content != null && !content.isVerified) {
+        StoreCopies.verifyFile(file);
+        content.isVerified = true;
       }
+    } catch (IOException | StoreException untrusted) { // the disk may not have what was written
+      contents.remove(name);
+      DurableFiles.delete(file);
+      throw untrusted;
     }
   }
 
@@ -219,7 +306,15 @@ public final class ReceivedSnapshot implements AutoCloseable {
    */
   public void complete(int fileCount) throws IOException {
     closeFile();
-    contents.clear(); // if the copy is refused, nothing of it is trusted
+    try {
+      verifyAndComplete(fileCount);
+    } catch (StoreException refused) {
+      DurableFiles.delete(directory); // nothing of it is trusted
+      throw refused;
+    }
+  }
+
+  private void verifyAndComplete(int fileCount) throws IOException {
     Position known = position;
     if (known == null || fileCount != files.size()) {
       throw new IOException(files.size() + " files came instead of " + fileCount);
@@ -299,7 +394,6 @@ public final class ReceivedSnapshot implements AutoCloseable {
     Path snapshot = directory.snapshot(shard);
     Position position = completeOrNull(snapshot);
     if (position == null) {
-      DurableFiles.delete(snapshot); // the part of a copy that an earlier process has left
       return null;
     }
     Path received = snapshot.resolve("store");

@@ -2,7 +2,6 @@ package io.cairn.node.snapshot;
 
 import com.google.protobuf.UnsafeByteOperations;
 import io.cairn.files.DurableFiles;
-import io.cairn.peer.v1.ReceivedFile;
 import io.cairn.peer.v1.SnapshotChunk;
 import io.cairn.storage.StoreException;
 import java.io.IOException;
@@ -12,7 +11,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.zip.CRC32C;
@@ -20,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads the files of a copy in chunks, one file after the other, from any position to the end. */
 final class SnapshotChunks implements AutoCloseable {
-  private static final int CHUNK_BYTES = 256 << 10;
+  static final int CHUNK_BYTES = 256 << 10;
 
   private final Path directory;
   private final List<String> files;
@@ -44,34 +42,6 @@ final class SnapshotChunks implements AutoCloseable {
   private void moveTo(int index) {
     next = index;
     offset = index < files.size() ? reusedBytes.getOrDefault(files.get(index), 0L) : 0;
-  }
-
-  /** Returns the length of each received file with which the copy's file of that name begins. */
-  static Map<String, Long> reusable(Path directory, List<String> files, List<ReceivedFile> received)
-      throws IOException {
-    Map<String, Long> reusable = new HashMap<>();
-    for (ReceivedFile file : received) {
-      if (files.contains(file.getName()) && beginsWith(directory.resolve(file.getName()), file)) {
-        reusable.put(file.getName(), file.getBytes());
-      }
-    }
-    return reusable;
-  }
-
-  private static boolean beginsWith(Path path, ReceivedFile received) throws IOException {
-    if (received.getBytes() <= 0 || received.getBytes() > Files.size(path)) {
-      return false;
-    }
-    CRC32C crc = new CRC32C();
-    ByteBuffer buffer = ByteBuffer.allocate(CHUNK_BYTES);
-    try (FileChannel channel = DurableFiles.open(path, StandardOpenOption.READ)) {
-      for (long at = 0; at < received.getBytes(); at += buffer.limit()) {
-        buffer.clear().limit((int) Math.min(CHUNK_BYTES, received.getBytes() - at));
-        fill(channel, received.getName(), buffer, at);
-        crc.update(buffer.flip());
-      }
-    }
-    return (int) crc.getValue() == received.getCrc();
   }
 
   /**
@@ -120,7 +90,7 @@ final class SnapshotChunks implements AutoCloseable {
     return chunk;
   }
 
-  private static void fill(FileChannel channel, String name, ByteBuffer buffer, long position)
+  static void fill(FileChannel channel, String name, ByteBuffer buffer, long position)
       throws IOException {
     while (buffer.hasRemaining()) {
       if (read(channel, name, buffer, position + buffer.position()) < 0) {

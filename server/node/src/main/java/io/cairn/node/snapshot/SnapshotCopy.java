@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -78,7 +79,7 @@ final class SnapshotCopy implements AutoCloseable {
     pin.onCopied(made.appliedOffset());
   }
 
-  private static boolean isLinked(Path file) {
+  static boolean isLinked(Path file) {
     try {
       return (Integer) Files.getAttribute(file, "unix:nlink") > 1;
     } catch (IOException | UnsupportedOperationException | IllegalArgumentException unknown) {
@@ -120,8 +121,9 @@ final class SnapshotCopy implements AutoCloseable {
   }
 
   /** Leaves out what the receiver has of an earlier copy, as far as it is the same. */
-  void reuse(List<ReceivedFile> received) throws IOException {
-    reusedBytes = SnapshotChunks.reusable(directory, files, received);
+  void reuse(List<ReceivedFile> received, FileMatcher matcher, FileMatcher.Listener listener)
+      throws IOException {
+    reusedBytes = matcher.reusable(directory, files, received, listener);
   }
 
   boolean isShortOfSpace() {
@@ -135,6 +137,10 @@ final class SnapshotCopy implements AutoCloseable {
   }
 
   SnapshotHeader header() {
+    return header(reusedBytes.keySet());
+  }
+
+  SnapshotHeader header(Set<String> reused) {
     return SnapshotHeader.newBuilder()
         .setSnapshotId(id)
         .setAppliedOffset(made.appliedOffset())
@@ -143,7 +149,7 @@ final class SnapshotCopy implements AutoCloseable {
         .setTotalBytes(totalBytes)
         .addAllHistory(history)
         .putAllEpochStartCrcs(startCrcs)
-        .addAllReusedFiles(reusedBytes.keySet())
+        .addAllReusedFiles(reused)
         .build();
   }
 

@@ -3,70 +3,88 @@ package io.cairn.node.snapshot;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.data.DiskRoom;
 import io.cairn.node.data.History;
-import io.cairn.node.shard.Damage;
+import io.cairn.node.snapshot.SnapshotTransfer.Least;
+import io.cairn.node.snapshot.SnapshotTransfer.Outcome;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.peer.v1.FetchSnapshotRequest;
 import io.cairn.peer.v1.Hello;
+import io.cairn.peer.v1.SnapshotHeader;
 import io.cairn.peer.v1.SnapshotPart;
 import io.cairn.replication.core.host.RepairHost;
 import io.cairn.replication.core.metadata.IsrMember;
 import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ShardMetadata;
-import io.cairn.storage.StoreCopies;
-import io.cairn.storage.StoreException;
 import io.grpc.Channel;
 import io.grpc.Context;
 import io.grpc.ManagedChannel;
-import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.stub.BlockingClientCall;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Copies shards from other nodes, one at a time. Asks the leader first, because it keeps the log
- * records that follow the copy, then the other in-sync replicas. If this node is forced to lead the
- * shard meanwhile, it keeps its own data. A copy is used only when all its blocks are verified.
+ * records that follow the copy, then the other in-sync replicas ({@link SourceChoice}). If this
+ * node is forced to lead the shard meanwhile, it keeps its own data. A copy is used only when all
+ * its blocks are verified.
  */
 public final class SnapshotFetcher implements AutoCloseable {
 
-  /** Reopens a shard that was stopped to be copied. */
-  public interface Reopener {
+  /** The node's replicas that have stopped to be copied, and their disk. */
+  public interface Replicas {
 
     /**
      * @param received true if the received copy replaces the shard's log and store
      */
     void reopen(int shard, boolean received);
+
+    /** See {@link io.cairn.node.shard.Shards#deleteStore}. */
+    boolean deleteStore(int shard, History successor) throws IOException;
+
+    /** Returns {@link Long#MAX_VALUE} if the disk does not tell. */
+    long freeBytes();
+  }
+
+  /**
+   * @param bytesPerSecond the rate at which a source is expected to send
+   * @param reserveBytes the free space below which the node refuses puts
+   * @param waitMillis see {@link SnapshotCall}
+   */
+  public record Limits(long bytesPerSecond, long reserveBytes, long waitMillis) {
+    public Limits(long bytesPerSecond, long reserveBytes) {
+      this(bytesPerSecond, reserveBytes, 1_000);
+    }
   }
 
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotFetcher.class);
   private static final long AGAIN_MILLIS = 500;
-  private static final long WAIT_MILLIS = 1_000;
 
-  /** The calls to a source that has sent a part. It can continue, while another must start over. */
-  private static final int RESUME_CALLS = 2;
+  /** The time in which a follower's store gets what its leader's has. */
+  private static final long APPLY_MILLIS = 2_000;
 
   private final DataDirectory directory;
   private final DiskRoom room;
   private final SourceChannels channels;
   private final MetadataQuorum quorum;
-  private final Reopener reopener;
+  private final Replicas replicas;
   private final FailStop failStop;
   private final Hello hello;
-  private final long waitMillis;
+  private final Limits limits;
   private final Context.CancellableContext context = Context.ROOT.withCancellation();
-  private final Set<ReceivedSnapshot> unfinished = ConcurrentHashMap.newKeySet();
+  private final Map<Integer, SnapshotTransfer> unfinished = new ConcurrentSkipListMap<>();
   private final NodeThread receiver;
 
   /**
@@ -76,46 +94,77 @@ public final class SnapshotFetcher implements AutoCloseable {
       DataDirectory directory,
       IntFunction<@Nullable ManagedChannel> newChannel,
       MetadataQuorum quorum,
-      Reopener reopener,
-      FailStop failStop,
-      Hello hello) {
-    this(directory, newChannel, quorum, reopener, failStop, hello, WAIT_MILLIS);
-  }
-
-  SnapshotFetcher(
-      DataDirectory directory,
-      IntFunction<@Nullable ManagedChannel> newChannel,
-      MetadataQuorum quorum,
-      Reopener reopener,
+      Replicas replicas,
       FailStop failStop,
       Hello hello,
-      long waitMillis) {
+      Limits limits) {
     this.directory = directory;
     room = new DiskRoom(directory.path());
     var unused = BlockingClientCall.class; // a gRPC before 1.70 fails now, not at the first copy
     this.quorum = quorum;
-    this.reopener = reopener;
+    this.replicas = replicas;
     this.failStop = failStop;
     this.hello = hello;
-    this.waitMillis = waitMillis;
+    this.limits = limits;
     receiver = new NodeThread("cairn-snapshot-fetch", failStop);
     channels = new SourceChannels(newChannel, receiver);
+    for (int shard : directory.shardNumbers()) {
+      if (ReceivedSnapshot.isPartial(directory.snapshot(shard))) {
+        later(shard, 0, () -> deleteWhenNeedless(shard));
+      }
+    }
   }
 
   /** Replaces a shard whose replica cannot catch up from the leader's log, and reopens it. */
   public void fetch(int shard) {
-    later(
-        shard,
-        0,
-        () -> {
-          ReceivedSnapshot snapshot = newSnapshot(shard);
-          unfinished.add(snapshot);
-          attempt(shard, snapshot, NodeMetadata.NONE, 0);
-        });
+    later(shard, 0, () -> attempt(shard));
   }
 
-  private ReceivedSnapshot newSnapshot(int shard) throws IOException {
-    return new ReceivedSnapshot(directory.snapshot(shard), StoreCopies::verify);
+  private SnapshotTransfer copyOf(int shard) throws IOException {
+    SnapshotTransfer copy = unfinished.get(shard);
+    if (copy == null) {
+      copy = new SnapshotTransfer(directory, shard, hello, quorum, replicas, limits);
+      unfinished.put(shard, copy);
+      later(shard, AGAIN_MILLIS, () -> deleteWhenNeedless(shard));
+    }
+    return copy;
+  }
+
+  /**
+   * Watches an unfinished copy, because the replica may get in sync with its own files, or move
+   * away. The metadata counts only once it knows this process: before, it may be an old version.
+   */
+  private void deleteWhenNeedless(int shard) throws IOException {
+    Path files = directory.snapshot(shard);
+    if (!unfinished.containsKey(shard) && !ReceivedSnapshot.isPartial(files)) {
+      return;
+    }
+    NodeMetadata self = quorum.current().nodes().get(hello.getNodeId());
+    if (self != null
+        && self.incarnation() == hello.getIncarnation()
+        && (isInSync(shard) || !isWanted(shard))) {
+      forget(shard);
+    } else {
+      later(shard, AGAIN_MILLIS, () -> deleteWhenNeedless(shard));
+    }
+  }
+
+  /** Ends a copy, and deletes its files unless it is complete. */
+  private void forget(int shard) throws IOException {
+    SnapshotTransfer copy = unfinished.remove(shard);
+    if (copy != null) {
+      copy.close();
+    }
+    if (ReceivedSnapshot.isPartial(directory.snapshot(shard))) {
+      SnapshotSource.delete(directory.snapshot(shard));
+    }
+  }
+
+  /** Returns a sentence for each copy that does not fit on the disk. Any thread. */
+  public List<String> problems() {
+    return unfinished.values().stream()
+        .flatMap(copy -> Stream.ofNullable(copy.problemOrNull()))
+        .toList();
   }
 
   private interface Step {
@@ -140,53 +189,35 @@ public final class SnapshotFetcher implements AutoCloseable {
         });
   }
 
-  /**
-   * @param last the source of the previous attempt
-   * @param resumes how often that source is still called before the next one
-   */
-  private void attempt(int shard, ReceivedSnapshot snapshot, int last, int resumes)
-      throws IOException, InterruptedException {
+  private void attempt(int shard) throws IOException, InterruptedException {
     if (isInSync(shard)) { // only an operator can force this
       LOG.warn("Shard {} is no longer copied, because this node was forced to lead it", shard);
-      finish(shard, snapshot, false);
+      finish(shard, false);
       return;
     }
     if (!isWanted(shard)) {
       LOG.info("Shard {} is no longer copied, because this node is not to hold it", shard);
-      finish(shard, snapshot, false);
+      finish(shard, false);
       return;
     }
-    List<Integer> sources = sources(shard);
-    if (sources.isEmpty()) {
-      later(shard, AGAIN_MILLIS, () -> attempt(shard, snapshot, last, resumes));
-      return;
-    }
-    boolean stays = resumes > 0 && sources.contains(last);
-    int source = stays ? last : sources.get((sources.indexOf(last) + 1) % sources.size());
-    Outcome outcome = fetch(shard, source, snapshot, 0);
-    if (outcome == Outcome.WHOLE) {
-      finish(shard, snapshot, true);
+    SnapshotTransfer copy = copyOf(shard);
+    int source = copy.nextSource(sources(quorum.current().shards().get(shard)));
+    if (source != NodeMetadata.NONE && fetch(copy, source, Least.ANY) == Outcome.WHOLE) {
+      finish(shard, true);
     } else {
-      int left =
-          switch (outcome) {
-            case A_PART -> RESUME_CALLS;
-            case NOTHING -> stays ? resumes - 1 : 0;
-            case WHOLE, DAMAGED -> 0;
-          };
-      later(shard, AGAIN_MILLIS, () -> attempt(shard, snapshot, source, left));
+      later(shard, AGAIN_MILLIS, () -> attempt(shard));
     }
   }
 
-  private void finish(int shard, ReceivedSnapshot snapshot, boolean received) throws IOException {
-    unfinished.remove(snapshot);
-    snapshot.close();
+  private void finish(int shard, boolean received) throws IOException {
+    forget(shard);
     reopen(shard, received, true);
   }
 
   /** Reopens the shard. Retries while the disk is full, until the node stops. */
   private void reopen(int shard, boolean received, boolean warns) {
     try {
-      reopener.reopen(shard, received);
+      replicas.reopen(shard, received);
     } catch (RuntimeException failed) {
       if (!room.isWantOfSpace(shard, failed)) {
         throw failed;
@@ -200,34 +231,71 @@ public final class SnapshotFetcher implements AutoCloseable {
 
   /** Does the job of {@link RepairHost#copy}. */
   public void fetchForRepair(ShardMetadata agreed, Consumer<RepairHost.Outcome> then) {
+    later(agreed.shard(), 0, () -> beginRepair(agreed, then));
+  }
+
+  /**
+   * Asks the leader, unless a follower can continue the received files. The leader then only says
+   * how much that follower's copy must have.
+   */
+  private void beginRepair(ShardMetadata agreed, Consumer<RepairHost.Outcome> then)
+      throws IOException, InterruptedException {
     int shard = agreed.shard();
+    SnapshotTransfer copy = copyOf(shard);
+    copy.close(); // the replica may have run since the source made its last checkpoint
+    List<Integer> sources = sources(agreed);
+    sources.removeIf(node -> node != agreed.leader() && node != copy.origin());
+    int source = copy.nextSource(sources);
+    if (source == agreed.leader()) {
+      then.accept(repair(copy, source, new Least(agreed.epoch(), 0)));
+      return;
+    }
+    SnapshotHeader leaders = source == NodeMetadata.NONE ? null : headerOrNull(agreed);
+    if (leaders == null) {
+      then.accept(RepairHost.Outcome.FAILED);
+      return;
+    }
+    Least least = new Least(agreed.epoch(), leaders.getAppliedOffset());
     later(
         shard,
-        0,
+        APPLY_MILLIS,
         () -> {
-          Outcome outcome;
-          try (ReceivedSnapshot snapshot = newSnapshot(shard)) {
-            long bytes;
-            do { // an interrupted copy continues, as long as it gets further
-              bytes = snapshot.receivedBytes();
-              outcome = fetch(shard, agreed.leader(), snapshot, agreed.epoch());
-            } while (outcome == Outcome.A_PART && snapshot.receivedBytes() > bytes);
-          }
-          then.accept(
-              switch (outcome) {
-                case WHOLE -> RepairHost.Outcome.DONE;
-                case DAMAGED -> RepairHost.Outcome.DAMAGED;
-                case A_PART, NOTHING -> RepairHost.Outcome.FAILED;
-              });
+          // A follower's damage is no reason to distrust the leader.
+          boolean isDone = repair(copyOf(shard), source, least) == RepairHost.Outcome.DONE;
+          then.accept(isDone ? RepairHost.Outcome.DONE : RepairHost.Outcome.FAILED);
         });
+  }
+
+  private RepairHost.Outcome repair(SnapshotTransfer copy, int source, Least least)
+      throws IOException, InterruptedException {
+    Outcome outcome;
+    long bytes;
+    do { // an interrupted copy continues at once, as long as it gets further
+      bytes = copy.receivedBytes();
+      outcome = fetch(copy, source, least);
+    } while (outcome == Outcome.INTERRUPTED && copy.receivedBytes() > bytes);
+    if (outcome == Outcome.WHOLE) {
+      forget(copy.shard());
+    }
+    return switch (outcome) {
+      case WHOLE -> RepairHost.Outcome.DONE;
+      case DAMAGED -> RepairHost.Outcome.DAMAGED;
+      case INTERRUPTED -> RepairHost.Outcome.FAILED;
+    };
   }
 
   /** Asks the leader what it has of a shard. Reports null if it does not tell now. */
   public void fetchHistory(ShardMetadata agreed, Consumer<@Nullable History> then) {
-    later(agreed.shard(), 0, () -> then.accept(historyOrNull(agreed)));
+    later(
+        agreed.shard(),
+        0,
+        () -> {
+          SnapshotHeader header = headerOrNull(agreed);
+          then.accept(header == null ? null : SnapshotWriter.historyOf(header));
+        });
   }
 
-  private @Nullable History historyOrNull(ShardMetadata agreed) throws InterruptedException {
+  private @Nullable SnapshotHeader headerOrNull(ShardMetadata agreed) throws InterruptedException {
     Channel channel = agreed.hasLeader() ? channels.channelOrNull(agreed.leader()) : null;
     if (channel == null) {
       return null;
@@ -240,9 +308,9 @@ public final class SnapshotFetcher implements AutoCloseable {
             .setHeaderOnly(true)
             .build();
     Context before = context.attach();
-    try (SnapshotCall call = new SnapshotCall(channel, request, waitMillis)) {
+    try (SnapshotCall call = new SnapshotCall(channel, request, limits.waitMillis)) {
       SnapshotPart first = call.nextOrNull();
-      return first == null ? null : SnapshotWriter.historyOf(first.getHeader());
+      return first == null ? null : first.getHeader();
     } catch (StatusException | IOException failed) {
       channels.onFailed(agreed.leader());
       LOG.debug("The leader of shard {} does not answer: {}", agreed.shard(), failed.toString());
@@ -265,8 +333,7 @@ public final class SnapshotFetcher implements AutoCloseable {
   }
 
   /** The nodes to copy from, the leader first. */
-  private List<Integer> sources(int shard) {
-    ShardMetadata agreed = quorum.current().shards().get(shard);
+  private List<Integer> sources(@Nullable ShardMetadata agreed) {
     List<Integer> sources = new ArrayList<>();
     if (agreed != null) {
       if (agreed.hasLeader()) {
@@ -282,88 +349,29 @@ public final class SnapshotFetcher implements AutoCloseable {
     return sources;
   }
 
-  /**
-   * @param leaderEpoch for a repair, the epoch in which the source leads; else 0
-   */
-  private Outcome fetch(int shard, int source, ReceivedSnapshot snapshot, long leaderEpoch)
+  private Outcome fetch(SnapshotTransfer copy, int source, Least least)
       throws InterruptedException {
-    Channel channel = channels.channelOrNull(source);
-    if (channel == null) {
-      return Outcome.NOTHING;
-    }
-    SnapshotWriter writer = new SnapshotWriter(snapshot, leaderEpoch);
     Context before = context.attach();
     try {
-      FetchSnapshotRequest request =
-          request(shard, source, snapshot).setWholeLog(leaderEpoch > 0).build();
-      receive(channel, request, writer);
-      LOG.info("Shard {} was copied from node {}", shard, source);
-      return Outcome.WHOLE;
-    } catch (StatusException | IOException | StoreException failed) {
-      channels.onFailed(source);
-      boolean isOwnDisk = failed instanceof StoreException unread && unread.isReadError();
-      if ((Damage.isCauseOf(failed) && !isOwnDisk)
-          || Status.fromThrowable(failed).getCode() == Status.Code.DATA_LOSS) {
-        LOG.warn(
-            "The copy of shard {} from node {} is damaged, and is not used: {}",
-            shard,
-            source,
-            failed.getMessage());
-        return Outcome.DAMAGED;
+      Outcome outcome = copy.fetch(channels.channelOrNull(source), source, least);
+      if (outcome != Outcome.WHOLE) {
+        channels.onFailed(source);
       }
-      LOG.warn(
-          "The copy of shard {} from node {} was interrupted: {}",
-          shard,
-          source,
-          failed.getMessage());
-      return writer.hasWrittenAny() ? Outcome.A_PART : Outcome.NOTHING;
+      return outcome;
     } finally {
       context.detach(before);
       channels.onCallEnded();
     }
   }
 
-  private void receive(Channel channel, FetchSnapshotRequest request, SnapshotWriter writer)
-      throws InterruptedException, StatusException, IOException {
-    try (SnapshotCall call = new SnapshotCall(channel, request, waitMillis)) {
-      for (SnapshotPart part = call.nextOrNull(); part != null; part = call.nextOrNull()) {
-        writer.write(part);
-      }
-      writer.finish();
-    }
-  }
-
-  private FetchSnapshotRequest.Builder request(int shard, int source, ReceivedSnapshot snapshot)
-      throws IOException {
-    FetchSnapshotRequest.Builder request =
-        FetchSnapshotRequest.newBuilder()
-            .setFrom(hello.toBuilder().setToNodeId(source))
-            .setShard(shard)
-            .addAllReceived(snapshot.receivedFiles());
-    String id = snapshot.idOrNull();
-    String file = snapshot.fileOrNull();
-    if (id != null && file != null) {
-      request.setSnapshotId(id).setFile(file).setFileOffset(snapshot.fileOffset());
-    }
-    return request;
-  }
-
-  private enum Outcome {
-    WHOLE,
-    A_PART,
-    NOTHING,
-    DAMAGED
-  }
-
   @Override
   public void close() {
-
     context.cancel(null);
     NodeThread.end(receiver, 5);
     channels.close();
-    for (ReceivedSnapshot snapshot : unfinished) {
+    for (SnapshotTransfer copy : unfinished.values()) {
       try {
-        snapshot.close();
+        copy.close();
       } catch (IOException failed) {
         LOG.debug("An unfinished copy cannot be closed: {}", failed.toString());
       }

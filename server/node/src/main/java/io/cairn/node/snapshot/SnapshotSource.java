@@ -44,6 +44,7 @@ public final class SnapshotSource implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotSource.class);
   private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
   private static final long SPACE_CHECK_MILLIS = 200;
+  private static final long HEADER_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long STALLED_SECONDS = 30;
   private static final long APPLIED_SECONDS = 10;
 
@@ -61,6 +62,8 @@ public final class SnapshotSource implements AutoCloseable {
   /** Copies whose call ended early, and when it did. Used only by the sender's thread. */
   private final Map<SnapshotCopy, Long> kept = new HashMap<>();
 
+  private final FileMatcher matcher = new FileMatcher();
+  private long headerNanos;
   private long checkedNanos = System.nanoTime();
 
   /** Each node's newest call. A node makes one at a time, so it has given up its earlier calls. */
@@ -129,7 +132,7 @@ public final class SnapshotSource implements AutoCloseable {
           awaitApplied(shard);
         }
         copy = SnapshotCopy.make(shard, directory, node);
-        copy.reuse(request.getReceivedList());
+        reuse(copy, request, receiver);
       }
       LOG.info(
           "Shard {}: {} a copy of its store at offset {} to node {}",
@@ -175,6 +178,28 @@ public final class SnapshotSource implements AutoCloseable {
                 .asRuntimeException());
       }
     }
+  }
+
+  /**
+   * Compares the copy with the receiver's files. A receiver gives up if nothing arrives, so it gets
+   * preliminary headers meanwhile. Each lets it delete the files that are known to differ.
+   */
+  private void reuse(
+      SnapshotCopy copy,
+      FetchSnapshotRequest request,
+      ServerCallStreamObserver<SnapshotPart> receiver)
+      throws IOException {
+    headerNanos = System.nanoTime();
+    copy.reuse(
+        request.getReceivedList(),
+        matcher,
+        possible -> {
+          if (System.nanoTime() - headerNanos > HEADER_NANOS) {
+            headerNanos = System.nanoTime();
+            await(copy, receiver);
+            receiver.onNext(SnapshotPart.newBuilder().setHeader(copy.header(possible)).build());
+          }
+        });
   }
 
   /** Waits until the store has all that the log has now. Throws unless this replica leads. */

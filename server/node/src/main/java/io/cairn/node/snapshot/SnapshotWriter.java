@@ -9,15 +9,11 @@ import java.io.IOException;
 /** Writes the parts of a snapshot to disk as they arrive in one call. */
 final class SnapshotWriter {
   private final ReceivedSnapshot snapshot;
-  private final long leastEpoch;
-  private boolean writtenAny;
+  private final boolean isRepair;
   private boolean whole;
 
-  /**
-   * @param leastEpoch a copy whose last record is older is refused
-   */
-  SnapshotWriter(ReceivedSnapshot snapshot, long leastEpoch) {
-    this.leastEpoch = leastEpoch;
+  SnapshotWriter(ReceivedSnapshot snapshot, boolean isRepair) {
+    this.isRepair = isRepair;
     this.snapshot = snapshot;
   }
 
@@ -30,24 +26,19 @@ final class SnapshotWriter {
     switch (part.getPartCase()) {
       case HEADER -> {
         SnapshotHeader header = part.getHeader();
-        if (header.getPreviousEpoch() < leastEpoch) {
-          throw new IOException("the copy is older than epoch " + leastEpoch);
-        }
         snapshot.begin(
             header.getSnapshotId(),
             new ReceivedSnapshot.Position(
                 header.getAppliedOffset(), header.getPreviousCrc(), header.getPreviousEpoch()),
             header.getReusedFilesList());
-        snapshot.describe(historyOf(header), leastEpoch > 0);
+        snapshot.describe(historyOf(header), isRepair);
       }
-      case CHUNK -> {
-        snapshot.write(
-            part.getChunk().getFile(),
-            part.getChunk().getFileOffset(),
-            part.getChunk().getData().asReadOnlyByteBuffer(),
-            part.getChunk().getCrc());
-        writtenAny = true;
-      }
+      case CHUNK ->
+          snapshot.write(
+              part.getChunk().getFile(),
+              part.getChunk().getFileOffset(),
+              part.getChunk().getData().asReadOnlyByteBuffer(),
+              part.getChunk().getCrc());
       case END -> {
         snapshot.complete(part.getEnd().getFiles());
         whole = true;
@@ -75,10 +66,5 @@ final class SnapshotWriter {
     if (!whole) {
       throw new IOException("the end is missing");
     }
-  }
-
-  /** True if any file data has arrived, so that the source is worth another try. */
-  boolean hasWrittenAny() {
-    return writtenAny;
   }
 }

@@ -72,6 +72,20 @@ class ReceivedSnapshotTest {
     }
   }
 
+  /** An error may be reported after the copy was marked as complete. */
+  @Test
+  void aCopyThatIsChangedAgainIsNotInstalled() throws IOException {
+    try (DataDirectory directory = directory();
+        ReceivedSnapshot snapshot =
+            new ReceivedSnapshot(directory.snapshot(0), store -> AT.appliedOffset())) {
+      snapshot.begin("id", AT, List.of());
+      snapshot.write("new", 0, ByteBuffer.allocate(0), 0);
+      snapshot.complete(1);
+      snapshot.begin("next", AT, List.of("new"));
+      assertThat(ReceivedSnapshot.completeOrNull(directory.snapshot(0))).isNull();
+    }
+  }
+
   private DataDirectory directory() {
     DataDirectory directory = TestNodes.openDirectory(temporary.resolve("data"));
     directory.checkShard(0);

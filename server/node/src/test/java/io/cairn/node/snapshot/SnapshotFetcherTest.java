@@ -3,8 +3,10 @@ package io.cairn.node.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import io.cairn.node.TestNodes;
 import io.cairn.node.data.DataDirectory;
+import io.cairn.node.data.History;
 import io.cairn.node.thread.FailStop;
 import io.cairn.peer.v1.FetchSnapshotRequest;
 import io.cairn.peer.v1.Hello;
@@ -12,11 +14,13 @@ import io.cairn.peer.v1.PeerGrpc;
 import io.cairn.peer.v1.SnapshotChunk;
 import io.cairn.peer.v1.SnapshotHeader;
 import io.cairn.peer.v1.SnapshotPart;
+import io.cairn.replication.core.host.RepairHost;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.IsrChange.AlterIsr;
 import io.cairn.replication.core.metadata.IsrChange.ForceLeader;
 import io.cairn.replication.core.metadata.MetadataChange;
+import io.cairn.replication.core.metadata.MetadataFixture;
 import io.cairn.replication.core.metadata.NodeChange.Failed;
 import io.cairn.replication.core.metadata.NodeChange.Ready;
 import io.cairn.replication.core.metadata.NodeChange.Register;
@@ -31,13 +35,17 @@ import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -97,6 +105,68 @@ class SnapshotFetcherTest {
         1_000);
   }
 
+  /** A source that is short of space gives up each copy after a while. */
+  @Test
+  void aRepairKeepsItsFilesUntilTheReplicaIsInSync() throws IOException {
+    List<FetchSnapshotRequest> requests = new CopyOnWriteArrayList<>();
+    String name = InProcessServerBuilder.generateName();
+    Server server =
+        InProcessServerBuilder.forName(name).addService(givingWay(requests)).build().start();
+    IntFunction<@Nullable ManagedChannel> channels =
+        nodeId -> InProcessChannelBuilder.forName(name).build();
+    try (SoleMetadata quorum = ledByTheOther();
+        DataDirectory directory = TestNodes.openDirectory(temporary.resolve("data"))) {
+      directory.checkShard(0);
+      for (int process = 0; process < 2; process++) {
+        try (SnapshotFetcher fetcher = fetcher(directory, channels, quorum, 1_000)) {
+          failRepair(fetcher, quorum);
+          failRepair(fetcher, quorum);
+        }
+        assertThat(ReceivedSnapshot.install(directory, 0, Assertions::fail)).isNull();
+      }
+      assertThat(requests.subList(1, requests.size()))
+          .allMatch(request -> request.getReceivedCount() == 1 && request.getWholeLog());
+
+      try (SnapshotFetcher fetcher = fetcher(directory, channels, quorum, 1_000)) {
+        assertThat(fetcher.problems()).isEmpty();
+        agree(quorum, new Failed(2, OTHER_STORE, 1, List.of()));
+        agree(quorum, new ForceLeader(0, 1, 1));
+        await().until(() -> Files.notExists(directory.snapshot(0)));
+      }
+    } finally {
+      server.shutdownNow();
+    }
+  }
+
+  private static void failRepair(SnapshotFetcher fetcher, SoleMetadata quorum) {
+    CompletableFuture<RepairHost.Outcome> outcome = new CompletableFuture<>();
+    fetcher.fetchForRepair(MetadataFixture.shard(quorum.current(), 0), outcome::complete);
+    assertThat(outcome.join()).isEqualTo(RepairHost.Outcome.FAILED);
+  }
+
+  /** Sends one byte in its first call, and completes no copy. */
+  private static PeerGrpc.PeerImplBase givingWay(List<FetchSnapshotRequest> requests) {
+    return new PeerGrpc.PeerImplBase() {
+      @Override
+      public void fetchSnapshot(FetchSnapshotRequest request, StreamObserver<SnapshotPart> parts) {
+        requests.add(request);
+        if (requests.size() == 1) {
+          CRC32C crc = new CRC32C();
+          crc.update(0);
+          SnapshotChunk.Builder chunk =
+              SnapshotChunk.newBuilder()
+                  .setFile("a")
+                  .setData(ByteString.copyFrom(new byte[1]))
+                  .setCrc((int) crc.getValue());
+          SnapshotHeader.Builder header = SnapshotHeader.newBuilder().setPreviousEpoch(1);
+          parts.onNext(SnapshotPart.newBuilder().setHeader(header).build());
+          parts.onNext(SnapshotPart.newBuilder().setChunk(chunk).build());
+        }
+        parts.onCompleted();
+      }
+    };
+  }
+
   /** Fetches from the source until a second call has come, and the first was cancelled. */
   private void fetchFrom(Source source, long waitMillis) throws IOException {
     String name = InProcessServerBuilder.generateName();
@@ -145,15 +215,30 @@ class SnapshotFetcherTest {
         directory,
         channels,
         quorum,
-        (shard, received) -> {
-          if (opensOnAFullDisk.getAndDecrement() > 0) {
-            throw new ReplicaLog.LogFullException("planted: the disk is full", new IOException());
-          }
-          reopened.add(shard + " " + received);
-        },
+        new Replicas(),
         new FailStop(failure -> reopened.add(failure.reason())),
-        Hello.newBuilder().setNodeId(1).build(),
-        waitMillis);
+        Hello.newBuilder().setNodeId(1).setIncarnation(1).build(),
+        new SnapshotFetcher.Limits(1, 0, waitMillis));
+  }
+
+  private final class Replicas implements SnapshotFetcher.Replicas {
+    @Override
+    public void reopen(int shard, boolean received) {
+      if (opensOnAFullDisk.getAndDecrement() > 0) {
+        throw new ReplicaLog.LogFullException("planted: the disk is full", new IOException());
+      }
+      reopened.add(shard + " " + received);
+    }
+
+    @Override
+    public boolean deleteStore(int shard, History successor) {
+      throw new AssertionError("the disk has room");
+    }
+
+    @Override
+    public long freeBytes() {
+      return Long.MAX_VALUE;
+    }
   }
 
   /** Metadata in which only the other node is in sync. */

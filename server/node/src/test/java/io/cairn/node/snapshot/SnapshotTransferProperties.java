@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
+import java.util.Set;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
@@ -78,6 +79,7 @@ class SnapshotTransferProperties {
     }
   }
 
+  /** The receiver restarts after each copy, and gets a header after each file that is compared. */
   @Property(tries = 10)
   void copiesThatAreEachGivenUpAddUpToAWholeOne(@ForAll long seed) throws IOException {
     Path root = Files.createTempDirectory("cairn-snapshot");
@@ -85,21 +87,27 @@ class SnapshotTransferProperties {
       Random random = new Random(seed);
       Path source = root.resolve("source");
       List<String> files = write(source, List.of(9, 3 * CHUNK_BYTES, 0, CHUNK_BYTES + 1), random);
-      try (ReceivedSnapshot snapshot = new ReceivedSnapshot(root.resolve("received"), store -> 0)) {
-        boolean whole = false;
-        for (int copy = 0; !whole; copy++) {
+      FileMatcher matcher = new FileMatcher();
+      boolean whole = false;
+      for (int copy = 0; !whole; copy++) {
+        try (ReceivedSnapshot snapshot =
+            new ReceivedSnapshot(root.resolve("received"), store -> 0)) {
           assertThat(copy).as("copies begun").isLessThan(6);
           write(source, List.of(9), random); // the same name and size, with other bytes
           Files.deleteIfExists(source.resolve("only-" + (copy - 1)));
           Files.write(source.resolve("only-" + copy), new byte[1]);
           List<String> now = new ArrayList<>(files);
           now.add(0, "only-" + copy);
-          Map<String, Long> reused = SnapshotChunks.reusable(source, now, snapshot.receivedFiles());
+          String id = "copy " + copy;
+          Map<String, Long> reused =
+              matcher.reusable(
+                  source,
+                  now,
+                  snapshot.receivedFiles(),
+                  possible -> receive(snapshot, List.of(header(id, possible)), false));
           List<SnapshotPart> parts =
-              parts("copy " + copy, source, now, new SnapshotChunks(source, now, reused, 0));
-          SnapshotPart.Builder first = parts.get(0).toBuilder();
-          first.getHeaderBuilder().addAllReusedFiles(reused.keySet());
-          parts.set(0, first.build());
+              parts(id, source, now, new SnapshotChunks(source, now, reused, 0));
+          parts.set(0, header(id, reused.keySet()));
           int arrive = 0;
           for (long bytes = 0; bytes < CHUNK_BYTES && arrive < parts.size(); arrive++) {
             bytes += parts.get(arrive).getChunk().getData().size();
@@ -113,6 +121,12 @@ class SnapshotTransferProperties {
     } finally {
       DurableFiles.delete(root);
     }
+  }
+
+  private static SnapshotPart header(String id, Set<String> reused) {
+    return SnapshotPart.newBuilder()
+        .setHeader(SnapshotHeader.newBuilder().setSnapshotId(id).addAllReusedFiles(reused))
+        .build();
   }
 
   @Property(tries = 5)
@@ -131,7 +145,7 @@ class SnapshotTransferProperties {
 
   private static void receive(ReceivedSnapshot snapshot, List<SnapshotPart> parts, boolean whole)
       throws IOException {
-    SnapshotWriter writer = new SnapshotWriter(snapshot, 0);
+    SnapshotWriter writer = new SnapshotWriter(snapshot, false);
     for (SnapshotPart part : parts) {
       writer.write(part);
     }
@@ -158,8 +172,7 @@ class SnapshotTransferProperties {
       String id, Path source, List<String> files, @Nullable SnapshotChunks rest)
       throws IOException {
     List<SnapshotPart> parts = new ArrayList<>();
-    parts.add(
-        SnapshotPart.newBuilder().setHeader(SnapshotHeader.newBuilder().setSnapshotId(id)).build());
+    parts.add(header(id, Set.of()));
     try (SnapshotChunks chunks =
         rest == null ? new SnapshotChunks(source, files, Map.of(), 0) : rest) {
       SnapshotChunk chunk = chunks.nextOrNull();

@@ -41,7 +41,7 @@ public interface RepairHost {
   void stop(int shard, ShardKeys.@Nullable Origin origin);
 
   /**
-   * Fetches a copy of the leader's store, verifies it, and keeps it beside the damaged files. The
+   * Fetches a copy of the shard's store, verifies it, and keeps it beside the damaged files. The
    * copy must contain all that the leader's log had when the job began.
    */
   void copy(ShardMetadata shard);

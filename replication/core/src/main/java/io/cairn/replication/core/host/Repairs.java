@@ -25,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  * replica is never empty, and loses nothing even if a late proposal of the leader counts it as in
  * sync again (I16).
  *
+ * <p>If the disk has no room for both, the store of a {@linkplain #isDispensable dispensable}
+ * replica is deleted first. The replica then cannot be opened, so it is still never empty.
+ *
  * <p>While no other replica is known to be better, the damaged one runs and serves what it can.
  */
 public final class Repairs {
@@ -157,6 +160,22 @@ public final class Repairs {
   /** Returns the shards for which {@link #keepsDamage} is true, in order. */
   public List<Integer> kept() {
     return List.copyOf(kept);
+  }
+
+  /**
+   * True if a node's store of the shard may be deleted before a copy has replaced it. The node is
+   * out of sync, and two other replicas run and have all that is committed. One would not do: it
+   * may fail during the copy, or turn out to be damaged.
+   */
+  public static boolean isDispensable(ClusterMetadata metadata, int shard, int nodeId) {
+    ShardMetadata agreed = metadata.shards().get(shard);
+    return agreed != null
+        && agreed.memberOrNull(nodeId) == null
+        && agreed.isr().stream()
+                .filter(
+                    member -> metadata.isElectable(member) && metadata.isChecked(agreed, member))
+                .count()
+            >= 2;
   }
 
   /** Returns the other in-sync replicas that run, and are not known to be damaged. */

@@ -1,0 +1,32 @@
+package io.cairn.node.cluster;
+
+import io.cairn.node.data.History;
+import io.cairn.node.shard.Shards;
+import io.cairn.node.snapshot.SnapshotFetcher;
+import io.cairn.replication.core.placement.Placement;
+import java.io.IOException;
+
+/** The node's shards, as the {@link SnapshotFetcher} needs them. */
+record CopiedReplicas(Shards shards, Runnable onReopened) implements SnapshotFetcher.Replicas {
+
+  @Override
+  public void reopen(int shard, boolean received) {
+    shards.reopen(shard, received);
+    onReopened.run();
+  }
+
+  @Override
+  public boolean deleteStore(int shard, History successor) throws IOException {
+    return shards.deleteStore(shard, successor);
+  }
+
+  @Override
+  public long freeBytes() {
+    try {
+      Placement.Disk disk = shards.engines().disk();
+      return disk.totalBytes() == 0 ? Long.MAX_VALUE : disk.freeBytes();
+    } catch (IOException unknown) {
+      return Long.MAX_VALUE;
+    }
+  }
+}

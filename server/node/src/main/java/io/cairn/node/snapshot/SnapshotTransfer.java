@@ -1,0 +1,190 @@
+package io.cairn.node.snapshot;
+
+import io.cairn.node.data.DataDirectory;
+import io.cairn.node.shard.Damage;
+import io.cairn.peer.v1.FetchSnapshotRequest;
+import io.cairn.peer.v1.Hello;
+import io.cairn.peer.v1.SnapshotHeader;
+import io.cairn.peer.v1.SnapshotPart;
+import io.cairn.replication.core.metadata.MetadataQuorum;
+import io.cairn.replication.core.metadata.NodeMetadata;
+import io.cairn.storage.StoreCopies;
+import io.cairn.storage.StoreException;
+import io.grpc.Channel;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The copy of one shard to this node, over as many calls as it takes. Used by the thread of the
+ * {@link SnapshotFetcher}.
+ */
+final class SnapshotTransfer {
+
+  /**
+   * The least that a copy must have. A repair needs all that the leader's log had when it began.
+   *
+   * @param epoch of the copy's last record
+   * @param appliedOffset 0 if the leader is asked, which sees to that itself
+   */
+  record Least(long epoch, long appliedOffset) {
+    static final Least ANY = new Least(0, 0);
+  }
+
+  enum Outcome {
+    WHOLE,
+    INTERRUPTED,
+    DAMAGED
+  }
+
+  private static final Logger LOG = LoggerFactory.getLogger(SnapshotTransfer.class);
+
+  private final int shard;
+  private final Path files;
+  private final Hello hello;
+  private final MetadataQuorum quorum;
+  private final long waitMillis;
+  private final ReceivedSnapshot snapshot;
+  private final SourceChoice choice;
+  private final CopyRoom room;
+
+  SnapshotTransfer(
+      DataDirectory directory,
+      int shard,
+      Hello hello,
+      MetadataQuorum quorum,
+      SnapshotFetcher.Replicas replicas,
+      SnapshotFetcher.Limits limits)
+      throws IOException {
+    this.shard = shard;
+    this.hello = hello;
+    this.quorum = quorum;
+    files = directory.snapshot(shard);
+    waitMillis = limits.waitMillis();
+    snapshot = new ReceivedSnapshot(files, StoreCopies::verifyOpens);
+    choice = new SourceChoice(snapshot.source(), limits.bytesPerSecond());
+    Path store = files.resolveSibling("store");
+    room = new CopyRoom(shard, hello.getNodeId(), store, limits.reserveBytes(), replicas);
+  }
+
+  int shard() {
+    return shard;
+  }
+
+  /** Returns the node that can continue the received files, or {@link NodeMetadata#NONE}. */
+  int origin() {
+    return choice.origin();
+  }
+
+  long receivedBytes() {
+    return snapshot.receivedBytes();
+  }
+
+  /** See {@link CopyRoom#problemOrNull}. Any thread. */
+  @Nullable String problemOrNull() {
+    return room.problemOrNull();
+  }
+
+  /** Returns which of these nodes to call now, or {@link NodeMetadata#NONE}. */
+  int nextSource(List<Integer> sources) {
+    return room.isLacking() ? NodeMetadata.NONE : choice.next(sources, System.nanoTime());
+  }
+
+  /**
+   * Makes one call.
+   *
+   * @param channel null if the source's address is unknown
+   */
+  Outcome fetch(@Nullable Channel channel, int source, Least least) throws InterruptedException {
+    try {
+      if (channel == null) {
+        throw new IOException("its address is unknown");
+      }
+      receive(channel, source, least);
+      LOG.info("Shard {} was copied from node {}", shard, source);
+      return Outcome.WHOLE;
+    } catch (StatusException | IOException | StoreException failed) {
+      boolean isOwnDisk = failed instanceof StoreException unread && unread.isReadError();
+      if ((Damage.isCauseOf(failed) && !isOwnDisk)
+          || Status.fromThrowable(failed).getCode() == Status.Code.DATA_LOSS) {
+        LOG.warn(
+            "The copy of shard {} from node {} is damaged, and is not used: {}",
+            shard,
+            source,
+            failed.getMessage());
+        if (source == choice.origin()) {
+          choice.forgetOrigin();
+          SnapshotSource.delete(files);
+        }
+        return Outcome.DAMAGED;
+      }
+      LOG.warn(
+          "The copy of shard {} from node {} was interrupted: {}",
+          shard,
+          source,
+          failed.getMessage());
+      choice.onInterrupted(source, snapshot.receivedBytes());
+      if (room.blocksOtherShards()) {
+        SnapshotSource.delete(files);
+      }
+      return Outcome.INTERRUPTED;
+    }
+  }
+
+  private void receive(Channel channel, int source, Least least)
+      throws InterruptedException, StatusException, IOException {
+    SnapshotWriter writer = new SnapshotWriter(snapshot, least.epoch > 0);
+    try (SnapshotCall call = new SnapshotCall(channel, request(source, least), waitMillis)) {
+      for (SnapshotPart part = call.nextOrNull(); part != null; part = call.nextOrNull()) {
+        if (part.hasHeader()) {
+          admit(part.getHeader(), source, least);
+          writer.write(part);
+          snapshot.noteSource(source);
+        } else {
+          writer.write(part);
+        }
+      }
+      writer.finish();
+    }
+  }
+
+  private FetchSnapshotRequest request(int source, Least least) throws IOException {
+    FetchSnapshotRequest.Builder request =
+        FetchSnapshotRequest.newBuilder()
+            .setFrom(hello.toBuilder().setToNodeId(source))
+            .setShard(shard)
+            .setWholeLog(least.epoch > 0 && least.appliedOffset == 0)
+            .addAllReceived(snapshot.receivedFiles());
+    String id = snapshot.idOrNull();
+    String file = snapshot.fileOrNull();
+    if (id != null && file != null) {
+      request.setSnapshotId(id).setFile(file).setFileOffset(snapshot.fileOffset());
+    }
+    return request.build();
+  }
+
+  /** Throws unless the offered copy is to be received. */
+  private void admit(SnapshotHeader header, int source, Least least) throws IOException {
+    if (header.getPreviousEpoch() < least.epoch
+        || header.getAppliedOffset() < least.appliedOffset) {
+      throw new IOException("the copy is older than the leader's log");
+    }
+    long receivedBytes = snapshot.receivedBytes(); // they are either reused or deleted
+    room.make(
+        header.getTotalBytes() - receivedBytes, SnapshotWriter.historyOf(header), quorum.current());
+    if (!choice.accepts(source, receivedBytes, System.nanoTime())) {
+      throw new IOException(
+          "this node waits for node " + choice.origin() + ", which has sent a part of it");
+    }
+  }
+
+  /** Closes the open file. The next call gets a new checkpoint, and reuses what it can. */
+  void close() throws IOException {
+    snapshot.close();
+  }
+}
