@@ -51,6 +51,7 @@ final class Applier {
   private volatile boolean isStopping;
   private volatile int backlog;
   private volatile long keptBytes;
+  private volatile long workedNanos; // written by the thread that has the turn
   private volatile boolean isFreeingDue;
   private int ticks; // used by the thread that runs the replica
 
@@ -117,7 +118,11 @@ final class Applier {
 
   private void turn() {
     wantsTurn = false;
-    if (work()) {
+    long began = System.nanoTime();
+    boolean isRefused = work();
+    long worked = workedNanos + System.nanoTime() - began;
+    workedNanos = worked;
+    if (isRefused) {
       appliers.run(turn, StoreWriter.RETRY_NANOS);
       return;
     }
@@ -307,6 +312,11 @@ final class Applier {
     halts.forEach(halt -> halt.cursor.complete(null));
     writer.close();
     forgetBuffers();
+  }
+
+  /** The total time of its turns. Any thread. */
+  long workedNanos() {
+    return workedNanos;
   }
 
   /** The store's {@link KeyValueStore#backlog} at the last turn. Any thread. */

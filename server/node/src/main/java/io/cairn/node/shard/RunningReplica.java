@@ -91,7 +91,7 @@ final class RunningReplica {
   private final Surroundings around;
   private final ReplicaStore store;
   private final ShardLog shardLog;
-  private final Applier applier;
+  final Applier applier;
   private final HandOver handOver = new HandOver();
   private volatile boolean started;
   private volatile @Nullable RuntimeException damage;

@@ -248,6 +248,12 @@ public final class Shard {
     return own == null ? 0 : own.replicaThread.workedNanos();
   }
 
+  /** Like {@link #workedNanos}, for writing to the store, which another thread does. */
+  public long appliedNanos() {
+    RunningReplica own = slot.runningOrNull();
+    return own == null ? 0 : own.applier.workedNanos();
+  }
+
   /** Proposes a write. Its context is a {@link PendingWrite} answered on this {@link ReplyLane}. */
   public void propose(Proposal proposal, ReplyLane lane) {
     requestedKeys.add(proposal);

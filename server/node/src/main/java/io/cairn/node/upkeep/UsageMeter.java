@@ -34,8 +34,8 @@ final class UsageMeter {
   private static final Logger LOG = LoggerFactory.getLogger(UsageMeter.class);
 
   /**
-   * A node is busy if it uses this share of its processors' time, and a shard if its replica works
-   * for this share of the time. Only one thread at a time works for a replica.
+   * A node is busy if it uses this share of its processors' time, and a shard if its replica or its
+   * applier works for this share of the time. Only one thread at a time works for each.
    */
   private static final double BUSY = 0.7;
 
@@ -76,18 +76,25 @@ final class UsageMeter {
    * @param of the replica that was measured
    * @param writes the operations that went into its log
    * @param worked nanoseconds in which its replica worked
+   * @param applied nanoseconds in which its applier worked
    */
-  record Load(@Nullable ReplicaStatus of, Rate operations, Rate writes, Rate worked) {
-    static final Load NONE = new Load(null, Rate.NONE, Rate.NONE, Rate.NONE);
+  record Load(@Nullable ReplicaStatus of, Rate operations, Rate writes, Rate worked, Rate applied) {
+    static final Load NONE = new Load(null, Rate.NONE, Rate.NONE, Rate.NONE, Rate.NONE);
 
     /** A snapshot makes a new replica whose log end has jumped, which is no load. */
-    Load next(ReplicaStatus replica, long allOperations, long workedNanos, long now) {
+    Load next(
+        ReplicaStatus replica, long allOperations, long workedNanos, long appliedNanos, long now) {
       Load last = replica.equals(of) ? this : NONE;
       return new Load(
           replica,
           last.operations.next(allOperations, now),
           last.writes.next(replica.logEndOffset(), now),
-          last.worked.next(workedNanos, now));
+          last.worked.next(workedNanos, now),
+          last.applied.next(appliedNanos, now));
+    }
+
+    boolean isAtLimit() {
+      return Math.max(worked.perSecond(), applied.perSecond()) > BUSY * 1e9;
     }
   }
 
@@ -145,11 +152,16 @@ final class UsageMeter {
       Load load =
           loads
               .getOrDefault(shard.number(), Load.NONE)
-              .next(shard.status(), shard.operations(), shard.workedNanos(), now);
+              .next(
+                  shard.status(),
+                  shard.operations(),
+                  shard.workedNanos(),
+                  shard.appliedNanos(),
+                  now);
       newer.put(shard.number(), load);
       Look look = look(shard, load);
       newerLooks.put(shard.number(), look);
-      boolean limits = ownShare > BUSY || load.worked.perSecond() > BUSY * 1e9;
+      boolean limits = ownShare > BUSY || load.isAtLimit();
       shards.put(
           shard.number(),
           new ShardUsage(

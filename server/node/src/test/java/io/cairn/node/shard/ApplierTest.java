@@ -64,6 +64,7 @@ class ApplierTest {
     await().until(() -> reports.size() == 2);
     assertThat(reports).containsExactly(new Input.Applied(1), new Input.Applied(2));
     assertThat(store.appliedOffset()).isEqualTo(2);
+    assertThat(applier.workedNanos()).as("the time of the first turn").isPositive();
   }
 
   @Test

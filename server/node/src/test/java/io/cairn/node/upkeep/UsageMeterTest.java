@@ -39,14 +39,32 @@ class UsageMeterTest {
   }
 
   @Test
+  void aShardIsAtItsLimitIfItsReplicaOrItsApplierIs() {
+    assertThat(isAtLimit(0.8, 0.2)).isTrue();
+    assertThat(isAtLimit(0.2, 0.8)).isTrue();
+    assertThat(isAtLimit(0.6, 0.6)).as("they work at the same time").isFalse();
+  }
+
+  private static boolean isAtLimit(double replicaShare, double applierShare) {
+    ProcessId self = new ProcessId(1, new UUID(1, 1), 1);
+    ReplicaStatus status = new Replica(self, 0, ReplicaOptions.defaults(), Start.empty()).status();
+    UsageMeter.Load load = UsageMeter.Load.NONE;
+    for (long second = 1; second < 5 * Rate.SECONDS; second++) {
+      long now = second * 1_000_000_000;
+      load = load.next(status, 0, (long) (replicaShare * now), (long) (applierShare * now), now);
+    }
+    return load.isAtLimit();
+  }
+
+  @Test
   void aSnapshotIsNoLoad() {
     ProcessId self = new ProcessId(1, new UUID(1, 1), 1);
     long second = 1_000_000_000;
     ReplicaStatus empty = new Replica(self, 0, ReplicaOptions.defaults(), Start.empty()).status();
     ReplicaStatus copied = new Replica(self, 0, ReplicaOptions.defaults(), Start.empty()).status();
     UsageMeter.Load load =
-        UsageMeter.Load.NONE.next(empty, 0, 0, second).next(copied, 64_000, 0, 2 * second);
+        UsageMeter.Load.NONE.next(empty, 0, 0, 0, second).next(copied, 64_000, 0, 0, 2 * second);
     assertThat(load.operations().perSecond()).isZero();
-    assertThat(load.next(copied, 65_000, 0, 3 * second).operations().perSecond()).isPositive();
+    assertThat(load.next(copied, 65_000, 0, 0, 3 * second).operations().perSecond()).isPositive();
   }
 }
