@@ -113,6 +113,16 @@ final class Destination {
     }
   }
 
+  /** False if every node holds every shard, so that more shards would only slow down writes. */
+  boolean canSpread() {
+    DescribeResponse cluster = client.describe();
+    long nodes =
+        cluster.getNodesList().stream()
+            .filter(node -> node.getAlive() && !node.getLeaving())
+            .count();
+    return cluster.getShardsList().stream().anyMatch(shard -> shard.getReplicasCount() < nodes);
+  }
+
   /**
    * Splits the shards where the cut's ranges begin, so that placement can spread them before they
    * fill. Returns false if the cluster did not make all splits.

@@ -396,9 +396,8 @@ public final class Restore implements AutoCloseable {
     return Origin.of(client.describe()).continues(cluster);
   }
 
-  /** A single node gains nothing by shards, and never merges them again. */
   private void split() throws InterruptedException {
-    if (!request.isMoved() && client.describe().getNodesCount() > 1) {
+    if (!request.isMoved() && destination.canSpread()) {
       List<Span> spans = selection.spans();
       try (Meter meter = listener.begin(Stage.SPLIT, spans.size())) {
         if (!destination.splitAt(spans, meter::update)) {

@@ -52,19 +52,15 @@ class BackupClusterTest {
     try (CairnCluster cluster = CairnCluster.start(3)) {
       TestShell shell = new TestShell(Map.of("CAIRN_ENDPOINTS", cluster.endpoints()));
       CairnClient client = cluster.client();
-      Path first = folder.resolve("first");
-      TestRuns.cut(RunWriter.begin(new DirectoryTarget(first), 0), 1, 1, 1);
-      shell.run("restore", first.toString(), "--lower-versions").ok();
-      Awaitility.await("the split at the ranges of that cut")
-          .atMost(Duration.ofMinutes(2))
-          .ignoreExceptionsInstanceOf(CairnException.class)
-          .until(() -> client.describe().getShardsCount() == 2);
+      restoreTwoShards(shell);
+      assertThat(client.describe().getShardsCount()).as("all nodes hold everything").isEqualTo(1);
+      split(shell, client, "m", 2);
       FutureTask<?> transfers = new FutureTask<>(() -> transfer(client), true);
       new Thread(transfers, "transfers").start();
       List<Moment> moments = new ArrayList<>();
       try (FollowThread follow = new FollowThread(shell, backups)) {
         moments.add(await(follow));
-        split(shell, client);
+        split(shell, client, "f", 3);
         moments.add(await(follow));
         cluster.leader().kill();
         moments.add(await(follow));
@@ -82,14 +78,36 @@ class BackupClusterTest {
     }
   }
 
+  @Test
+  @Tag("soak")
+  void aClusterThatCanSpreadItsShardsIsSplitAsTheBackupWas() throws Exception {
+    try (CairnCluster cluster = CairnCluster.start(3)) {
+      TestShell shell = new TestShell(Map.of("CAIRN_ENDPOINTS", cluster.endpoints()));
+      CairnClient client = cluster.client();
+      shell.run("cluster", "set", "replication-factor", "2").ok();
+      Awaitility.await().until(() -> client.describe().getShards(0).getReplicasCount() == 2);
+      restoreTwoShards(shell);
+      Awaitility.await("the split at the ranges of that cut")
+          .atMost(Duration.ofMinutes(2))
+          .ignoreExceptionsInstanceOf(CairnException.class)
+          .until(() -> client.describe().getShardsCount() == 2);
+    }
+  }
+
+  private void restoreTwoShards(TestShell shell) throws Exception {
+    Path first = folder.resolve("first");
+    TestRuns.cut(RunWriter.begin(new DirectoryTarget(first), 0), 1, 1, 1);
+    shell.run("restore", first.toString(), "--lower-versions").ok();
+  }
+
   /** A shard refuses a split while its leader or a replica moves. */
-  private static void split(TestShell shell, CairnClient client) {
-    Awaitility.await("the split at f")
+  private static void split(TestShell shell, CairnClient client, String key, int shards) {
+    Awaitility.await("the split at " + key)
         .atMost(Duration.ofMinutes(2))
         .untilAsserted(
             () -> {
-              TestShell.Result split = shell.run("cluster", "split", "f", "--timeout=1m");
-              assertThat(client.describe().getShardsCount()).as(split.err()).isEqualTo(3);
+              TestShell.Result split = shell.run("cluster", "split", key, "--timeout=1m");
+              assertThat(client.describe().getShardsCount()).as(split.err()).isEqualTo(shards);
             });
   }
 
