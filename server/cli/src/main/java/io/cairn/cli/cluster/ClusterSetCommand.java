@@ -29,7 +29,7 @@ import picocli.CommandLine.Parameters;
       "repair-after: how long a node may be down before its replicas are rebuilt on"
           + " other nodes. Default: 10m.",
       "placement-hold: if on, replicas and leaders stay where they are until you move them.",
-      "split-size: the size at which a shard splits. Default: 8GiB, or a sixteenth of the disk.",
+      "split-size: the size at which a shard splits. Default: by the disks, at most 32GiB.",
       "merge-after: how long a small shard must be unused before it is merged. Default: 1h."
     },
     footer = {

@@ -283,7 +283,7 @@ public final class ClusterNode implements AutoCloseable {
             new Membership.Surroundings(quorum, peers, opened, upkeep, failStop, timer, router));
     membership = started;
     router.attach(started);
-    upkeep.onMeasured(new SizeWatch(opened, upkeep, started::propose)::check);
+    upkeep.onMeasured(new SizeWatch(hello.getNodeId(), opened, upkeep, started::propose)::check);
     if (client != null) {
       client.start();
     }

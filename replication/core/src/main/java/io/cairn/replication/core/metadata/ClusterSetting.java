@@ -74,13 +74,14 @@ public enum ClusterSetting {
     }
   },
 
-  /** The size above which a shard is divided; 0 for 8 GiB. */
+  /** The size above which a shard is divided; 0 to choose it by the disks and the nodes. */
   SPLIT_SIZE(7, "split-size", Unit.MEBIBYTES, 1 << 20) {
     @Override
     public String sentence(int value) {
-      return "A shard with more than "
-          + (value == 0 ? "8 GiB of data, or a sixteenth of its disk," : value + " MiB of data")
-          + " is split.";
+      return value == 0
+          ? "While all nodes hold a shard, it is split at 32 GiB or at about half of the free disk"
+              + " space. In a larger cluster it is split at 8 GiB or at a sixteenth of its disk."
+          : "A shard with more than " + value + " MiB of data is split.";
     }
   },
 

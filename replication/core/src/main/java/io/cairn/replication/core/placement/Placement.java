@@ -77,7 +77,8 @@ public final class Placement {
     }
 
     /**
-     * Returns the size at which a shard on this disk is divided, in bytes.
+     * Returns the size at which a shard on this disk is divided, in bytes. {@link SizeSplits} lets
+     * it grow further while all nodes hold it.
      *
      * @param setBytes {@link ClusterSetting#SPLIT_SIZE} in bytes; 0 to choose it by the size of the
      *     disk
@@ -89,18 +90,6 @@ public final class Placement {
       return totalBytes == 0
           ? MOST_SHARD_BYTES
           : Math.min(MOST_SHARD_BYTES, totalBytes / LEAST_SHARDS);
-    }
-
-    /**
-     * True if a shard on this disk is large enough to be divided. The limit varies by up to 25%
-     * between shards, so that shards of the same age are not all divided at once. On a nearly full
-     * disk nothing is divided, because each part rewrites its data and needs its own log.
-     *
-     * @param setBytes as for {@link #splitBytes}
-     */
-    public boolean isTooLarge(int shard, long bytes, long setBytes) {
-      return bytes > splitBytes(setBytes) / 8 * (6 + shard % 5)
-          && (totalBytes == 0 || freeBytes > 2 * bytes);
     }
   }
 

@@ -16,7 +16,7 @@ public final class MetadataFixture {
   public ClusterMetadata metadata = ClusterMetadata.empty();
 
   /** Returns live nodes 1 to {@code count}. Each node's disk id is its node id. */
-  static MetadataFixture ofNodes(int count) {
+  public static MetadataFixture ofNodes(int count) {
     MetadataFixture fixture = new MetadataFixture();
     for (int nodeId = 1; nodeId <= count; nodeId++) {
       fixture.start(nodeId, nodeId, 1);
@@ -25,7 +25,7 @@ public final class MetadataFixture {
   }
 
   /** Like {@link #ofNodes}, plus one shard on nodes 1, 2 and 3, led by 1 in epoch 1. */
-  static MetadataFixture ofNodesWithShard(int count) {
+  public static MetadataFixture ofNodesWithShard(int count) {
     MetadataFixture fixture = ofNodes(count);
     fixture.apply(new ReplicaChange.CreateShard(SHARD, List.of(1, 2, 3), 0));
     return fixture;

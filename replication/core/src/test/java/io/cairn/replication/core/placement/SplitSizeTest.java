@@ -2,26 +2,114 @@ package io.cairn.replication.core.placement;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.cairn.replication.core.metadata.ChangeSetting;
+import io.cairn.replication.core.metadata.ClusterSetting;
+import io.cairn.replication.core.metadata.IsrChange.AlterIsr;
+import io.cairn.replication.core.metadata.MetadataFixture;
+import io.cairn.replication.core.metadata.NodeChange;
+import io.cairn.replication.core.metadata.ProcessId;
+import io.cairn.replication.core.metadata.ReplicaChange;
+import io.cairn.replication.core.metadata.SplitChange;
+import io.cairn.replication.core.record.Key;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
+/** Node 1 leads a shard that is on nodes 1, 2 and 3. Sizes are in GiB. */
 class SplitSizeTest {
   private static final long GIB = 1L << 30;
 
-  @Test
-  void aShardIsDividedFromTheSizeThatIsSetOrThatSuitsTheDisk() {
-    Placement.Disk unknown = new Placement.Disk(0, 0);
-    assertThat(unknown.isTooLarge(2, 9 * GIB, 0)).isTrue();
-    assertThat(unknown.isTooLarge(2, 7 * GIB, 0)).isFalse();
-    assertThat(unknown.isTooLarge(2, 2 * GIB, GIB)).isTrue();
+  private MetadataFixture cluster = MetadataFixture.ofNodesWithShard(3);
 
-    Placement.Disk small = new Placement.Disk(16 * GIB, 12 * GIB);
-    assertThat(small.isTooLarge(2, 2 * GIB, 0)).isTrue();
-    assertThat(small.isTooLarge(2, GIB / 2, 0)).isFalse();
+  @Test
+  void aShardOnAllNodesGrowsTo32GibOrAboutHalfOfTheFreeSpace() {
+    assertThat(splits(1, 31, 1000, 900)).isFalse();
+    assertThat(splits(1, 33, 1000, 900)).isTrue();
+    assertThat(splits(1, 31, 0, 0)).as("on an unknown disk").isFalse();
+    assertThat(splits(1, 33, 0, 0)).as("on an unknown disk").isTrue();
+
+    assertThat(splits(1, 6, 20, 10)).as("with 4 GiB of logs and garbage").isFalse();
+    assertThat(splits(1, 7, 20, 10)).isTrue();
+    assertThat(splits(1, 0.9, 20, 1.4)).as("no earlier than in a larger cluster").isFalse();
   }
 
   @Test
-  void nothingIsDividedWhenTheDiskHasNoRoomForBothParts() {
-    assertThat(new Placement.Disk(16 * GIB, 3 * GIB).isTooLarge(2, 2 * GIB, 0)).isFalse();
-    assertThat(new Placement.Disk(16 * GIB, 3 * GIB).isTooLarge(2, 2 * GIB, GIB)).isFalse();
+  void aStandaloneNodeAndItsFirstCompanionsLetItGrowToo() {
+    for (int nodes = 1; nodes <= 3; nodes++) {
+      cluster = MetadataFixture.ofNodes(nodes);
+      cluster.apply(new ReplicaChange.CreateShard(0, List.of(1), 0));
+      assertThat(splits(1, 6, 20, 12)).isFalse();
+    }
+    cluster.apply(new ChangeSetting(ClusterSetting.REPLICATION_FACTOR, 1));
+    assertThat(splits(1, 6, 20, 12)).isTrue();
+  }
+
+  @Test
+  void theFullestDiskDecidesUnlessACopyTakesItsSpace() {
+    assertThat(splits(3, 7, 20, 10)).isTrue();
+
+    List<ProcessId> others = List.of(process(1), process(2));
+    cluster.apply(new AlterIsr(0, 1, cluster.shard().epoch(), cluster.shard().version(), others));
+    assertThat(splits(3, 7, 20, 10)).isFalse();
+    assertThat(splits(1, 7, 20, 10)).isFalse();
+    assertThat(splits(1, 33, 1000, 900)).isTrue();
+
+    fail(3);
+    assertThat(splits(1, 7, 20, 10)).isTrue();
+    assertThat(splits(1, 6, 20, 10)).isFalse();
+  }
+
+  @Test
+  void inALargerClusterTheLeaderSplitsAt8GibOrASixteenthOfItsDisk() {
+    cluster = MetadataFixture.ofNodesWithShard(4);
+    assertThat(splits(1, 9, 0, 0)).isTrue();
+    assertThat(splits(1, 5, 0, 0)).isFalse();
+    assertThat(splits(1, 2, 16, 12)).isTrue();
+    assertThat(splits(1, 0.5, 16, 12)).isFalse();
+    assertThat(splits(2, 2, 16, 12)).isFalse();
+
+    cluster.apply(new SplitChange.PlanSplit(0, Key.of(new byte[1])));
+    assertThat(splits(1, 2, 16, 12)).as("while a split is planned").isFalse();
+  }
+
+  @Test
+  void theReplacementOfANodeMakesNoLargerCluster() {
+    cluster = MetadataFixture.ofNodesWithShard(4);
+    cluster.apply(new NodeChange.Leave(3, true));
+    assertThat(splits(1, 2, 16, 12)).isFalse();
+    cluster.apply(new NodeChange.Leave(3, false));
+    fail(3);
+    assertThat(splits(1, 2, 16, 12)).isFalse();
+  }
+
+  @Test
+  void aSizeThatIsSetAlwaysCounts() {
+    cluster.apply(new ChangeSetting(ClusterSetting.SPLIT_SIZE, 1024));
+    assertThat(splits(1, 2, 1000, 900)).isTrue();
+    assertThat(splits(2, 2, 1000, 900)).isFalse();
+    cluster.apply(new ChangeSetting(ClusterSetting.SPLIT_SIZE, 100 * 1024));
+    assertThat(splits(1, 50, 120, 60)).isFalse();
+  }
+
+  @Test
+  void aSplitNeedsRoomForHalfOfTheShard() {
+    assertThat(splits(1, 10, 20, 6.1)).isTrue();
+    assertThat(splits(1, 10, 20, 5.9)).isFalse();
+    cluster = MetadataFixture.ofNodesWithShard(4);
+    assertThat(splits(1, 9, 4000, 19)).as("a tiny part of a full disk").isTrue();
+    assertThat(splits(1, 9, 4000, 17)).isFalse();
+  }
+
+  private boolean splits(int nodeId, double size, double total, double free) {
+    Placement.Disk disk = new Placement.Disk((long) (total * GIB), (long) (free * GIB));
+    return new SizeSplits(cluster.metadata, nodeId, disk).nextOrNull(shard -> (long) (size * GIB))
+        != null;
+  }
+
+  private void fail(int nodeId) {
+    cluster.apply(new NodeChange.Failed(nodeId, MetadataFixture.disk(nodeId), 1, List.of()));
+  }
+
+  private static ProcessId process(int nodeId) {
+    return new ProcessId(nodeId, MetadataFixture.disk(nodeId), 1);
   }
 }

@@ -6,6 +6,7 @@ import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.metadata.SplitChange;
 import io.cairn.replication.core.placement.Placement;
+import io.cairn.replication.core.placement.SizeSplits;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.simulator.node.Environment;
 import io.cairn.replication.simulator.world.Keys;
@@ -41,6 +42,9 @@ final class Service extends Environment {
   private final boolean isGated;
   private final double peakLoad;
 
+  /** Three nodes split their shards four times as late, so they get that much more data. */
+  private final int scale;
+
   /** For each letter, how often its keys are used, compared with the others. */
   private final int[] heat;
 
@@ -56,6 +60,7 @@ final class Service extends Environment {
    */
   Service(World world, double peakLoad, boolean hasFarSite, boolean isGated) {
     this.world = world;
+    scale = world.shape.nodes() > Placement.DEFAULT_FACTOR ? 1 : 4;
     this.peakLoad = peakLoad * world.shape.nodes() * CAPACITY / 2;
     this.hasFarSite = hasFarSite;
     this.isGated = isGated;
@@ -139,17 +144,27 @@ final class Service extends Environment {
   }
 
   private long bytes(ShardMetadata shard) {
-    return (long) (share(shard).data * world.shape.shards() * FIRST_SHARD_BYTES * growth());
+    return (long) (share(shard).data * world.shape.shards() * scale * FIRST_SHARD_BYTES * growth());
   }
 
   /** Returns the split of a shard that has outgrown its limit, or null. */
   SplitChange.@Nullable PlanSplit splitOrNull() {
-    Placement.Disk disk = new Placement.Disk(DISK_BYTES, DISK_BYTES);
-    return metadata.shards().values().stream()
-        .filter(shard -> disk.isTooLarge(shard.shard(), bytes(shard), 0))
-        .map(shard -> new SplitChange.PlanSplit(shard.shard(), share(shard).middle))
-        .findFirst()
-        .orElse(null);
+    for (int nodeId : metadata.nodes().keySet()) {
+      ShardMetadata large = new SizeSplits(metadata, nodeId, disk(nodeId)).nextOrNull(this::bytes);
+      if (large != null) {
+        return new SplitChange.PlanSplit(large.shard(), share(large).middle);
+      }
+    }
+    return null;
+  }
+
+  private Placement.Disk disk(int nodeId) {
+    long held =
+        metadata.shards().values().stream()
+            .filter(shard -> shard.involves(nodeId))
+            .mapToLong(this::bytes)
+            .sum();
+    return new Placement.Disk(scale * DISK_BYTES, Math.max(0, scale * DISK_BYTES - held));
   }
 
   /** Each measurement of a shard's load is off by up to a tenth. */
@@ -157,13 +172,11 @@ final class Service extends Environment {
   public Usage usage(int nodeId, Usage measured) {
     double allLoad = peakLoad * growth() * daylight();
     Map<Integer, Placement.ShardUsage> led = new TreeMap<>();
-    long held = 0;
     double work = 0;
     for (ShardMetadata shard : metadata.shards().values()) {
       if (shard.involves(nodeId)) {
         Placement.ShardUsage own = measured.shards().get(shard.shard());
         double load = allLoad * share(shard).load * world.chance.between(90, 110) / 100;
-        held += bytes(shard);
         work += own == null ? load / 2 : load;
         if (own != null) {
           led.put(
@@ -172,11 +185,6 @@ final class Service extends Environment {
         }
       }
     }
-    return new Usage(
-        new Placement.Disk(DISK_BYTES, Math.max(0, DISK_BYTES - held)),
-        work > 0.7 * CAPACITY,
-        work > CAPACITY,
-        led,
-        Set.of());
+    return new Usage(disk(nodeId), work > 0.7 * CAPACITY, work > CAPACITY, led, Set.of());
   }
 }

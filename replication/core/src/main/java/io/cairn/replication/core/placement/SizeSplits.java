@@ -1,0 +1,106 @@
+package io.cairn.replication.core.placement;
+
+import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.ClusterSetting;
+import io.cairn.replication.core.metadata.NodeMetadata;
+import io.cairn.replication.core.metadata.ShardMetadata;
+import io.cairn.replication.core.placement.Placement.Disk;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which shard a node proposes to split for its size. A pure function.
+ *
+ * <p>A shard that could move elsewhere is split by its leader, at {@link Disk#splitBytes}. But
+ * while all nodes hold it, more shards add no capacity, and slow down writes. It may then grow to
+ * about half of the free space, so that a copy still fits beside it. Each in-sync replica watches
+ * its own disk for that, so the fullest disk decides, and no node needs to know the others'.
+ */
+public final class SizeSplits {
+  private static final long MOST_BYTES = 32L << 30;
+
+  private final ClusterMetadata metadata;
+  private final int nodeId;
+  private final Disk disk;
+  private final long setBytes;
+
+  /** The nodes that run and stay. A dead node and its replacement count as one. */
+  private final long nodes;
+
+  public SizeSplits(ClusterMetadata metadata, int nodeId, Disk disk) {
+    this.metadata = metadata;
+    this.nodeId = nodeId;
+    this.disk = disk;
+    setBytes = (long) metadata.settings().get(ClusterSetting.SPLIT_SIZE) << 20;
+    nodes =
+        metadata.nodes().values().stream()
+            .filter(node -> node.alive() && !node.place().leaving())
+            .count();
+  }
+
+  /**
+   * Returns the largest shard that is due, or null. Shards are split one at a time.
+   *
+   * @param bytes the size of a shard in this node's store
+   */
+  public @Nullable ShardMetadata nextOrNull(ToLongFunction<ShardMetadata> bytes) {
+    List<ShardMetadata> watched =
+        metadata.shards().values().stream().filter(this::isWatched).toList();
+    if (watched.stream().anyMatch(shard -> shard.keys().splitAt() != null)) {
+      return null;
+    }
+    return watched.stream()
+        .filter(shard -> shard.pending() == null && bytes.applyAsLong(shard) > limitBytes(shard))
+        .filter(shard -> hasRoom(bytes.applyAsLong(shard)))
+        .max(Comparator.comparingLong(bytes))
+        .orElse(null);
+  }
+
+  private boolean isWatched(ShardMetadata shard) {
+    return mayGrow(shard) ? shard.memberOrNull(nodeId) != null : shard.leader() == nodeId;
+  }
+
+  /** True if no size is set, and every node holds the shard or is about to get it. */
+  private boolean mayGrow(ShardMetadata shard) {
+    int set = metadata.settings().get(ClusterSetting.REPLICATION_FACTOR);
+    int replicas = set == 0 ? Math.max(Placement.DEFAULT_FACTOR, shard.replicas().size()) : set;
+    return setBytes == 0 && nodes <= replicas;
+  }
+
+  /**
+   * The limit varies by up to 25 % between shards, so that shards of the same age are not all split
+   * at once. The first shard may grow the most, because its split costs clients the most.
+   */
+  private long limitBytes(ShardMetadata shard) {
+    int step = shard.shard() % 5;
+    long usual = disk.splitBytes(setBytes) / 8 * (6 + step);
+    if (!mayGrow(shard)) {
+      return usual;
+    }
+    long half = disk.totalBytes() == 0 || isCopied(shard) ? MOST_BYTES : disk.freeBytes() / 2;
+    long grown = Math.min(MOST_BYTES, half) / 8 * (10 - step);
+    return Math.max(usual, Math.min(MOST_BYTES, grown));
+  }
+
+  /**
+   * True if a replica is catching up. Its source then keeps old files and logs, which say nothing
+   * about the free space in the long run. And a split would make the copy start over.
+   */
+  private boolean isCopied(ShardMetadata shard) {
+    return metadata.nodes().values().stream()
+        .filter(NodeMetadata::alive)
+        .map(NodeMetadata::nodeId)
+        .anyMatch(node -> shard.involves(node) && shard.memberOrNull(node) == null);
+  }
+
+  /**
+   * Both parts share the old files until they have rewritten them, which takes up to half of the
+   * shard's size. That must not fill the last twentieth of the disk, unless the shard is tiny.
+   */
+  private boolean hasRoom(long bytes) {
+    return disk.totalBytes() == 0
+        || disk.freeBytes() > Math.min(2 * bytes, bytes / 2 + disk.totalBytes() / 20);
+  }
+}
