@@ -296,8 +296,7 @@ class LargeShardTest {
   }
 
   private static byte[] key(int number) {
-    return bytes(
-        "key " + HexFormat.of().toHexDigits(number));
+    return bytes("key " + HexFormat.of().toHexDigits(number));
   }
 
   private static byte[] value(int number) {
