@@ -4,24 +4,22 @@ import io.cairn.api.Failure;
 import io.cairn.api.KeyRanges;
 import io.cairn.backup.files.StoredChange;
 import io.cairn.client.BelowLevelException;
+import io.cairn.client.BulkWriter;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnException;
 import io.cairn.client.ConsistencyLevel;
-import io.cairn.client.Txn;
 import io.cairn.client.TxnResult;
-import io.cairn.client.WriteOption;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection.Range;
 import io.grpc.Status;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -29,19 +27,11 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes keys to a cluster in batches, each a transaction within one shard. Each key comes once, so
- * the batches may overtake each other. Every write is fenced by the restore's lease. One thread.
+ * Writes keys to a cluster through a {@link BulkWriter}, and waits while the cluster refuses them
+ * for now. Every write is fenced by the restore's lease. One thread calls it, and the writer asks
+ * about its failed batches on another.
  */
-final class Replay {
-
-  /** The most that is sent and not yet confirmed, by all lanes together. */
-  private static final long WINDOW_BYTES = 4 << 20;
-
-  private static final int BATCH_KEYS = 500;
-  private static final long BATCH_BYTES = 256 << 10;
-
-  /** The approximate cost of a change besides its key and value. */
-  private static final long CHANGE_BYTES = 100;
+final class Replay implements AutoCloseable {
 
   private static final long MAX_TTL_MILLIS = Duration.ofDays(3_650).toMillis();
 
@@ -51,29 +41,45 @@ final class Replay {
   private static final long PAUSE_MILLIS = 500;
   private static final long FENCED_PAUSE_MILLIS = 20;
 
-  private static final long DESCRIBE_NANOS = Duration.ofSeconds(1).toNanos();
+  private final class Change implements BulkWriter.Entry {
+    private final StoredChange stored;
 
-  private record Batch(
-      List<StoredChange> changes, long bytes, long sentNanos, CompletableFuture<Boolean> answer) {}
+    Change(StoredChange stored) {
+      this.stored = stored;
+    }
+
+    @Override
+    public byte[] key() {
+      return stored.key();
+    }
+
+    @Override
+    public byte @Nullable [] value() {
+      return stored.kind() == StoredChange.Kind.DELETE ? null : stored.value();
+    }
+
+    /** A key may have expired while its batch waited. It then gets the shortest time. */
+    @Override
+    public long ttlMillis() {
+      return stored.expiresMillis() == 0
+          ? 0
+          : Math.max(1, Math.min(stored.expiresMillis() - nowMillis(), MAX_TTL_MILLIS));
+    }
+  }
 
   private final CairnClient client;
   private final RestoreNote note;
-  private final long windowBytes;
   private final LongSupplier clockMillis;
   private final Consumer<CairnException> onWait;
+  private final BulkWriter<Change> writer;
 
-  private final Deque<Batch> sent = new ArrayDeque<>();
-  private long sentBytes;
-  private List<StoredChange> gathered = new ArrayList<>();
-  private long gatheredBytes;
-  private int gatheredShard;
   private @Nullable KeyRanges shards;
-  private long describedNanos;
-  private long checkedNanos = System.nanoTime();
-  private long batchBytes = BATCH_BYTES;
+  private int lastShard;
+  private volatile long checkedNanos = System.nanoTime();
+  private final AtomicReference<@Nullable RuntimeException> failure = new AtomicReference<>();
 
   /**
-   * @param lanes the number of replays that write at once
+   * @param lanes the number of replays that write at once, and share one window
    * @param clockMillis the time at which a key's time to live is judged
    * @param onWait receives the first refusal of each write that is then repeated
    */
@@ -85,31 +91,95 @@ final class Replay {
       Consumer<CairnException> onWait) {
     this.client = client;
     this.note = note;
-    windowBytes = WINDOW_BYTES / lanes;
     this.clockMillis = clockMillis;
     this.onWait = onWait;
+    writer =
+        new BulkWriter<>(
+            client,
+            new BulkWriter.Options(
+                ConsistencyLevel.STRONG,
+                false,
+                note.lease(),
+                BulkWriter.MAX_ENTRIES,
+                BulkWriter.MAX_BYTES / lanes,
+                false),
+            new BulkWriter.Listener<Change>() {
+              @Override
+              public void onFailed(Change change, CairnException refusal) {
+                failure.compareAndSet(null, refusal);
+              }
+
+              @Override
+              public boolean shouldRepeat(BulkWriter.Setback setback) {
+                try {
+                  return awaitRepetition(setback);
+                } catch (RuntimeException superseded) {
+                  failure.compareAndSet(null, superseded);
+                } catch (InterruptedException stopped) {
+                  Thread.currentThread().interrupt();
+                }
+                return false;
+              }
+            });
   }
 
   long nowMillis() {
     return clockMillis.getAsLong();
   }
 
-  /** Adds a put or a delete. Batches are full only if the keys come in order. */
+  /** Adds a put or a delete. Keys come in order, so the next shard ends the batch of the last. */
   void add(StoredChange change) throws InterruptedException {
-    if (shards == null || System.nanoTime() - describedNanos > DESCRIBE_NANOS) {
+    if (shards == null) {
       shards = shards();
-      describedNanos = System.nanoTime();
     }
     int shard = shards.indexOf(change.key());
-    long bytes = CHANGE_BYTES + change.bytes();
-    if (shard != gatheredShard
-        || gathered.size() == BATCH_KEYS
-        || gatheredBytes + bytes > batchBytes) {
-      sendGathered();
-      gatheredShard = shard;
+    if (shard != lastShard) {
+      lastShard = shard;
+      writer.flush();
     }
-    gathered.add(change);
-    gatheredBytes += bytes;
+    writer.add(new Change(change));
+    throwFailure();
+  }
+
+  /** Returns when all puts are confirmed. */
+  void finish() throws InterruptedException {
+    writer.finish();
+    throwFailure();
+  }
+
+  private void throwFailure() {
+    RuntimeException first = failure.get();
+    if (first != null) {
+      throw first;
+    }
+  }
+
+  /** Gives up the writes that are not confirmed. */
+  @Override
+  public void close() {
+    writer.close();
+  }
+
+  /** Waits until a failed batch may be sent again. Returns false if the restore has failed. */
+  private boolean awaitRepetition(BulkWriter.Setback setback) throws InterruptedException {
+    CairnException refusal = setback.failure();
+    if (refusal.reason() == Failure.LOCK_LOST) {
+      onFenced(setback.sentNanos());
+      return true;
+    }
+    if (refusal.reason() == Failure.INVALID_TRANSACTION && !refusal.outcomeUnknown()) {
+      // Only a node that knows no leases refuses a transaction of one write for its size.
+      read(note::checkLease);
+      return true;
+    }
+    if (!mayRepeat(refusal) || setback.failedNanos() - setback.beganNanos() > PATIENCE_NANOS) {
+      return false;
+    }
+    if (setback.repetitions() == 0) {
+      onWait.accept(refusal);
+    }
+    setback.pause(PAUSE_MILLIS);
+    return true;
   }
 
   /**
@@ -140,8 +210,9 @@ final class Replay {
     }
   }
 
+  /** The answer is false if the clear was fenced off. */
   private CompletableFuture<Boolean> callClear(Range keys) {
-    return call(note.newTxn().clear(Destination.of(keys)));
+    return client.async().txn(note.newTxn().clear(Destination.of(keys))).thenApply(TxnResult::done);
   }
 
   /**
@@ -163,100 +234,12 @@ final class Replay {
     await(call.get(), call);
   }
 
-  /** Returns when all puts are confirmed. */
-  void finish() throws InterruptedException {
-    sendGathered();
-    awaitSent(0);
-  }
-
-  private void sendGathered() throws InterruptedException {
-    awaitSent(Math.max(0, windowBytes - gatheredBytes));
-    send(gathered);
-    gathered = new ArrayList<>();
-    gatheredBytes = 0;
-  }
-
-  /** The answer may be outdated: a batch over two shards is only slower. */
   private KeyRanges shards() throws InterruptedException {
     return KeyRanges.of(
         await(client.async().describe(), client.async()::describe).getShardsList().stream()
             .map(shard -> shard.getStart().toByteArray())
             .sorted(Arrays::compareUnsigned)
             .toList());
-  }
-
-  private void send(List<StoredChange> changes) {
-    if (!changes.isEmpty()) {
-      long bytes = changes.stream().mapToLong(change -> CHANGE_BYTES + change.bytes()).sum();
-      sent.add(new Batch(changes, bytes, System.nanoTime(), call(changes)));
-      sentBytes += bytes;
-    }
-  }
-
-  private CompletableFuture<Boolean> call(List<StoredChange> changes) {
-    long nowMillis = clockMillis.getAsLong();
-    Txn txn = note.newTxn();
-    for (StoredChange change : changes) {
-      if (change.kind() == StoredChange.Kind.DELETE) {
-        txn.delete(change.key());
-      } else {
-        txn.put(change.key(), change.value(), optionOf(change, nowMillis));
-      }
-    }
-    return call(txn);
-  }
-
-  /** The answer is false if the write was fenced off. */
-  private CompletableFuture<Boolean> call(Txn txn) {
-    return client.async().txn(txn).thenApply(TxnResult::done);
-  }
-
-  /** Only a node that knows no leases refuses a transaction of one write for its size. */
-  private CompletableFuture<?> callUnfenced(StoredChange change) {
-    return change.kind() == StoredChange.Kind.DELETE
-        ? client.async().delete(change.key(), ConsistencyLevel.STRONG)
-        : client.async().put(change.key(), change.value(), optionOf(change, nowMillis()));
-  }
-
-  /** A key may have expired while its batch waited. It then gets the shortest time. */
-  private static WriteOption optionOf(StoredChange change, long nowMillis) {
-    return change.expiresMillis() == 0
-        ? ConsistencyLevel.STRONG
-        : WriteOption.expireAfter(
-            Duration.ofMillis(
-                Math.max(1, Math.min(change.expiresMillis() - nowMillis, MAX_TTL_MILLIS))));
-  }
-
-  private void awaitSent(long leftBytes) throws InterruptedException {
-    while (sentBytes > leftBytes) {
-      Batch batch = sent.remove();
-      sentBytes -= batch.bytes;
-      List<StoredChange> changes = batch.changes;
-      try {
-        if (!await(batch.answer, () -> call(changes))) {
-          onFenced(batch.sentNanos);
-          send(changes);
-        }
-      } catch (CairnException refused) {
-        if (changes.size() == 1 && refused.reason() == Failure.INVALID_TRANSACTION) {
-          read(note::checkLease);
-          await(callUnfenced(changes.get(0)), () -> callUnfenced(changes.get(0)));
-          continue;
-        }
-        if (changes.size() == 1 || !isTooLarge(refused.reason())) {
-          throw refused;
-        }
-        // The cluster has lower limits for transactions than usual, and does not report them all.
-        batchBytes = Math.min(batchBytes, batch.bytes / 2);
-        send(changes.subList(0, changes.size() / 2));
-        send(changes.subList(changes.size() / 2, changes.size()));
-      }
-    }
-  }
-
-  /** Judges by the reason: after a lost first attempt, the outcome is unknown even for these. */
-  private static boolean isTooLarge(Failure reason) {
-    return reason.code() == Status.Code.INVALID_ARGUMENT;
   }
 
   /** Returns the answer of a call, which it repeats while the cluster refuses it for now. */
@@ -293,6 +276,8 @@ final class Replay {
   private static boolean mayRepeat(CairnException failure) {
     return failure.isRetryable()
         || failure instanceof BelowLevelException
+        // After a lost first attempt, the writer divides a batch only when it is refused again.
+        || (failure.outcomeUnknown() && failure.reason().code() == Status.Code.INVALID_ARGUMENT)
         || failure.reason() == Failure.DISK_FULL
         || failure.reason() == Failure.METADATA_UNAVAILABLE
         || failure.reason() == Failure.LEADERSHIP_LOST

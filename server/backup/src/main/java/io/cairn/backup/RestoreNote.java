@@ -100,9 +100,14 @@ final class RestoreNote {
     return isLeased;
   }
 
+  /** Returns the lease that fences the restore's writes; 0 if the cluster grants none. */
+  long lease() {
+    return isLeased ? lease : 0;
+  }
+
   /** Returns an empty transaction that writes only while this restore holds its lease. */
   Txn newTxn() {
-    return isLeased ? new Txn().ifRestoreLease(lease) : new Txn();
+    return new Txn().ifRestoreLease(lease());
   }
 
   /** Throws a {@link BackupException} if this restore has lost its lease. */

@@ -99,11 +99,12 @@ final class Transfer {
       throws IOException, InterruptedException {
     cut.inLanes(
         left -> {
-          Replay replay = replays.get();
-          for (Integer shard = left.poll(); shard != null; shard = left.poll()) {
-            write(shard, replay, continues ? remainder(shards.get(shard), replay) : null, meter);
+          try (Replay replay = replays.get()) {
+            for (Integer shard = left.poll(); shard != null; shard = left.poll()) {
+              write(shard, replay, continues ? remainder(shards.get(shard), replay) : null, meter);
+            }
+            replay.finish();
           }
-          replay.finish();
         });
     return restoredKeys;
   }

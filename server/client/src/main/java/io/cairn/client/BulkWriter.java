@@ -200,7 +200,8 @@ public final class BulkWriter<E extends BulkWriter.Entry> implements AutoCloseab
     flush();
   }
 
-  private void flush() {
+  /** Sends the gathered entries now. */
+  public void flush() {
     List<Slot> slots;
     synchronized (this) {
       slots = gathered;

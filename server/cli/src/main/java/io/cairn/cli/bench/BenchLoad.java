@@ -1,22 +1,20 @@
 package io.cairn.cli.bench;
 
-import io.cairn.cli.data.PutPipeline;
-import io.cairn.cli.rows.Row;
 import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.Progress;
 import io.cairn.cli.shell.Shell;
 import io.cairn.cli.shell.Units;
 import io.cairn.client.CairnClient;
 import io.cairn.client.ConsistencyLevel;
+import io.cairn.client.PutAllException;
+import java.util.Map;
+import java.util.Objects;
 import java.util.SplittableRandom;
-import java.util.concurrent.atomic.AtomicReference;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 /** Loads a benchmark's data by putting each of its keys once. Stops at the first failure. */
 final class BenchLoad {
-
-  private static final int MAX_PUTS_UNDER_WAY = 512;
-  private static final long MAX_BYTES_UNDER_WAY = 8 << 20;
 
   private final Shell shell;
   private final KeySpace keys;
@@ -30,30 +28,27 @@ final class BenchLoad {
     this.random = new SplittableRandom(data.seed);
   }
 
+  @SuppressWarnings("StreamToIterable") // putAll iterates once
   void run(CairnClient client, ConsistencyLevel level) throws InterruptedException {
-    AtomicReference<@Nullable Throwable> failed = new AtomicReference<>();
-    PutPipeline pipeline =
-        new PutPipeline(
-            row -> client.async().put(row.key(), row.value(), level),
-            MAX_PUTS_UNDER_WAY,
-            MAX_BYTES_UNDER_WAY,
-            (number, failure) -> {
-              failed.compareAndSet(null, failure);
-              return false;
-            });
     try (Progress progress = new Progress(shell, "load")) {
-      for (long number = 0; number < keys.count() && failed.get() == null; number++) {
-        pipeline.put(new Row(keys.key(number), values.next(random)), number);
-        progress.update(pipeline.confirmedRows(), number, keys.count());
+      Stream<Map.Entry<byte[], byte[]>> entries =
+          LongStream.range(0, keys.count())
+              .mapToObj(
+                  number -> {
+                    progress.update(number, number, keys.count());
+                    return Map.entry(keys.key(number), values.next(random));
+                  });
+      client.putAll(entries::iterator, level);
+    } catch (PutAllException failed) {
+      if (Thread.interrupted()) {
+        throw new InterruptedException();
       }
-      pipeline.awaitAnswers();
-    }
-    Throwable failure = failed.get();
-    if (failure != null) {
       throw CliException.failed(
           "The load failed after %s keys: %s"
-              .formatted(Units.count(pipeline.confirmedRows()), failure.getMessage()),
-          failure);
+              .formatted(
+                  Units.count(failed.entriesRead() - failed.failures().size()),
+                  Objects.requireNonNull(failed.getCause()).getMessage()),
+          failed);
     }
   }
 }

@@ -1,7 +1,6 @@
 package io.cairn.cli.data;
 
 import io.cairn.cli.rows.ReadOptions;
-import io.cairn.cli.rows.Row;
 import io.cairn.cli.rows.RowFormat;
 import io.cairn.cli.rows.RowReader;
 import io.cairn.cli.rows.TextInput;
@@ -14,9 +13,7 @@ import io.cairn.cli.shell.LevelOption;
 import io.cairn.cli.shell.OptionRange;
 import io.cairn.cli.shell.Progress;
 import io.cairn.cli.shell.Units;
-import io.cairn.client.AsyncCairnClient;
 import io.cairn.client.CairnClient;
-import io.cairn.client.WriteOption;
 import io.cairn.node.config.Settings;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -27,7 +24,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -67,9 +63,6 @@ public final class ImportCommand extends ClientCommand {
    */
   static final int MAX_LINE_BYTES =
       Math.toIntExact(6 * (Settings.MAX_KEY.max() + Settings.MAX_VALUE.max()) + 1024);
-
-  /** Half of what a node takes on one stream by default, where each row counts with an overhead. */
-  private static final long MAX_BYTES_UNDER_WAY = 4 << 20;
 
   @Parameters(paramLabel = "FILE", description = "The file; - is stdin.")
   String file;
@@ -185,20 +178,17 @@ public final class ImportCommand extends ClientCommand {
             fromInput ? uncloseable(shell().in()) : Files.newInputStream(Path.of(file));
         Progress progress = new Progress(shell(), "import")) {
       BadRows badRows = new BadRows(shell(), progress, MAX_MESSAGES);
-      PutAgain again = new PutAgain();
       TextInput text = TextInput.open(in, encodingOrNull());
       List<String> notes = new ArrayList<>();
       RowReader rows = options().open(text, notes::add);
       notes.forEach(shell().err()::println);
-      ImportRun run =
-          new ImportRun(
-              rows,
-              row -> again.put(() -> put(client.async(), row)),
-              inFlight,
-              MAX_BYTES_UNDER_WAY,
-              badRows);
+      ImportRun run = new ImportRun(rows, badRows);
       ImportRun.Summary summary =
-          run.run(() -> progress.update(run.confirmedRows(), text.bytesRead(), totalBytes));
+          run.run(
+              client,
+              consistency.level,
+              inFlight,
+              () -> progress.update(run.confirmedRows(), text.bytesRead(), totalBytes));
       progress.erase();
       badRows.tellHowManyMore();
       tell(summary, progress.nanos());
@@ -217,16 +207,6 @@ public final class ImportCommand extends ClientCommand {
       throw CliException.failed(path + " is a folder, not a file.");
     }
     return Files.size(path);
-  }
-
-  private CompletableFuture<Long> put(AsyncCairnClient client, Row row) {
-    return row.ttlMillis() == 0
-        ? client.put(row.key(), row.value(), consistency.level)
-        : client.put(
-            row.key(),
-            row.value(),
-            consistency.level,
-            WriteOption.expireAfter(Duration.ofMillis(row.ttlMillis())));
   }
 
   private static InputStream uncloseable(InputStream in) {

@@ -5,18 +5,27 @@ import io.cairn.cli.rows.Row;
 import io.cairn.cli.rows.RowReader;
 import io.cairn.cli.rows.WrongFileException;
 import io.cairn.cli.shell.ClientCommand;
+import io.cairn.client.BelowLevelException;
+import io.cairn.client.BulkWriter;
+import io.cairn.client.CairnClient;
 import io.cairn.client.CairnException;
+import io.cairn.client.ConsistencyLevel;
 import io.cairn.client.InvalidRequestException;
 import java.io.IOException;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the rows of a file once and puts each good row. Ends early if a put fails for a reason
  * other than the row itself; the client has then retried until its deadline.
  */
-final class ImportRun {
+final class ImportRun implements BulkWriter.Listener<ImportRun.NumberedRow> {
+
+  private static final long PAUSE_MILLIS = 500;
+  private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  record NumberedRow(long number, byte[] key, byte[] value, long ttlMillis)
+      implements BulkWriter.Entry {}
 
   /**
    * The result of an import.
@@ -28,28 +37,43 @@ final class ImportRun {
   record Summary(long rows, long bytes, long badRows, @Nullable String failure) {}
 
   private final RowReader rows;
-  private final PutPipeline pipeline;
   private final BadRows badRows;
   private volatile @Nullable String failure;
 
-  ImportRun(
-      RowReader rows,
-      Function<Row, CompletableFuture<Long>> put,
-      int maxRows,
-      long maxBytes,
-      BadRows badRows) {
+  // The writer calls its listener on one thread at a time.
+  private volatile long confirmedRows;
+  private long confirmedBytes;
+
+  ImportRun(RowReader rows, BadRows badRows) {
     this.rows = rows;
-    this.pipeline = new PutPipeline(put, maxRows, maxBytes, this::onFailure);
     this.badRows = badRows;
   }
 
   /**
    * Reads and puts all rows.
    *
+   * @param maxRows the most rows that are read but not yet confirmed
    * @param onProgress called after each row
    * @throws WrongFileException if the file has another format; then nothing has been put
    */
-  Summary run(Runnable onProgress) throws IOException, InterruptedException {
+  Summary run(CairnClient client, ConsistencyLevel level, int maxRows, Runnable onProgress)
+      throws IOException, InterruptedException {
+    BulkWriter.Options options =
+        new BulkWriter.Options(level, false, 0, maxRows, BulkWriter.MAX_BYTES, true);
+    try (BulkWriter<NumberedRow> writer = new BulkWriter<>(client, options, this)) {
+      try {
+        putAll(writer, onProgress);
+      } catch (IOException unreadable) {
+        writer.finish();
+        throw unreadable;
+      }
+      writer.finish();
+    }
+    return new Summary(confirmedRows, confirmedBytes, badRows.count(), failure);
+  }
+
+  private void putAll(BulkWriter<NumberedRow> writer, Runnable onProgress)
+      throws IOException, InterruptedException {
     boolean more = true;
     boolean anyPut = false;
     while (more && failure == null) {
@@ -60,7 +84,7 @@ final class ImportRun {
           check(row);
           badRows.onGoodRow();
           anyPut = true;
-          pipeline.put(row, rows.number());
+          writer.add(new NumberedRow(rows.number(), row.key(), row.value(), row.ttlMillis()));
         }
       } catch (BadRowException e) {
         badRows.add(place(rows.number()), e.getMessage() + ".");
@@ -77,9 +101,6 @@ final class ImportRun {
       onProgress.run();
     }
     badRows.checkFile(true);
-    pipeline.awaitAnswers();
-    return new Summary(
-        pipeline.confirmedRows(), pipeline.confirmedBytes(), badRows.count(), failure);
   }
 
   private String place(long number) {
@@ -92,27 +113,47 @@ final class ImportRun {
     }
   }
 
-  private boolean onFailure(long lineNumber, Throwable thrown) {
-    if (thrown instanceof InvalidRequestException invalid) {
-      badRows.add(place(lineNumber), String.valueOf(invalid.getMessage()));
-      return true;
-    }
-    if (failure == null) {
-      String why =
-          thrown instanceof CairnException cairn
-              ? ClientCommand.explain(cairn)
-              : "unexpected " + thrown;
+  @Override
+  @SuppressWarnings("NonAtomicVolatileUpdate")
+  public void onWritten(NumberedRow row) {
+    confirmedRows++;
+    confirmedBytes += row.key.length + (long) row.value.length;
+  }
+
+  @Override
+  public void onFailed(NumberedRow row, CairnException thrown) {
+    if (thrown instanceof InvalidRequestException) {
+      badRows.add(place(row.number), String.valueOf(thrown.getMessage()));
+    } else if (failure == null) {
       failure =
           "The import ended early, at "
-              + place(lineNumber)
+              + place(row.number)
               + ": "
-              + why
+              + ClientCommand.explain(thrown)
               + " Run it again to continue.";
     }
-    return false;
+  }
+
+  @Override
+  public boolean shouldRepeat(BulkWriter.Setback setback) {
+    boolean repeats = deservesRepetition(setback);
+    if (repeats) {
+      setback.pause(PAUSE_MILLIS);
+    }
+    return repeats;
+  }
+
+  /**
+   * True for rows that were applied on fewer replicas than their consistency level requires. That
+   * happens when a busy replica is out of sync for a moment. Like any put of an import, the
+   * repetition overwrites what other clients wrote.
+   */
+  static boolean deservesRepetition(BulkWriter.Setback setback) {
+    return setback.failure() instanceof BelowLevelException
+        && setback.failedNanos() - setback.beganNanos() < PATIENCE_NANOS;
   }
 
   long confirmedRows() {
-    return pipeline.confirmedRows();
+    return confirmedRows;
   }
 }
