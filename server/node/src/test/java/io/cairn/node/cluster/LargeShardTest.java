@@ -47,6 +47,7 @@ class LargeShardTest {
   private static final long DISK_BYTES = 512L << 20;
   private static final int KEYS_PER_MIB = 32;
   private static final int DATA_MIB = 96;
+  private static final long LESS_THAN_TWICE_BYTES = (long) (1.85 * (DATA_MIB << 20));
   private static final Map<String, String> SETTINGS =
       Map.of(
           "log.retention", "0B",
@@ -59,6 +60,7 @@ class LargeShardTest {
   private final SmallDisks disks = new SmallDisks();
   private TestCluster cluster;
   private CairnClient client;
+  private boolean isScattered;
   private int loadedMib;
   private int writes;
 
@@ -166,7 +168,7 @@ class LargeShardTest {
         .during(Duration.ofSeconds(12))
         .until(() -> write() && cluster.metadata().shards().size() == 1);
 
-    SmallDisks.makeFull(cluster.dataDirectory(follower()), 0.6);
+    SmallDisks.leaveFree(cluster.dataDirectory(follower()), LESS_THAN_TWICE_BYTES);
     writeUntil(() -> cluster.metadata().shards().size() > 1);
 
     cluster.startNew(4);
@@ -180,6 +182,18 @@ class LargeShardTest {
     try (CloseableIterator<byte[]> keys = client.keys(ScanOptions.in(KeyRange.all()))) {
       assertThat(Iterators.size(keys)).isEqualTo(DATA_MIB * KEYS_PER_MIB + 2 * writes);
     }
+  }
+
+  @Test
+  void aShardWhoseFilesOverlapSplitsWithLessFreeSpaceThanTwiceItsSize() throws Exception {
+    isScattered = true;
+    loadOneShard();
+    for (int node = 1; node <= 3; node++) {
+      SmallDisks.leaveFree(cluster.dataDirectory(node), LESS_THAN_TWICE_BYTES);
+    }
+    cluster.propose(new ChangeSetting(ClusterSetting.SPLIT_SIZE, DATA_MIB));
+    writeUntil(() -> cluster.metadata().shards().size() == 2);
+    writeUntil(() -> shard(1).store().statistics().diskBytes() >> 20 < DATA_MIB * 3 / 4);
   }
 
   // Steps
@@ -295,8 +309,10 @@ class LargeShardTest {
     return Files.readAttributes(file, BasicFileAttributes.class).fileKey();
   }
 
-  private static byte[] key(int number) {
-    return bytes("key " + HexFormat.of().toHexDigits(number));
+  /** Scattered keys make table files that overlap, which a split must rewrite. */
+  private byte[] key(int number) {
+    return bytes(
+        "key " + HexFormat.of().toHexDigits(isScattered ? Integer.reverse(number) : number));
   }
 
   private static byte[] value(int number) {

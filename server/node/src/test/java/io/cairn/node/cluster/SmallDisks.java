@@ -24,7 +24,14 @@ final class SmallDisks {
 
   /** Resizes a disk, so that its present files take this share of it. */
   static void makeFull(Path disk, double share) throws IOException, InterruptedException {
-    long bytes = (long) (usedBytes(disk) / share);
+    resize(disk, (long) (usedBytes(disk) / share));
+  }
+
+  static void leaveFree(Path disk, long bytes) throws IOException, InterruptedException {
+    resize(disk, usedBytes(disk) + bytes);
+  }
+
+  private static void resize(Path disk, long bytes) throws IOException, InterruptedException {
     assertThat(run("mount", "-o", "remount,size=" + bytes, disk.toString())).isTrue();
   }
 

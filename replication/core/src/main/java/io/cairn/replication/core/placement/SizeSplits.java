@@ -15,11 +15,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A shard that could move elsewhere is split by its leader, at {@link Disk#splitBytes}. But
  * while all nodes hold it, more shards add no capacity, and slow down writes. It may then grow to
- * about half of the free space, so that a copy still fits beside it. Each in-sync replica watches
- * its own disk for that, so the fullest disk decides, and no node needs to know the others'.
+ * half of the free space, so that a copy still fits beside it. Each in-sync replica watches its own
+ * disk for that, so the fullest disk decides, and no node needs to know the others'.
  */
 public final class SizeSplits {
   private static final long MOST_BYTES = 32L << 30;
+
+  /** The most that a store writes in one compaction, before it frees the input. */
+  private static final long COMPACTION_BYTES = 1_600L << 20;
 
   private final ClusterMetadata metadata;
   private final int nodeId;
@@ -80,8 +83,7 @@ public final class SizeSplits {
       return usual;
     }
     long half = disk.totalBytes() == 0 || isCopied(shard) ? MOST_BYTES : disk.freeBytes() / 2;
-    long grown = Math.min(MOST_BYTES, half) / 8 * (10 - step);
-    return Math.max(usual, Math.min(MOST_BYTES, grown));
+    return Math.max(usual, Math.min(MOST_BYTES, half) / 16 * (16 - step));
   }
 
   /**
@@ -96,11 +98,13 @@ public final class SizeSplits {
   }
 
   /**
-   * Both parts share the old files until they have rewritten them, which takes up to half of the
-   * shard's size. That must not fill the last twentieth of the disk, unless the shard is tiny.
+   * Both parts share the old files until they have rewritten them. That takes half of the shard's
+   * size, and the room for their running compactions. It must not fill the last twentieth of the
+   * disk, unless the shard is tiny.
    */
   private boolean hasRoom(long bytes) {
+    long rewrittenBytes = bytes / 2 + Math.min(bytes, 2 * COMPACTION_BYTES);
     return disk.totalBytes() == 0
-        || disk.freeBytes() > Math.min(2 * bytes, bytes / 2 + disk.totalBytes() / 20);
+        || disk.freeBytes() > Math.min(2 * bytes, rewrittenBytes + disk.totalBytes() / 20);
   }
 }

@@ -21,15 +21,15 @@ class SplitSizeTest {
   private MetadataFixture cluster = MetadataFixture.ofNodesWithShard(3);
 
   @Test
-  void aShardOnAllNodesGrowsTo32GibOrAboutHalfOfTheFreeSpace() {
+  void aShardOnAllNodesGrowsTo32GibOrHalfOfTheFreeSpace() {
     assertThat(splits(1, 31, 1000, 900)).isFalse();
     assertThat(splits(1, 33, 1000, 900)).isTrue();
     assertThat(splits(1, 31, 0, 0)).as("on an unknown disk").isFalse();
     assertThat(splits(1, 33, 0, 0)).as("on an unknown disk").isTrue();
 
-    assertThat(splits(1, 6, 20, 10)).as("with 4 GiB of logs and garbage").isFalse();
-    assertThat(splits(1, 7, 20, 10)).isTrue();
-    assertThat(splits(1, 0.9, 20, 1.4)).as("no earlier than in a larger cluster").isFalse();
+    assertThat(splits(1, 5, 20, 11)).as("with 4 GiB of logs and garbage").isFalse();
+    assertThat(splits(1, 6, 20, 11)).isTrue();
+    assertThat(splits(1, 0.9, 20, 1.79)).as("no earlier than in a larger cluster").isFalse();
   }
 
   @Test
@@ -37,25 +37,25 @@ class SplitSizeTest {
     for (int nodes = 1; nodes <= 3; nodes++) {
       cluster = MetadataFixture.ofNodes(nodes);
       cluster.apply(new ReplicaChange.CreateShard(0, List.of(1), 0));
-      assertThat(splits(1, 6, 20, 12)).isFalse();
+      assertThat(splits(1, 5, 20, 12)).isFalse();
     }
     cluster.apply(new ChangeSetting(ClusterSetting.REPLICATION_FACTOR, 1));
-    assertThat(splits(1, 6, 20, 12)).isTrue();
+    assertThat(splits(1, 5, 20, 12)).isTrue();
   }
 
   @Test
   void theFullestDiskDecidesUnlessACopyTakesItsSpace() {
-    assertThat(splits(3, 7, 20, 10)).isTrue();
+    assertThat(splits(3, 6, 20, 11)).isTrue();
 
     List<ProcessId> others = List.of(process(1), process(2));
     cluster.apply(new AlterIsr(0, 1, cluster.shard().epoch(), cluster.shard().version(), others));
-    assertThat(splits(3, 7, 20, 10)).isFalse();
-    assertThat(splits(1, 7, 20, 10)).isFalse();
+    assertThat(splits(3, 6, 20, 11)).isFalse();
+    assertThat(splits(1, 6, 20, 11)).isFalse();
     assertThat(splits(1, 33, 1000, 900)).isTrue();
 
     fail(3);
-    assertThat(splits(1, 7, 20, 10)).isTrue();
-    assertThat(splits(1, 6, 20, 10)).isFalse();
+    assertThat(splits(1, 6, 20, 11)).isTrue();
+    assertThat(splits(1, 5, 20, 11)).isFalse();
   }
 
   @Test
@@ -91,9 +91,11 @@ class SplitSizeTest {
   }
 
   @Test
-  void aSplitNeedsRoomForHalfOfTheShard() {
-    assertThat(splits(1, 10, 20, 6.1)).isTrue();
-    assertThat(splits(1, 10, 20, 5.9)).isFalse();
+  void aSplitNeedsRoomForHalfOfTheShardAndItsCompactions() {
+    assertThat(splits(1, 10, 20, 9.2)).isTrue();
+    assertThat(splits(1, 10, 20, 9.0)).isFalse();
+    assertThat(splits(1, 1, 4, 1.8)).isTrue();
+    assertThat(splits(1, 1, 4, 1.6)).as("one compaction may rewrite it all").isFalse();
     cluster = MetadataFixture.ofNodesWithShard(4);
     assertThat(splits(1, 9, 4000, 19)).as("a tiny part of a full disk").isTrue();
     assertThat(splits(1, 9, 4000, 17)).isFalse();
