@@ -27,13 +27,22 @@ final class DataBalance {
    *     move
    */
   @Nullable Move bestMoveOrNull(List<ShardMetadata> movable, double maxFill) {
+    return bestOrNull(movable, maxFill, false);
+  }
+
+  /** The same for the replicas of leaders, which can move only once another replica leads. */
+  @Nullable Move bestLeadersMoveOrNull(List<ShardMetadata> movable, double maxFill) {
+    return bestOrNull(movable, maxFill, true);
+  }
+
+  private @Nullable Move bestOrNull(List<ShardMetadata> movable, double maxFill, boolean ofLeader) {
     List<Integer> emptiestFirst = new ArrayList<>(metadata.nodes().keySet());
     emptiestFirst.sort(Comparator.comparing(layout::share));
     Move best = null;
     for (ShardMetadata shard : movable) {
       for (int from : shard.replicas()) {
         Integer to =
-            from == shard.leader() || layout.isGiving(from)
+            (from == shard.leader()) != ofLeader || layout.isGiving(from)
                 ? null
                 : emptierOrNull(shard, from, emptiestFirst, maxFill);
         double worth = to == null ? 0 : worth(shard, from, to);

@@ -88,6 +88,12 @@ final class LeaderPlacement {
                         + ", and no other replica that may lead is in sync."));
   }
 
+  /** True if no operator has chosen the shard's leader, and a node with room could follow it. */
+  boolean isFreeToHandOver(ShardMetadata shard) {
+    return !facts.chosen().contains(shard.shard())
+        && successors(shard).anyMatch(nodeId -> !facts.full().contains(nodeId));
+  }
+
   private Stream<Integer> successors(ShardMetadata shard) {
     return Placement.possibleLeaders(metadata, shard).filter(nodeId -> nodeId != shard.leader());
   }

@@ -361,7 +361,10 @@ public final class Placement {
 
   // Balance
 
-  /** Makes the move that best balances the data, or reports that the target's disk is too full. */
+  /**
+   * Makes the move that best balances the data, or reports that the target's disk is too full. A
+   * leader makes way only if no other move is left.
+   */
   private void spread() {
     DataBalance balance = new DataBalance(metadata, layout);
     // The new half of a split would count as tiny until its leader has reported its size.
@@ -375,6 +378,15 @@ public final class Placement {
     Move best = balance.bestMoveOrNull(weighed, TARGET_FULL);
     if (best != null) {
       add(best.shard(), best.to(), best.from());
+      return;
+    }
+    Move led =
+        layout.hasMoves()
+            ? null
+            : balance.bestLeadersMoveOrNull(
+                weighed.stream().filter(leaders::isFreeToHandOver).toList(), TARGET_FULL);
+    if (led != null) {
+      leaders.handOver(led.shard());
       return;
     }
     Move blocked = balance.bestMoveOrNull(weighed, Double.POSITIVE_INFINITY);

@@ -39,6 +39,7 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -223,6 +224,25 @@ class PlacementProperties {
       int led = nodeId;
       assertThat(metadata.shards().values()).filteredOn(shard -> shard.leader() == led).hasSize(10);
     }
+  }
+
+  @Property
+  void aNewNodeGetsItsShareWhoeverLeads(@ForAll @IntRange(max = 80) int leaders) {
+    metadata = ClusterMetadata.empty();
+    moves = 0;
+    for (int nodeId = 1; nodeId <= 3; nodeId++) {
+      start(nodeId, "");
+    }
+    create(4, new Random(1), 3);
+    for (int number = 0, rest = leaders; number < 4; number++, rest /= 3) {
+      if (shard(number).leader() != 1 + rest % 3) {
+        apply(new IsrChange.Transfer(number, shard(number).epoch(), 1 + rest % 3));
+      }
+    }
+    start(4, "");
+    settle();
+    assertThat(List.of(held(1), held(2), held(3), held(4))).containsOnly(3L);
+    assertThat(moves).isEqualTo(3);
   }
 
   @Test
