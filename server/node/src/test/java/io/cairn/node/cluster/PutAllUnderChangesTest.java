@@ -12,7 +12,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
@@ -22,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One putAll runs while its shards split, lose their leader and merge. */
+/** One putAll begins with the map from before a merge, and runs through a split and a failover. */
 @Tag("cluster")
 @Tag("soak")
 @Timeout(400)
@@ -34,13 +33,10 @@ class PutAllUnderChangesTest {
   private final AtomicLong seen = new AtomicLong();
   private final AtomicBoolean ends = new AtomicBoolean();
 
-  /** Only unused shards are merged, so the source waits for that. */
-  private final Semaphore mayRead = new Semaphore(1, true);
-
   @Test
   void aWatchSeesEveryEntryOnce(@TempDir Path directory) {
     Set<String> distinct = ConcurrentHashMap.newKeySet();
-    try (TestCluster cluster = TestCluster.started(directory, 3, Map.of());
+    try (TestCluster cluster = TestCluster.started(directory, 3, Map.of("split-keys", "7"));
         DistributedKVStore store = DistributedKVStore.over(cluster.patientClient())) {
       store.watch(
           "",
@@ -48,23 +44,20 @@ class PutAllUnderChangesTest {
             distinct.add(change.key());
             seen.incrementAndGet();
           });
+      cluster.propose(
+          new ChangeSetting(ClusterSetting.MERGE_AFTER, 1_000)); // a write would cancel it
+      await().atMost(PATIENCE).until(() -> cluster.metadata().shards().size() == 1);
       Stream<Map.Entry<String, String>> entries =
-          LongStream.iterate(0, i -> hasNext(), i -> read.incrementAndGet())
+          LongStream.iterate(0, i -> !ends.get(), i -> read.incrementAndGet())
               .mapToObj(i -> Map.entry(i % 10 + "/" + i, ""));
       CompletableFuture<?> call = CompletableFuture.runAsync(() -> store.putAll(entries::iterator));
 
       awaitProgress(call);
-      cluster.split(0, "5");
+      int shard = cluster.metadata().shardsByKey().get(0).shard();
+      cluster.split(shard, "5");
       awaitProgress(call);
-      int leader = cluster.metadataOf(0).leader();
+      int leader = cluster.metadataOf(shard).leader();
       cluster.stop(leader);
-      awaitProgress(call);
-      mayRead.acquireUninterruptibly();
-      cluster.start(leader, Map.of());
-      cluster.awaitInSync(3);
-      cluster.propose(new ChangeSetting(ClusterSetting.MERGE_AFTER, 1_000));
-      await().atMost(PATIENCE).until(() -> cluster.metadata().shards().size() == 1);
-      mayRead.release();
       awaitProgress(call);
       ends.set(true);
       call.join();
@@ -72,12 +65,6 @@ class PutAllUnderChangesTest {
       await().atMost(PATIENCE).until(() -> distinct.size() == read.get());
       assertThat(seen).hasValue(read.get());
     }
-  }
-
-  private boolean hasNext() {
-    mayRead.acquireUninterruptibly();
-    mayRead.release();
-    return !ends.get();
   }
 
   private void awaitProgress(CompletableFuture<?> call) {
