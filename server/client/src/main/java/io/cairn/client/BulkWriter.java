@@ -131,7 +131,7 @@ public final class BulkWriter<E extends BulkWriter.Entry> implements AutoCloseab
   private int openEntries;
   private long openBytes;
 
-  /** What was added since the last flush, including entries that wait for their key. */
+  /** The entries added since the last flush, including those that wait for their key. */
   private int newEntries;
 
   private long newBytes;

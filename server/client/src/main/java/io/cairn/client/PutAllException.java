@@ -21,7 +21,7 @@ public final class PutAllException extends CairnException {
 
   private static final long serialVersionUID = 1L;
 
-  /** What has become of an entry. */
+  /** The result of one entry. */
   public enum Outcome {
     /** Written, or replaced by a later entry of its key that was written. */
     WRITTEN,

@@ -21,7 +21,7 @@ public record Sample(
     @Nullable Costs costs) {
 
   /**
-   * What a turn on large data has cost. Times and traffic are sums over all nodes.
+   * The cost of a turn on large data. Times and traffic are sums over all nodes.
    *
    * @param debtSeconds the time for which the nodes were still busy after the last answer
    * @param memoryBytes of the node that uses most

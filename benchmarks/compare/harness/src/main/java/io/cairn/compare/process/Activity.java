@@ -17,7 +17,7 @@ public final class Activity {
   private static final double QUIET_WRITTEN_BYTES_A_SECOND = 2 << 20;
   private static final int MOST_STEPS = 2_400;
 
-  /** What was used between two readings. Reads from the file cache do not count. */
+  /** CPU time and disk I/O between two readings. Reads from the page cache do not count. */
   public record Used(long nanos, ProcessorTime.Used processor, long writtenBytes, long readBytes) {
     boolean isBusy() {
       return processor.workNanos() > QUIET_PROCESSORS * nanos
