@@ -21,6 +21,17 @@ export interface GetResponse {
   header: ResponseHeader | null;
   value: Value | null;
 }
+export interface MultiGetRequest {
+  keys: Buffer[];
+  consistency: number;
+  seen: Seen[];
+  maxStalenessMillis: number;
+}
+export interface MultiGetResponse {
+  header: ResponseHeader | null;
+  values: OptionalValue[];
+  seen: Seen[];
+}
 export interface ExistsRequest {
   key: Buffer;
   consistency: number;
@@ -193,7 +204,10 @@ export interface ShardDescription {
   start: Buffer;
 }
 export interface Limits {
+  maxKeyBytes: number;
+  maxKeysPerRequest: number;
   maxMessageBytes: number;
+  maxCallsPerConnection: number;
 }
 export interface Seen {
   shard: number;
@@ -207,6 +221,9 @@ export interface Value {
   version: Long;
   modifiedMillis: Long;
   ttlMillis: Long;
+}
+export interface OptionalValue {
+  value: Value | null;
 }
 export interface KeyRange {
   start: Buffer;
@@ -248,9 +265,6 @@ export interface TxnWrite {
   delete: Buffer;
   increment: TxnIncrement | null;
   clear: KeyRange | null;
-}
-export interface OptionalValue {
-  value: Value | null;
 }
 export interface PipelineOperation {
   id: Long;
@@ -294,6 +308,7 @@ export interface Any {
 export interface Calls {
   Describe: { request: DescribeRequest; response: DescribeResponse };
   Get: { request: GetRequest; response: GetResponse };
+  MultiGet: { request: MultiGetRequest; response: MultiGetResponse };
   Exists: { request: ExistsRequest; response: ExistsResponse };
   Scan: { request: ScanRequest; response: ScanResponse };
   Keys: { request: KeysRequest; response: KeysResponse };
@@ -329,6 +344,17 @@ export const schema = {
   GetResponse: { fields: {
     header: {"id": 1, "type": "ResponseHeader"},
     value: {"id": 2, "type": "Value"},
+  } },
+  MultiGetRequest: { fields: {
+    keys: {"id": 1, "type": "bytes", "rule": "repeated"},
+    consistency: {"id": 2, "type": "int32"},
+    seen: {"id": 3, "type": "Seen", "rule": "repeated"},
+    maxStalenessMillis: {"id": 4, "type": "uint32"},
+  } },
+  MultiGetResponse: { fields: {
+    header: {"id": 1, "type": "ResponseHeader"},
+    values: {"id": 2, "type": "OptionalValue", "rule": "repeated"},
+    seen: {"id": 3, "type": "Seen", "rule": "repeated"},
   } },
   ExistsRequest: { fields: {
     key: {"id": 1, "type": "bytes", "options": {"default": ""}},
@@ -502,7 +528,10 @@ export const schema = {
     start: {"id": 11, "type": "bytes", "options": {"default": ""}},
   } },
   Limits: { fields: {
+    maxKeyBytes: {"id": 1, "type": "uint32"},
+    maxKeysPerRequest: {"id": 3, "type": "uint32"},
     maxMessageBytes: {"id": 4, "type": "uint32"},
+    maxCallsPerConnection: {"id": 20, "type": "uint32"},
   } },
   Seen: { fields: {
     shard: {"id": 1, "type": "uint32"},
@@ -516,6 +545,9 @@ export const schema = {
     version: {"id": 2, "type": "uint64"},
     modifiedMillis: {"id": 3, "type": "uint64"},
     ttlMillis: {"id": 4, "type": "uint64"},
+  } },
+  OptionalValue: { fields: {
+    value: {"id": 1, "type": "Value"},
   } },
   KeyRange: { fields: {
     start: {"id": 1, "type": "bytes", "options": {"default": ""}},
@@ -557,9 +589,6 @@ export const schema = {
     delete: {"id": 2, "type": "bytes", "options": {"default": ""}},
     increment: {"id": 3, "type": "TxnIncrement"},
     clear: {"id": 4, "type": "KeyRange"},
-  } },
-  OptionalValue: { fields: {
-    value: {"id": 1, "type": "Value"},
   } },
   PipelineOperation: { fields: {
     id: {"id": 1, "type": "uint64"},

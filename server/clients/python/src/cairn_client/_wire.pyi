@@ -50,6 +50,30 @@ class GetResponse(Message):
         value: Value | None = ...,
     ) -> None: ...
 
+class MultiGetRequest(Message):
+    keys: MutableSequence[bytes]
+    consistency: int
+    seen: MutableSequence[Seen]
+    max_staleness_millis: int
+    def __init__(
+        self,
+        keys: MutableSequence[bytes] | None = ...,
+        consistency: int | None = ...,
+        seen: MutableSequence[Seen] | None = ...,
+        max_staleness_millis: int | None = ...,
+    ) -> None: ...
+
+class MultiGetResponse(Message):
+    header: ResponseHeader
+    values: MutableSequence[OptionalValue]
+    seen: MutableSequence[Seen]
+    def __init__(
+        self,
+        header: ResponseHeader | None = ...,
+        values: MutableSequence[OptionalValue] | None = ...,
+        seen: MutableSequence[Seen] | None = ...,
+    ) -> None: ...
+
 class ExistsRequest(Message):
     key: bytes
     consistency: int
@@ -418,10 +442,16 @@ class ShardDescription(Message):
     ) -> None: ...
 
 class Limits(Message):
+    max_key_bytes: int
+    max_keys_per_request: int
     max_message_bytes: int
+    max_calls_per_connection: int
     def __init__(
         self,
+        max_key_bytes: int | None = ...,
+        max_keys_per_request: int | None = ...,
         max_message_bytes: int | None = ...,
+        max_calls_per_connection: int | None = ...,
     ) -> None: ...
 
 class Seen(Message):
@@ -450,6 +480,13 @@ class Value(Message):
         version: int | None = ...,
         modified_millis: int | None = ...,
         ttl_millis: int | None = ...,
+    ) -> None: ...
+
+class OptionalValue(Message):
+    value: Value
+    def __init__(
+        self,
+        value: Value | None = ...,
     ) -> None: ...
 
 class KeyRange(Message):
@@ -540,13 +577,6 @@ class TxnWrite(Message):
         delete: bytes | None = ...,
         increment: TxnIncrement | None = ...,
         clear: KeyRange | None = ...,
-    ) -> None: ...
-
-class OptionalValue(Message):
-    value: Value
-    def __init__(
-        self,
-        value: Value | None = ...,
     ) -> None: ...
 
 class PipelineOperation(Message):
