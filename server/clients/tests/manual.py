@@ -5,9 +5,11 @@ import http.client
 import re
 import shutil
 import threading
-from concurrent.futures import ThreadPoolExecutor
+import time
+from concurrent.futures import Future, ThreadPoolExecutor
 from pathlib import Path
 
+import nodes
 from nodes import PATIENCE_SECONDS, wait_until
 from programs import Program
 
@@ -32,18 +34,47 @@ def samples(stage):
 
 
 def web_applications(stage):
-    """All applications share sessions, settings and counters, and lose their node under load."""
-    stage.store.put("settings/limit", "1000000")
+    """The applications lose their node under load."""
     stage.lead_on_first_node()
+    serve_through(stage, stage.environment, lambda await_visits: stage.kill_first_node())
+
+
+def web_applications_through_all_faults(stage):
+    """Behind the balancer, one node after the other is killed, cut off, and restarted."""
+
+    def cut_off(node):
+        stage.faults.enter_context(nodes.cut_off(node, stage.cluster))
+
+    def faults(await_visits):
+        for fault in (nodes.Node.kill, cut_off, nodes.Node.stop):
+            for node in stage.cluster:
+                fault(node)
+                stage.balancer.await_health(node, False)
+                began = time.monotonic()
+                await_visits()
+                seconds = time.monotonic() - began
+                print(f"{fault.__name__} {node.folder.name}: all visitors go on in {seconds:.1f} s")
+                stage.faults.close()
+                stage.await_health()
+
+    stage.await_health()
+    serve_through(stage, stage.environment | {"CAIRN_ENDPOINTS": stage.balancer.address}, faults)
+
+
+def serve_through(stage, environment, faults):
+    """All applications share sessions, settings and counters. No request may fail."""
+    stage.store.put("settings/limit", "1000000")
     with contextlib.ExitStack() as stack:
         ports = []
         for installation in stage.installations:
-            shutil.copy(ROOT / f"docs/examples/web/app{installation.suffix}", installation.folder)
-            program = stack.enter_context(Program(installation, "app", ["0"], stage.environment))
+            app = f"app{installation.suffix}"
+            if not (installation.folder / app).exists():  # a bundle brings its own
+                shutil.copy(ROOT / "docs/examples/web" / app, installation.folder)
+            program = stack.enter_context(Program(installation, "app", ["0"], environment))
             ports.append(int(program.line().split()[-1]))
         assert {request(port, "GET", "/", "unknown")[0] for port in ports} == {401}
         session = request(ports[0], "POST", "/login/ada")[1]
-        counts = visit_while(stage.kill_first_node, ports, session)
+        counts = visit_while(faults, ports, session)
         assert sorted(counts) == list(range(1, len(counts) + 1))
         stage.store.put("settings/limit", "0")
         wait_until(
@@ -52,31 +83,35 @@ def web_applications(stage):
         )
 
 
-def visit_while(fault, ports, session):
-    counts = []
+def visit_while(faults, ports, session):
+    counts = [[] for _ in ports * 4]
     stop = threading.Event()
 
-    def visit(port):
+    def visit(port, own):
         while not stop.is_set():
             status, text = request(port, "GET", "/", session)
             assert status == 200, (status, text)
-            counts.append(int(text.split()[-1]))
+            own.append(int(text.split()[-1]))
 
     def await_visits():
-        goal = len(counts) + 100
-        wait_until(lambda: len(counts) > goal or any(it.done() for it in visitors), "visits")
+        """Every visitor must get on, so that none can wait for the end of a fault."""
+        goals = [(own, len(own) + 7) for own in counts]
+        wait_until(
+            lambda: all(len(own) >= goal for own, goal in goals) or any(map(Future.done, visitors)),
+            "visits",
+        )
 
-    with ThreadPoolExecutor(4 * len(ports)) as pool:
-        visitors = [pool.submit(visit, port) for port in ports * 4]
+    with ThreadPoolExecutor(len(counts)) as pool:
+        visitors = [pool.submit(visit, *pair) for pair in zip(ports * 4, counts, strict=True)]
         try:
             await_visits()
-            fault()
+            faults(await_visits)
             await_visits()
         finally:
             stop.set()
     for visitor in visitors:
         visitor.result()
-    return counts
+    return [count for own in counts for count in own]
 
 
 def request(port, method, path, session=""):

@@ -1,12 +1,15 @@
 """Real nodes for the scenarios, as processes of the distribution."""
 
+import contextlib
 import hashlib
+import itertools
 import os
 import random
 import re
 import socket
 import subprocess
 import time
+import urllib.request
 from pathlib import Path
 
 PATIENCE_SECONDS = 150
@@ -16,6 +19,7 @@ ENVIRONMENT = {
     if not name.startswith(("CAIRN_", "PYTHONPATH"))
 }
 JAVA = {"CAIRN_CDS": "use", "CAIRN_JAVA_OPTS": "-XX:TieredStopAtLevel=1 -Xmx512m"}
+_GROUPS = itertools.count(random.randrange(50_000, 60_000))
 
 
 def wait_until(condition, what):
@@ -23,6 +27,11 @@ def wait_until(condition, what):
     while not condition():
         assert time.monotonic() < deadline, f"waited in vain for {what}"
         time.sleep(0.05)
+
+
+def own_host():
+    """Returns a loopback address whose ports no outgoing connection takes."""
+    return f"127.{random.randint(80, 250)}.{random.randint(1, 250)}.{random.randint(1, 250)}"
 
 
 def free_ports(host, count):
@@ -38,10 +47,9 @@ class Node:
         self.cairn = cairn
         self.folder = Path(folder)
         self.folder.mkdir()
-        # On an address of its own, no outgoing connection takes its ports while it is down.
-        self.host = (
-            f"127.{random.randint(80, 250)}.{random.randint(1, 250)}.{random.randint(1, 250)}"
-        )
+        self.host = own_host()
+        # All connections come from 127.0.0.1, so the firewall tells the nodes by their groups.
+        self.group = next(_GROUPS) if os.geteuid() == 0 else None
         self.port, self.peer_port, self.metadata_port = free_ports(self.host, 3)
         self.flags = list(flags)
         self.process = None
@@ -56,13 +64,18 @@ class Node:
             "start",
             "--data-dir=data",
             f"--listen={self.address}",
-            "--metrics-listen=off",
+            f"--metrics-listen={f'{self.host}:7480' if self.port else 'off'}",
         ]
         command += ["--log.segment-size=32MiB", "--log.disk-reserve=128MiB"]
         command += ["--limits.max-unapplied=32MiB", *self.flags]
         with open(self.folder / "out", "w") as out, open(self.folder / "log", "a") as log:
             self.process = subprocess.Popen(
-                command, cwd=self.folder, env=ENVIRONMENT | JAVA, stdout=out, stderr=log
+                command,
+                cwd=self.folder,
+                env=ENVIRONMENT | JAVA,
+                stdout=out,
+                stderr=log,
+                group=self.group,
             )
 
     def wait(self):
@@ -70,6 +83,17 @@ class Node:
         wait_until(lambda: "\n" in out.read_text() or self.process.poll() is not None, "a node")
         assert self.process.poll() is None, (self.folder / "log").read_text()
         self.port = self.port or int(re.search(r"127\.0\.0\.1:(\d+)", out.read_text())[1])
+
+    def is_ready(self):
+        """Returns True if the next node may be taken down."""
+        direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        with contextlib.suppress(OSError), direct.open(f"http://{self.host}:7480/readyz?strict"):
+            return True
+        return False
+
+    def stop(self):
+        self.process.terminate()
+        self.process.wait(PATIENCE_SECONDS)
 
     def kill(self):
         if self.process:
@@ -96,6 +120,25 @@ class Node:
             if process.returncode == 0:
                 return
             assert time.monotonic() < deadline, output
+
+
+@contextlib.contextmanager
+def cut_off(node, cluster):
+    """Drops all packets between a node and its peers, but not those of clients. Needs root."""
+    assert node.group, "only root can cut off a node"
+    table = f"table ip cairn_clients_{node.group}"
+    rules = "".join(
+        f"meta skgid {source.group} ip daddr {target.host} drop;"
+        for peer in cluster
+        if peer is not node
+        for source, target in ((node, peer), (peer, node))
+    )
+    chain = f"chain out {{ type filter hook output priority 0; {rules} }};"
+    subprocess.run(["nft", f"{table} {{ {chain} }}"], check=True)
+    try:
+        yield
+    finally:
+        subprocess.run(["nft", f"delete {table}"], check=True)
 
 
 def cluster(cairn, folder, *flags):

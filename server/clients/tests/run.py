@@ -1,6 +1,6 @@
 """Runs one list of scenarios with both clients, against real nodes. `.ci/clients` calls it.
 
-    run.py CAIRN FOLDER=INTERPRETER... [SCENARIO...]
+    run.py CAIRN FOLDER=INTERPRETER... [SCENARIO... | all]
 
 Each language implements every scenario, as a program that must exit by itself. All installations
 run a scenario at the same time, each with its own prefix. To cause a fault, a program prints the
@@ -19,6 +19,7 @@ import cairn_client
 
 import manual
 import nodes
+from balancer import Balancer
 from overloaded import OverloadedNode
 from programs import Installation, Program
 from proxy import LossyProxy
@@ -50,7 +51,13 @@ SCENARIOS = [
     "killed_leader",
     "web_applications",
 ]
-OF_THE_MANUAL = {"samples": manual.samples, "web_applications": manual.web_applications}
+# These run only if they are named, or with "all". They need root.
+LONG_SCENARIOS = ["cut_off_behind_balancer", "web_applications_through_all_faults"]
+OF_THE_MANUAL = {
+    "samples": manual.samples,
+    "web_applications": manual.web_applications,
+    "web_applications_through_all_faults": manual.web_applications_through_all_faults,
+}
 
 
 class Stage:
@@ -73,11 +80,14 @@ class Stage:
             node.start()
         for node in [*self.cluster, secured]:
             node.wait()
+        self.balancer = Balancer(self.cluster, folder, stack)
+        self.faults = stack.enter_context(contextlib.ExitStack())  # undone after each scenario
         closed_port = stack.enter_context(socket.socket())
         closed_port.bind(("127.0.0.1", 0))
         addresses = [node.address for node in self.cluster]
         self.environment = {
             "CAIRN_ENDPOINTS": ",".join(addresses),
+            "BALANCER": self.balancer.address,
             "SECURED_NODE": secured.address,
             "UNCERTIFIED_ADDRESS": LossyProxy(secured, self.first.host).address,
             "CREDENTIALS": f"{secured.folder}/",
@@ -105,7 +115,7 @@ class Stage:
                 answer = getattr(self, asked.pop())()
                 for program in self.programs:
                     program.answer(answer)
-        self.first.process.send_signal(signal.SIGCONT)  # the programs had to exit without it
+        self.faults.close()  # the programs had to exit without that
 
     def meet(self):
         return len(self.programs)
@@ -122,6 +132,27 @@ class Stage:
 
     def pause_first_node(self):
         self.first.process.send_signal(signal.SIGSTOP)
+        self.faults.callback(self.first.process.send_signal, signal.SIGCONT)
+
+    def balance_to_first_node(self):
+        self.lead_on_first_node()
+        self.await_health()
+        self.balancer.send_only_to([self.first])
+
+    def cut_off_first_node(self):
+        """Returns when the balancer sends new connections only to the other nodes."""
+        self.balancer.send_only_to(self.cluster)
+        self.faults.enter_context(nodes.cut_off(self.first, self.cluster))
+        self.balancer.await_health(self.first, False)
+
+    def await_health(self):
+        """Starts the nodes that are down, and waits until any node may fail again."""
+        for node in self.cluster:
+            if node.process.poll() is not None:
+                node.start()
+        for node in self.cluster:
+            nodes.wait_until(node.is_ready, "a ready node")
+            self.balancer.await_health(node, True)
 
     def split_counters(self):
         self.second.insist("cluster", "split", "counters/2")
@@ -153,7 +184,8 @@ def main():
     installations = [Installation(Path(folder), interpreter) for folder, interpreter in pairs]
     with contextlib.ExitStack() as stack:
         stage = Stage(cairn, installations, stack)
-        for scenario in [word for word in words if "=" not in word] or SCENARIOS:
+        named = [word for word in words if "=" not in word]
+        for scenario in SCENARIOS + LONG_SCENARIOS if named == ["all"] else named or SCENARIOS:
             began = time.monotonic()
             try:
                 stage.play(scenario)

@@ -378,6 +378,15 @@ def hung_node():
         assert late.increment(A) == 1
 
 
+def cut_off_behind_balancer():
+    ask("balance_to_first_node")
+    with connect(os.environ["BALANCER"]) as busy, connect(os.environ["BALANCER"]) as idle:
+        watch = idle.watch(A)
+        count_through(busy, "cut_off_first_node")
+        busy.put(A, "1")
+        assert next(watch).value == "1"
+
+
 def killed_leader():
     letters = "abcdefghijklmnopqrstuvwx"
     fill(letters, bytes(300_000))
