@@ -1,34 +1,42 @@
-"""A web application with sessions, a rate limit and watched settings. See docs/use/python.md.
+"""A WSGI application with sessions, a rate limit and watched settings. See docs/use/python.md.
 
-python app.py 8080
+gunicorn --preload --workers 2 --threads 8 --bind localhost:8080 app    # or: python app.py 8080
 curl -H "X-Session: $(curl -s -X POST localhost:8080/login/ada)" localhost:8080
 cairn put settings/limit 3
 """
 
 import secrets
+import socketserver
 import sys
 import threading
 import time
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from collections.abc import Callable
+from http import HTTPStatus
+from typing import Any
+from wsgiref.simple_server import WSGIRequestHandler, WSGIServer, make_server
 
-from cairn_client import CairnError, connect
-
-store = connect(timeout=60)
-settings: dict[str, str] = {}
+from cairn_client import CairnError, Client, connect
 
 
-def load_settings() -> None:
-    global settings
-    settings = {entry.key: entry.value for entry in store.scan("settings/")}
+def read_settings(client: Client[str]) -> dict[str, str]:
+    return {entry.key: entry.value for entry in client.scan("settings/")}
+
+
+with connect(timeout=60) as at_start:  # closed before the server forks its workers
+    settings = read_settings(at_start)
+
+store = connect(timeout=60)  # each worker connects with its first call
+following = threading.Lock()
 
 
 def follow_settings() -> None:
+    global settings
     while True:
         try:
             with store.watch("settings/") as watch:
-                load_settings()  # after the watch has begun, so that no change is missed
+                settings = read_settings(store)  # after the watch has begun, to miss no change
                 for _ in watch:
-                    load_settings()
+                    settings = read_settings(store)
         except CairnError as error:
             print(f"The settings may be stale: {error}", file=sys.stderr)
             time.sleep(1)
@@ -48,26 +56,29 @@ def respond(method: str, path: str, session: str) -> tuple[int, str]:
     return 200, f"Hello {user}, this is visit {store.increment(f'visits/{user}')}"
 
 
-class Handler(BaseHTTPRequestHandler):
-    def do_GET(self) -> None:
-        try:
-            status, text = respond(self.command, self.path, self.headers.get("X-Session", ""))
-        except CairnError as error:
-            status, text = 503, error.reason
-        self.send_response_only(status)
-        self.send_header("Content-Type", "text/plain")
-        self.end_headers()
-        self.wfile.write(f"{text}\n".encode())
-
-    do_POST = do_GET
+def application(request: dict[str, Any], start_response: Callable[..., Any]) -> list[bytes]:
+    if following.acquire(blocking=False):  # once in each worker, because a fork copies no threads
+        threading.Thread(target=follow_settings, daemon=True).start()
+    try:
+        session = request.get("HTTP_X_SESSION", "")
+        status, text = respond(request["REQUEST_METHOD"], request["PATH_INFO"], session)
+    except CairnError as error:
+        status, text = 503, error.reason
+    start_response(f"{status} {HTTPStatus(status).phrase}", [("Content-Type", "text/plain")])
+    return [f"{text}\n".encode()]
 
 
-class Server(ThreadingHTTPServer):
+class Server(socketserver.ThreadingMixIn, WSGIServer):
+    daemon_threads = True
     request_queue_size = 128  # the default of 5 resets connections in a burst
 
 
-load_settings()
-threading.Thread(target=follow_settings, daemon=True).start()
-server = Server(("127.0.0.1", int(sys.argv[1])), Handler)
-print("Listening on port", server.server_port)
-server.serve_forever()
+class QuietHandler(WSGIRequestHandler):
+    def log_message(self, *message: Any) -> None:
+        pass
+
+
+if __name__ == "__main__":
+    server = make_server("127.0.0.1", int(sys.argv[1]), application, Server, QuietHandler)
+    print("Listening on port", server.server_port)
+    server.serve_forever()

@@ -9,7 +9,7 @@ from datetime import timedelta
 from pathlib import Path
 from unittest import mock
 
-from cairn_client import CairnError
+from cairn_client import CairnError, PutAllError
 from support import (
     ENDPOINTS,
     FILES,
@@ -130,6 +130,35 @@ def bad_arguments():
     assert store.get(A) == "1"
 
 
+def many_keys():
+    entries = {f"{P}{letter}{number}": str(number) for letter in "az" for number in range(1100)}
+    store.put_all(entries, ttl=3600)
+    for level in ("strong", "session"):
+        assert store.multi_get([*entries, B], level=level) == [*entries.values(), None]
+    assert store.get_entry(Z + "7").ttl and store.multi_get([]) == []
+    store.put_all([(A, "1"), (Z, "2"), (A, "3")], level="eventual")
+    until(lambda: store.binary.multi_get([A, Z, A]) == [b"3", b"2", b"3"])
+    large = {f"{B}{number}": "x" * 900_000 for number in range(5)}  # more than one response
+    store.put_all(large)
+    assert store.multi_get(large) == list(large.values())
+    try:
+        store.put_all([(A, "4"), ("", "empty"), (B, bytes(2 << 20)), (Z, "5")])
+        raise AssertionError("no error")
+    except PutAllError as error:
+        reasons = {position: each.reason for position, each in error.failures.items()}
+        assert reasons == {1: "KEY_EMPTY", 2: "VALUE_TOO_LARGE"} and error.entries_read == 4
+    fails(TypeError, lambda: store.multi_get(A))
+
+    def work(tx):
+        tx.increment(A)
+        tx.put(B, "own")
+        found = tx.multi_get([A, B, Z])
+        store.put(Z, "6", if_value="5")  # a conflict
+        return found
+
+    assert store.transact(work) == ["5", "own", "6"]
+
+
 def conditions():
     assert store.put(A, "1", if_present=True) is None
     version = store.put(A, "", if_absent=True)
@@ -224,6 +253,12 @@ def transaction_scans():
     assert scan_beside("z", limit=9) == "cnxz"
     assert scan_beside("o", limit=1, reverse=True) == "x"
     assert scan_beside("z", limit=1, reverse=True) == "z"
+
+    longest = A.ljust(64 << 10, "x")
+    store.put(longest, "1")
+    assert store.get(longest, level="session") == "1"
+    # A node accepts only 16 ranges.
+    assert store.transact(lambda tx: [tx.scan(P, limit=1) for _ in range(17)])[0][0][0] == longest
 
 
 def contention():

@@ -7,6 +7,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 import cairn_client
+import interfaces
 
 PATIENCE = 100
 P = os.environ["PREFIX"]  # a new shard starts at P + "m"
@@ -16,7 +17,7 @@ OPS = {"tls_certificate": FILES + "ops.crt", "tls_key": FILES + "ops.key"}
 
 
 def connect(endpoints=None, **options):
-    return cairn_client.connect(endpoints, **{"timeout": PATIENCE} | options)
+    return interfaces.connect(endpoints, **{"timeout": PATIENCE} | options)
 
 
 def secured(**options):

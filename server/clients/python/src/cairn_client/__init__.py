@@ -1,9 +1,21 @@
-"""The Python client of Cairn, a durable, replicated key-value store. Start with `connect`."""
+"""The Python client of Cairn, a durable, replicated key-value store. Start with `connect`.
 
-from ._client import Client, Entry, connect
-from ._errors import CairnError
-from ._lock import Lock
-from ._transaction import Transaction
-from ._watch import Change, Watch
+`cairn_client.aio` has the same calls for asyncio.
+"""
 
-__all__ = ["CairnError", "Change", "Client", "Entry", "Lock", "Transaction", "Watch", "connect"]
+from ._blocking import Client, Lock, Transaction, Watch, connect
+from ._client import Entry
+from ._errors import CairnError, PutAllError
+from ._watch import Change
+
+__all__ = [
+    "CairnError",
+    "Change",
+    "Client",
+    "Entry",
+    "Lock",
+    "PutAllError",
+    "Transaction",
+    "Watch",
+    "connect",
+]

@@ -2,6 +2,7 @@
 
 import enum
 import math
+from collections.abc import Iterable
 from datetime import timedelta
 from typing import Final, Literal, TypeVar
 
@@ -37,6 +38,19 @@ def encode(data: Data, name: str) -> bytes:
     if isinstance(data, bytes | bytearray | memoryview):
         return bytes(data)
     raise TypeError(f"{name} must be str or bytes, not {type(data).__name__}")
+
+
+def encode_keys(keys: Iterable[Data]) -> list[bytes]:
+    if isinstance(keys, Data):
+        raise TypeError("keys must be a collection of keys, not one key")
+    return [encode(key, "key") for key in keys]
+
+
+def encode_pair(pair: tuple[Data, Data]) -> tuple[bytes, bytes]:
+    if isinstance(pair, Data):  # two characters would unpack
+        raise TypeError("entries must be a mapping or (key, value) pairs")
+    key, value = pair
+    return encode(key, "key"), encode(value, "value")
 
 
 def as_text(data: bytes, errors: str = "strict") -> str:

@@ -1,5 +1,6 @@
 """The retry policy."""
 
+import math
 import random
 from time import monotonic
 
@@ -9,6 +10,8 @@ from ._errors import CairnError, client_closed
 from ._nodes import Nodes
 
 _FIRST_ATTEMPT_SECONDS = 2.0
+_LEAST_ATTEMPT_SECONDS = 0.25  # a healthy node may need this long
+_SHUN_SECONDS = 3.0
 _TRY_SAME_NODE = {"OVERLOADED", "STORE_BUSY", "TRANSACTION_PENDING", "SEEN_OFFSET_TOO_OLD"}
 _TRY_NEXT_NODE = {
     "UNREACHABLE",
@@ -32,7 +35,9 @@ class Attempts:
     maybe_applied = False
     _connection: Connection | None = None
     _cause: CairnError | None = None
-    _sent_at = 0.0
+    _silent: Connection | None = None  # has not answered the last attempt
+    _shun_until = 0.0
+    _resume_at = 0.0
     _failures = 0
     _refusals = 0
     _was_overloaded = False
@@ -42,16 +47,23 @@ class Attempts:
         self._budget = budget
         self._deadline = monotonic() + timeout
         # The time for the next attempt. It starts short, so that a hung node cannot use it all.
-        self.timeout = min(_FIRST_ATTEMPT_SECONDS, timeout / 3)
+        self.timeout = _first_attempt(timeout)
         if budget and budget.is_spent():  # the node is busy, and would do a retry's work twice
-            self.timeout = timeout * 2 / 3  # the rest is for a failover
+            self.timeout = max(self.timeout, timeout * 2 / 3)  # the rest is for a failover
 
-    def connect(self) -> Connection:
-        self._connection = self._nodes.current(self.timeout)
-        self._sent_at = monotonic()
+    async def connect(self, *, for_stream: bool = False, until: float = math.inf) -> Connection:
+        """Pauses after a failure, and returns the connection for the next attempt."""
         if self._failures:
-            self.timeout = min(self.timeout, self.left())
-        return self._connection
+            await self._nodes.pause(min(self._resume_at, until) - monotonic())
+            if until <= self._resume_at:
+                raise CairnError("DEADLINE_EXCEEDED", "The next attempt is not due yet.")
+        connection = self._nodes.ready(for_stream)
+        if connection is None or connection is self._silent:
+            until = min(until, monotonic() + self.timeout, self._deadline)
+            connection = await self._nodes.find(for_stream, until, self._silent, self._shun_until)
+        self._connection = connection
+        self.timeout = min(max(self.timeout, 3 * connection.round_trip), self.left())
+        return connection
 
     def left(self) -> float:
         return max(0.001, self._deadline - monotonic())
@@ -59,18 +71,22 @@ class Attempts:
     def on_progress(self, timeout: float) -> None:
         """Restarts the deadline, after a stream has delivered something."""
         self._deadline = monotonic() + timeout
-        self.timeout = max(self.timeout, min(_FIRST_ATTEMPT_SECONDS, timeout / 3))
+        self.timeout = max(min(self.timeout, timeout), _first_attempt(timeout))
         self._failures = self._refusals = 0
         self._cause = None
 
     def on_failure(self, error: CairnError, *, repeatable: bool = True) -> None:
-        """Pauses before the next attempt, or raises the error of the whole call."""
-        if self._nodes.closed.is_set():
+        """Prepares the next attempt, or raises the error of the whole call."""
+        if self._nodes.is_closed:
             raise self._final(client_closed()) from None
         if error.reason not in TRANSIENT and error.reason not in _TRY_EACH_NODE:
             raise self._final(error) from None
         if self._connection and error.reason not in _TRY_SAME_NODE:
-            self._nodes.leave(self._connection, self._sent_at)
+            if error.reason in _TRY_EACH_NODE:
+                self._connection.is_broken = True
+            self._nodes.leave(self._connection)
+            self._silent = self._connection if error.reason == "DEADLINE_EXCEEDED" else None
+            self._shun_until = monotonic() + min(_SHUN_SECONDS, self.left() / 3)
         self._connection = None
         self._failures += 1
         if error.reason in _TRY_EACH_NODE or self._is_wrong_certificate(error):
@@ -88,7 +104,7 @@ class Attempts:
         pause = min(0.5, 0.01 * 2 ** min(self._failures, 6)) * random.uniform(0.5, 1)
         if pause >= self.left():
             raise self._final(self._cause or error) from None
-        self._nodes.closed.wait(pause)
+        self._resume_at = monotonic() + pause
         self.timeout = min(self.timeout, self.left())
 
     @staticmethod
@@ -104,3 +120,7 @@ class Attempts:
         return CairnError(
             error.reason, error.message, "UNKNOWN" if self.maybe_applied else "NOT_APPLIED"
         )
+
+
+def _first_attempt(timeout: float) -> float:
+    return min(_FIRST_ATTEMPT_SECONDS, max(timeout / 3, _LEAST_ATTEMPT_SECONDS), timeout)

@@ -1,11 +1,12 @@
 """Sends concurrent small requests in one Pipeline call, which costs less than a call for each."""
 
-import queue
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Awaitable, Callable
+from time import monotonic
 
 from . import _wire as wire
 from ._errors import CairnError
+from ._runtime import Mailbox, Runtime
 
 # The field of an operation and of its answer, by type of response.
 FIELDS: dict[type, str] = {
@@ -24,71 +25,87 @@ _LINGER_SHARE = 0.1
 _GRACE_SECONDS = 0.1
 _MAX_MILLIS = 2**31 - 1
 
-Send = Callable[[wire.PipelineRequest, float], Iterator[wire.PipelineResponse]]
+Send = Callable[
+    [wire.PipelineRequest, float, Callable[[wire.PipelineAnswer], None]], Awaitable[None]
+]
+Inbox = Mailbox[wire.PipelineAnswer | CairnError]
 
 
-class Batch:
-    """Collects requests while the previous batch is in flight, but only briefly.
+class _Batch:
+    def __init__(self, runtime: Runtime) -> None:
+        self.request = wire.PipelineRequest()
+        self.room = _FULL_BYTES
+        self.timeout = 0.0
+        self.waiting: dict[int, Inbox] = {}
+        self.done: Mailbox[bool] = runtime.mailbox()
+
+
+class Batches:
+    """Collects requests while the previous batch is in flight, but only briefly. Thread-safe.
 
     At a slow node it collects for a tenth of the node's latency. Otherwise most requests would
     travel alone, and a batch of one costs more than a call.
     """
 
-    def __init__(self, send: Send, latency: float, previous_done: threading.Event) -> None:
-        self.done = threading.Event()
-        self._previous_done = previous_done
+    def __init__(self, runtime: Runtime, send: Send) -> None:
+        self._runtime = runtime
         self._send = send
-        self._latency = latency
-        self._timeout = 0.0
-        self._mutex = threading.Lock()
-        self._request = wire.PipelineRequest()
-        self._room = _FULL_BYTES
-        self._waiting: dict[int, queue.SimpleQueue[wire.PipelineAnswer | CairnError]] = {}
+        self._latency = 0.0  # of the newest successful request
+        self._mutex = threading.RLock()  # a signal handler may make a call
+        self._newest = _Batch(runtime)
+        self._newest.room = 0
+        self._newest.done.put(True)
 
-    def call(self, field: str, data: bytes, timeout: float) -> wire.PipelineAnswer | None:
-        """Waits for the answer. Returns None if the request needs another batch."""
-        inbox: queue.SimpleQueue[wire.PipelineAnswer | CairnError] = queue.SimpleQueue()
+    async def call(self, field: str, data: bytes, timeout: float) -> wire.PipelineAnswer:
+        began = monotonic()
+        inbox: Inbox = self._runtime.mailbox()
         operation = wire.PipelineOperation(timeout_millis=int(min(timeout * 1000 + 1, _MAX_MILLIS)))
         setattr(operation, field, data)
         with self._mutex:
-            if self._room <= 0:
-                return None
-            self._timeout = max(self._timeout, timeout)
-            self._room -= len(data) + _OPERATION_BYTES
-            operation.id = len(self._waiting) + 1
-            self._request.operations.append(operation)
-            self._waiting[operation.id] = inbox
-        if operation.id == 1:
+            batch = previous = self._newest
+            if batch.room <= 0:
+                batch = self._newest = _Batch(self._runtime)
+            batch.timeout = max(batch.timeout, timeout)
+            batch.room -= len(data) + _OPERATION_BYTES
+            operation.id = len(batch.waiting) + 1
+            batch.waiting[operation.id] = inbox
+            batch.request.operations.append(operation)
+        if batch is not previous:
+            sending = self._send_after(previous, batch)
             try:
-                threading.Thread(target=self._run, name="cairn-batch", daemon=True).start()
-            except RuntimeError:  # no thread can start, as while the interpreter exits
-                self._run()
-        try:
-            answer = inbox.get(timeout=timeout + self._linger(timeout) + _GRACE_SECONDS)
-        except queue.Empty:  # the others may wait longer, or an interrupt has started no thread
-            self._room = 0
-            answer = CairnError("DEADLINE_EXCEEDED", "The request got no answer.", "UNKNOWN")
+                self._runtime.spawn("batch", sending)
+            except RuntimeError:
+                await sending
+        grace = min(_GRACE_SECONDS, timeout / 10)
+        answer = await inbox.get(timeout + self._linger(timeout) + grace)
+        if answer is None:  # the others may wait longer, or an interrupt has started no thread
+            batch.room = 0
+            raise CairnError("DEADLINE_EXCEEDED", "The request got no answer.", "UNKNOWN")
         if isinstance(answer, CairnError):
             raise answer
+        if not answer.HasField("failure"):
+            self._latency = monotonic() - began
         return answer
 
     def _linger(self, timeout: float) -> float:
         return max(_LINGER_SECONDS, _LINGER_SHARE * min(self._latency, timeout))
 
-    def _run(self) -> None:
-        self._previous_done.wait(self._linger(self._timeout))
-        with self._mutex:
-            self._room = 0
+    async def _send_after(self, previous: _Batch, batch: _Batch) -> None:
         reason, message = "UNREACHABLE", "The node has not answered the request."
         try:
-            for response in self._send(self._request, self._timeout):
-                for answer in response.answers:
-                    self._waiting.pop(answer.id).put(answer)
+            try:
+                await previous.done.get(self._linger(batch.timeout))
+            finally:
+                with self._mutex:
+                    batch.room = 0
+            await self._send(
+                batch.request, batch.timeout, lambda each: batch.waiting.pop(each.id).put(each)
+            )
         except CairnError as error:
             reason, message = error.reason, error.message
         finally:
-            self.done.set()
-            for inbox in self._waiting.values():  # whatever the status of the call says
+            batch.done.put(True)
+            for inbox in batch.waiting.values():  # whatever the status of the call says
                 inbox.put(CairnError(reason, message, "UNKNOWN"))
 
 

@@ -1,21 +1,33 @@
-"""The calls that programs make."""
+"""The calls that programs make, as coroutines. `_blocking` runs them for programs with threads."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+import asyncio
+import inspect
+import math
+from collections.abc import Awaitable, Callable, Coroutine, Generator, Iterable, Mapping, Sequence
+from contextlib import AbstractAsyncContextManager
 from dataclasses import dataclass
-from typing import Generic
+from typing import Any, Generic, TypeVar
 
 from . import _arguments as arguments
+from . import _forks as forks
 from . import _wire as wire
 from ._arguments import UNSET, Data, Duration, ReadLevel, ScanLevel, T, Unset, WriteLevel, encode
-from ._calls import Calls, Chunk
-from ._lock import Lock, release_all
+from ._bulk import BulkWrite, multi_get
+from ._calls import Calls
+from ._lock import Lease, Lock, release_all
 from ._nodes import Nodes
 from ._range import Range
+from ._runtime import Runtime
+from ._scan import Chunk, Chunks, Scan
 from ._settings import Credentials, File, parse_endpoints
+from ._tasks import Tasks
 from ._transaction import Result, Transaction, transact
 from ._watch import Watch
+
+Entries = Mapping[Any, Data] | Iterable[tuple[Data, Data]]
+Resource = TypeVar("Resource", bound=AbstractAsyncContextManager[Any])
 
 
 def connect(
@@ -28,13 +40,18 @@ def connect(
     token: str | None = None,
     token_file: File | None = None,
 ) -> Client[str]:
-    """Returns a client, which opens its connection with the first call.
-
-    `endpoints` are host:port addresses, in a list or separated by commas. `timeout` limits each
-    call with its retries. The defaults come from the environment variables of the `cairn` command.
-    """
+    """Like `cairn_client.connect`. Needs no event loop, because only the first call connects."""
     credentials = Credentials(tls_ca, tls_certificate, tls_key, token, token_file)
-    nodes = Nodes(parse_endpoints(endpoints), credentials)
+    return create(endpoints, timeout, credentials, Tasks())
+
+
+def create(
+    endpoints: str | Sequence[str] | None,
+    timeout: Duration,
+    credentials: Credentials,
+    runtime: Runtime,
+) -> Client[str]:
+    nodes = Nodes(parse_endpoints(endpoints), credentials, runtime)
     return Client(Calls(nodes, arguments.seconds(timeout, "timeout")), set(), arguments.as_text)
 
 
@@ -48,48 +65,92 @@ class Entry(Generic[T]):
     ttl: float | None
 
 
-class Client(Generic[T]):
-    """A client of one cluster; get it from `connect`. Thread-safe.
+class Opening(Coroutine[Any, Any, Resource]):
+    """A coroutine that returns a lock or a watch. `async with` awaits it and closes the result."""
 
-    Keys and values may be given as text or bytes, and durations as seconds or a timedelta.
+    def __init__(self, opening: Coroutine[Any, Any, Resource]) -> None:
+        self._opening = opening
+
+    def __await__(self) -> Generator[Any, None, Resource]:
+        return self._opening.__await__()
+
+    def send(self, value: Any) -> Any:
+        return self._opening.send(value)
+
+    def throw(self, *exception: Any) -> Any:
+        return self._opening.throw(*exception)
+
+    def close(self) -> None:
+        self._opening.close()
+
+    async def __aenter__(self) -> Resource:
+        self._resource = await self._opening
+        return self._resource
+
+    async def __aexit__(self, *exception: Any) -> None:
+        await self._resource.__aexit__(*exception)
+
+
+class Client(Generic[T]):
+    """A client of one cluster, for the tasks of one event loop; get it from `connect`.
+
+    The calls are those of `cairn_client.Client`. A write that is cancelled may still be applied.
     """
 
-    def __init__(self, calls: Calls, open_locks: set[Lock], decode: Callable[..., T]) -> None:
+    def __init__(self, calls: Calls, open_leases: set[Lease], decode: Callable[..., T]) -> None:
         self._calls = calls
-        self._open_locks = open_locks
+        self._open_leases = open_leases
         self._decode: Callable[..., T] = decode
 
     @property
     def binary(self) -> Client[bytes]:
         """A view of this client that returns keys and values as bytes."""
-        return Client(self._calls, self._open_locks, arguments.as_bytes)
+        return Client(self._calls, self._open_leases, arguments.as_bytes)
 
-    def get(self, key: Data, *, level: ReadLevel = "strong") -> T | None:
+    async def get(
+        self, key: Data, *, level: ReadLevel = "strong", timeout: Duration | None = None
+    ) -> T | None:
         """Returns the key's value, or None if the key does not exist."""
-        value = self._get(key, level)
+        value = await self._get(key, level, timeout)
         return None if value is None else self._decode(value.data)
 
-    def get_entry(self, key: Data, *, level: ReadLevel = "strong") -> Entry[T] | None:
+    async def get_entry(
+        self, key: Data, *, level: ReadLevel = "strong", timeout: Duration | None = None
+    ) -> Entry[T] | None:
         """Like `get`, but with the version and the time to live."""
-        value = self._get(key, level)
+        value = await self._get(key, level, timeout)
         return None if value is None else self._entry(encode(key, "key"), value)
 
-    def _get(self, key: Data, level: ReadLevel) -> wire.Value | None:
+    async def _get(
+        self, key: Data, level: ReadLevel, timeout: Duration | None
+    ) -> wire.Value | None:
         consistency = arguments.consistency(level, arguments.READ_LEVELS)
         request = wire.GetRequest(key=encode(key, "key"), consistency=consistency)
-        answer = self._calls.read(request, wire.GetResponse)
+        answer = await self._calls.read(request, wire.GetResponse, self._calls.seconds(timeout))
         return answer.value if answer.HasField("value") else None
 
     def _entry(self, key: bytes, value: wire.Value) -> Entry[T]:
         ttl = value.ttl_millis / 1000 or None
         return Entry(self._decode(key), self._decode(value.data), value.version, ttl)
 
-    def exists(self, key: Data, *, level: ReadLevel = "strong") -> bool:
+    async def multi_get(
+        self, keys: Iterable[Data], *, level: ReadLevel = "strong", timeout: Duration | None = None
+    ) -> list[T | None]:
+        """Returns the keys' values in their order, with None for a key that does not exist."""
+        consistency = arguments.consistency(level, arguments.READ_LEVELS)
+        raw, limit = arguments.encode_keys(keys), self._calls.limit(timeout)
+        values = await multi_get(self._calls, raw, consistency, limit)
+        return [None if value is None else self._decode(value.data) for value in values]
+
+    async def exists(
+        self, key: Data, *, level: ReadLevel = "strong", timeout: Duration | None = None
+    ) -> bool:
         consistency = arguments.consistency(level, arguments.READ_LEVELS)
         request = wire.ExistsRequest(key=encode(key, "key"), consistency=consistency)
-        return self._calls.read(request, wire.ExistsResponse).exists
+        seconds = self._calls.seconds(timeout)
+        return (await self._calls.read(request, wire.ExistsResponse, seconds)).exists
 
-    def put(
+    async def put(
         self,
         key: Data,
         value: Data,
@@ -101,6 +162,7 @@ class Client(Generic[T]):
         if_version: int | Unset = UNSET,
         if_value: Data | Unset = UNSET,
         level: WriteLevel = "strong",
+        timeout: Duration | None = None,
     ) -> int | None:
         """Returns the key's new version, or None if the condition did not hold.
 
@@ -114,10 +176,29 @@ class Client(Generic[T]):
             ttl_millis=arguments.ttl_millis(ttl),
             keep_expiry=keep_expiry,
         )
-        answer = self._calls.write(request, wire.PutResponse)
+        answer = await self._calls.write(request, wire.PutResponse, self._calls.seconds(timeout))
         return None if answer.not_met else answer.version
 
-    def delete(
+    async def put_all(
+        self,
+        entries: Entries,
+        *,
+        ttl: Duration | None = None,
+        keep_expiry: bool = False,
+        level: WriteLevel = "strong",
+        timeout: Duration | None = None,
+    ) -> None:
+        """Writes a mapping or (key, value) pairs, but not atomically. Fails with a PutAllError."""
+        options = wire.PutRequest(
+            consistency=arguments.consistency(level, arguments.WRITE_LEVELS),
+            ttl_millis=arguments.ttl_millis(ttl),
+            keep_expiry=keep_expiry,
+        )
+        pairs = entries.items() if isinstance(entries, Mapping) else entries
+        writer = BulkWrite(self._calls, options, self._calls.limit(timeout))
+        await writer.put_all(map(arguments.encode_pair, pairs))
+
+    async def delete(
         self,
         key: Data,
         *,
@@ -125,6 +206,7 @@ class Client(Generic[T]):
         if_version: int | Unset = UNSET,
         if_value: Data | Unset = UNSET,
         level: WriteLevel = "strong",
+        timeout: Duration | None = None,
     ) -> bool:
         """Returns False if the condition did not hold. Use `if_present` to learn if it existed."""
         request = wire.DeleteRequest(
@@ -132,40 +214,59 @@ class Client(Generic[T]):
             consistency=arguments.consistency(level, arguments.WRITE_LEVELS),
             condition=arguments.condition(if_version, if_value, if_present),
         )
-        return not self._calls.write(request, wire.DeleteResponse).not_met
+        seconds = self._calls.seconds(timeout)
+        return not (await self._calls.write(request, wire.DeleteResponse, seconds)).not_met
 
-    def increment(self, key: Data, delta: int = 1, *, ttl: Duration | None = None) -> int:
+    async def increment(
+        self,
+        key: Data,
+        delta: int = 1,
+        *,
+        ttl: Duration | None = None,
+        timeout: Duration | None = None,
+    ) -> int:
         """Adds to a counter, and returns the sum. `ttl` applies only if the key is new."""
         request = wire.IncrementRequest(
             key=encode(key, "key"),
             delta=arguments.integer(delta, "delta"),
             ttl_millis=arguments.ttl_millis(ttl),
         )
-        return self._calls.write(request, wire.IncrementResponse).value
+        seconds = self._calls.seconds(timeout)
+        return (await self._calls.write(request, wire.IncrementResponse, seconds)).value
 
-    def set_expiry(
+    async def set_expiry(
         self,
         key: Data,
         ttl: Duration,
         *,
         if_version: int | Unset = UNSET,
         if_value: Data | Unset = UNSET,
+        timeout: Duration | None = None,
     ) -> bool:
         """Lets the key expire after `ttl`. Returns False if it is absent or the condition fails."""
         millis = arguments.ttl_millis(arguments.seconds(ttl, "ttl"))
-        return self._set_expiry(key, millis, arguments.condition(if_version, if_value))
+        condition = arguments.condition(if_version, if_value)
+        return await self._set_expiry(key, millis, condition, timeout)
 
-    def remove_expiry(
-        self, key: Data, *, if_version: int | Unset = UNSET, if_value: Data | Unset = UNSET
+    async def remove_expiry(
+        self,
+        key: Data,
+        *,
+        if_version: int | Unset = UNSET,
+        if_value: Data | Unset = UNSET,
+        timeout: Duration | None = None,
     ) -> bool:
         """Makes the key permanent. Returns False if it is absent or the condition fails."""
-        return self._set_expiry(key, 0, arguments.condition(if_version, if_value))
+        return await self._set_expiry(key, 0, arguments.condition(if_version, if_value), timeout)
 
-    def _set_expiry(self, key: Data, millis: int, condition: wire.Condition | None) -> bool:
+    async def _set_expiry(
+        self, key: Data, millis: int, condition: wire.Condition | None, timeout: Duration | None
+    ) -> bool:
         request = wire.SetExpiryRequest(
             key=encode(key, "key"), ttl_millis=millis, condition=condition
         )
-        return not self._calls.write(request, wire.SetExpiryResponse).not_met
+        seconds = self._calls.seconds(timeout)
+        return not (await self._calls.write(request, wire.SetExpiryResponse, seconds)).not_met
 
     def scan(
         self,
@@ -176,10 +277,12 @@ class Client(Generic[T]):
         limit: int | None = None,
         reverse: bool = False,
         level: ScanLevel = "strong",
-    ) -> Iterator[Entry[T]]:
+        timeout: Duration | None = None,
+    ) -> Scan[Entry[T]]:
         """Streams the entries with a prefix, or from `start` up to but excluding `end`."""
-        chunks = self._scan(wire.ScanResponse, Range.of(prefix, start, end), reverse, limit, level)
-        return (self._entry(each.key, each.value) for chunk in chunks for each in chunk.entries)
+        keys = Range.of(prefix, start, end)
+        chunks = self._chunks(wire.ScanResponse, keys, reverse, limit, level, timeout)
+        return Scan(chunks, "entries", lambda each: self._entry(each.key, each.value))
 
     def keys(
         self,
@@ -190,21 +293,36 @@ class Client(Generic[T]):
         limit: int | None = None,
         reverse: bool = False,
         level: ScanLevel = "strong",
-    ) -> Iterator[T]:
+        timeout: Duration | None = None,
+    ) -> Scan[T]:
         """Like `scan`, but transfers only the keys."""
-        chunks = self._scan(wire.KeysResponse, Range.of(prefix, start, end), reverse, limit, level)
-        return (self._decode(key) for chunk in chunks for key in chunk.keys)
+        keys = Range.of(prefix, start, end)
+        chunks = self._chunks(wire.KeysResponse, keys, reverse, limit, level, timeout)
+        return Scan(chunks, "keys", self._decode)
 
-    def _scan(
-        self, response: type[Chunk], keys: Range, reverse: bool, limit: int | None, level: ScanLevel
-    ) -> Iterator[Chunk]:
+    def _chunks(
+        self,
+        response: type[Chunk],
+        keys: Range,
+        reverse: bool,
+        limit: int | None,
+        level: ScanLevel,
+        timeout: Duration | None,
+    ) -> Chunks[Chunk]:
         if limit is not None:
             arguments.integer(limit, "limit", 0)
         consistency = arguments.consistency(level, arguments.SCAN_LEVELS)
-        return self._calls.scan(response, keys, reverse, limit, consistency)
+        seconds = self._calls.seconds(timeout)
+        return Chunks(self._calls, response, keys, reverse, limit, consistency, lambda: seconds)
 
-    def clear(
-        self, prefix: Data = "", *, start: Data = "", end: Data = "", level: WriteLevel = "strong"
+    async def clear(
+        self,
+        prefix: Data = "",
+        *,
+        start: Data = "",
+        end: Data = "",
+        level: WriteLevel = "strong",
+        timeout: Duration | None = None,
     ) -> None:
         """Deletes the keys with a prefix, or from `start` up to but excluding `end`."""
         keys = Range.of(prefix, start, end)
@@ -212,15 +330,22 @@ class Client(Generic[T]):
         if not (prefix or (start and end)):
             raise ValueError("clear needs a prefix, or a start and an end; see also clear_all")
         if not keys.is_empty():
-            self._calls.clear(keys, consistency)
+            await self._calls.clear(keys, consistency, self._calls.limit(timeout))
 
-    def clear_all(self, *, level: WriteLevel = "strong") -> None:
+    async def clear_all(
+        self, *, level: WriteLevel = "strong", timeout: Duration | None = None
+    ) -> None:
         """Deletes every key of the cluster."""
+        consistency = arguments.consistency(level, arguments.WRITE_LEVELS)
         # Starts at the smallest valid key, because a write id needs the offset of a key.
-        self._calls.clear(Range(b"\0", b""), arguments.consistency(level, arguments.WRITE_LEVELS))
+        await self._calls.clear(Range(b"\0", b""), consistency, self._calls.limit(timeout))
 
-    def transact(
-        self, work: Callable[[Transaction[T]], Result], *, lock: Lock | None = None
+    async def transact(
+        self,
+        work: Callable[[Transaction[T]], Awaitable[Result] | Result],
+        *,
+        lock: Lock | None = None,
+        timeout: Duration | None = None,
     ) -> Result:
         """Runs `work` as a transaction, again after each conflict, and returns its result.
 
@@ -228,18 +353,33 @@ class Client(Generic[T]):
         """
         if lock is not None and not isinstance(lock, Lock):
             raise TypeError(f"lock must be a Lock, not {type(lock).__name__}")
-        guard = wire.TxnCheck(key=lock._key, condition=lock._ownership()) if lock else None
-        return transact(self._calls, self._decode, work, guard)
 
-    def lock(self, name: Data, *, ttl: Duration = 10, wait: Duration | None = None) -> Lock:
+        async def run(transaction: Transaction[T]) -> Result:
+            returned = work(transaction)
+            result: Result = await returned if inspect.isawaitable(returned) else returned
+            transaction._require_done(result, transaction)
+            return result
+
+        guard = lock._lease.guard() if lock else None
+        return await transact(self._calls, self._decode, run, guard, self._calls.limit(timeout))
+
+    def lock(
+        self, name: Data, *, ttl: Duration = 10, wait: Duration | None = None
+    ) -> Opening[Lock]:
         """Waits for a lock. Fails with LOCK_BUSY if another holder still has it after `wait`."""
-        lock = Lock(
-            self._calls, self._open_locks, encode(name, "name"), arguments.seconds(ttl, "ttl")
+
+        async def acquire() -> Lock:
+            return Lock(await self._lease(name, ttl, wait, asyncio.Event()))
+
+        return Opening(acquire())
+
+    async def _lease(self, name: Data, ttl: Duration, wait: Duration | None, lost: Any) -> Lease:
+        key, seconds = encode(name, "name"), arguments.seconds(ttl, "ttl")
+        lease = Lease(self._calls, self._open_leases, key, seconds, lost)
+        await lease.acquire(
+            math.inf if wait is None else arguments.seconds(wait, "wait", may_be_zero=True)
         )
-        lock._acquire(
-            float("inf") if wait is None else arguments.seconds(wait, "wait", may_be_zero=True)
-        )
-        return lock
+        return lease
 
     def watch(
         self,
@@ -249,7 +389,8 @@ class Client(Generic[T]):
         end: Data = "",
         snapshot: bool = False,
         cursor: bytes | None = None,
-    ) -> Watch[T]:
+        timeout: Duration | None = None,
+    ) -> Opening[Watch[T]]:
         """Returns a watch that has begun, so it misses no later change.
 
         With `snapshot` it first returns the existing entries. A `cursor` continues an earlier
@@ -260,17 +401,22 @@ class Client(Generic[T]):
             request.cursor = encode(cursor, "cursor")
         elif snapshot:
             request.snapshot = True
-        return Watch(self._calls, request, self._decode)
+        watch = Watch(self._calls, request, self._decode)
+        return Opening(watch._begin(self._calls.seconds(timeout)))
 
-    def close(self) -> None:
+    async def close(self) -> None:
         """Releases the locks, ends the watches, and fails the calls in flight."""
-        if self._calls.nodes.is_forked():
-            return  # the locks and connections are the parent's
-        release_all(self._open_locks.copy(), self._calls.timeout)
-        self._calls.nodes.close()
+        if not forks.is_forked():  # otherwise the locks and connections are the parent's
+            runtime = self._calls.nodes.runtime
+            await runtime.finish(self._close())
+            await runtime.join()
 
-    def __enter__(self) -> Client[T]:
+    async def _close(self) -> None:
+        await release_all(self._calls, self._open_leases)
+        await self._calls.nodes.close()
+
+    async def __aenter__(self) -> Client[T]:
         return self
 
-    def __exit__(self, *exception: object) -> None:
-        self.close()
+    async def __aexit__(self, *exception: object) -> None:
+        await self.close()

@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-import queue
-import sys
-import threading
-from collections.abc import Iterator
+import math
+from collections.abc import Callable
 from time import monotonic
 from typing import Any, Generic, TypeVar
 
@@ -13,8 +11,10 @@ import grpc
 from google.protobuf.message import Message
 
 from . import _wire as wire
-from ._batch import FIELDS, MAX_REQUEST_BYTES, Batch, trailers_of
+from ._arguments import EVENTUAL, SESSION
+from ._batch import FIELDS, MAX_REQUEST_BYTES, Batches, trailers_of
 from ._errors import CairnError, Outcome
+from ._runtime import Mailbox, Messages, Runtime
 from ._settings import Credentials
 
 # A call is identified by the type of its response.
@@ -28,91 +28,145 @@ _OPTIONS = (
     ("grpc.max_receive_message_length", -1),  # the nodes have the limits
 )
 _BATCH_FROM_CALLS = 8
+_CALLS_AT_PROXY = 100  # the usual limit for one HTTP/2 connection
+_SILENT_AFTER_SECONDS = 0.9
 _CODES = {code.value[0]: code.name for code in grpc.StatusCode}
 _SERVICES = {"Describe": "Cluster", "Watch": "ChangeFeed"}
 _REFUSED = {"UNAUTHENTICATED", "PERMISSION_DENIED", "UNIMPLEMENTED"}
 _BROKEN = {"UNAVAILABLE", "CANCELLED", "INTERNAL", "UNKNOWN"}
+_READS = (wire.GetResponse, wire.ExistsResponse)
+# The standard health check, whose two messages have one field each.
+_CHECK_PATH, _CHECK_SERVEZ, _NOT_SERVING = "/grpc.health.v1.Health/Check", b"\n\6servez", b"\10\2"
 
 
 class Connection:
-    """The channel to one endpoint. Thread-safe."""
+    """The channel to one node, and what is known about that node. Thread-safe."""
 
-    def __init__(self, endpoint: str, credentials: Credentials) -> None:
+    is_broken = False  # takes no new calls
+    is_suspect = False  # takes new calls until there is a better connection
+    is_serving = True  # according to the last health check
+    is_used = False  # since the last health check
+    is_closed = False
+    round_trip = 0.0
+
+    def __init__(self, endpoint: str, credentials: Credentials, runtime: Runtime) -> None:
         self.endpoint = endpoint
-        self.max_message_bytes = 4 << 20
+        self.runtime = runtime
+        self.limits = wire.Limits(max_message_bytes=4 << 20)
         self.streams: set[Stream[Any]] = set()
         self._credentials = credentials
-        self._methods: dict[type[Message], Any] = {}
         self._in_flight: list[None] = []  # a counter that needs no lock
-        self._batch = Batch(self._pipeline, 0, threading.Event())
-        self._latency = 0.0  # of the newest answer in a batch
-        if credentials.ca is None:
-            self._channel = grpc.insecure_channel(f"dns:///{endpoint}", _OPTIONS)
-        else:
-            tls = grpc.ssl_channel_credentials(
-                credentials.ca, credentials.key, credentials.certificate
-            )
-            self._channel = grpc.secure_channel(f"dns:///{endpoint}", tls, _OPTIONS)
+        self._pipelines: set[Messages] = set()
+        # Reads that any replica can answer never wait for a batch that needs a leader.
+        self._batches = {is_weak: Batches(runtime, self._pipeline) for is_weak in (False, True)}
+        self._unanswered_since = math.inf
+        tls = credentials.ca and grpc.ssl_channel_credentials(
+            credentials.ca, credentials.key, credentials.certificate
+        )
+        self._channel = runtime.channel(f"dns:///{endpoint}", tls, _OPTIONS)
 
-    def call(self, request: Message, response: type[R], timeout: float) -> R:
+    def is_idle(self) -> bool:
+        return not (self.is_used or self._in_flight or self.streams)
+
+    def is_full(self) -> bool:
+        """Returns True if more streams would leave too little room for other calls."""
+        limit = min(self.limits.max_calls_per_connection or _CALLS_AT_PROXY, _CALLS_AT_PROXY)
+        return len(self.streams) >= limit * 3 / 4
+
+    def is_silent(self) -> bool:
+        return monotonic() > self._unanswered_since + _SILENT_AFTER_SECONDS
+
+    async def check_health(self, timeout: float) -> None:
+        """A node without this check, or one that does not answer, keeps its last state."""
+        began = monotonic()
+        self._unanswered_since = min(self._unanswered_since, began)
+        try:
+            metadata = self._credentials.metadata
+            answer = await self._channel.call(_CHECK_PATH, _CHECK_SERVEZ, timeout, metadata)
+            self.is_serving = answer != _NOT_SERVING
+        except (grpc.RpcError, ValueError) as error:
+            if self.translate(error).reason == "DEADLINE_EXCEEDED":
+                self.is_suspect = True
+                return
+        self._unanswered_since = math.inf
+        self.round_trip = monotonic() - began
+        if not self.is_serving:
+            self.is_suspect = True
+
+    async def call(self, request: Message, response: type[R], timeout: float) -> R:
         data = self._serialize(request)
         self._in_flight.append(None)
         try:
             busy = len(self._in_flight) >= _BATCH_FROM_CALLS
-            if busy and response in FIELDS and len(data) <= MAX_REQUEST_BYTES:
-                return response.FromString(self._call_in_batch(FIELDS[response], data, timeout))
-            method = self._methods.get(response)
-            if method is None:
-                method = self._methods[response] = self._channel.unary_unary(_path(response))
-            return response.FromString(method(data, timeout, self._credentials.metadata))
+            if not (busy and response in FIELDS and len(data) <= MAX_REQUEST_BYTES):
+                metadata = self._credentials.metadata
+                return response.FromString(
+                    await self._channel.call(_path(response), data, timeout, metadata)
+                )
+            level = getattr(request, "consistency", None) if response in _READS else None
+            batches = self._batches[level in (EVENTUAL, SESSION)]
+            answer = await batches.call(FIELDS[response], data, timeout)
+            if answer.HasField("failure"):
+                failure = answer.failure
+                raise self._error(_CODES[failure.code], failure.message, trailers_of(failure))
+            return response.FromString(getattr(answer, FIELDS[response]))
         except (grpc.RpcError, ValueError) as error:
             raise self.translate(error) from None
         finally:
             self._in_flight.pop()
 
-    def _call_in_batch(self, field: str, data: bytes, timeout: float) -> bytes:
-        batch, began = self._batch, monotonic()
-        while (answer := batch.call(field, data, timeout)) is None:
-            batch = self._batch = Batch(self._pipeline, self._latency, batch.done)
-        if answer.HasField("failure"):
-            failure = answer.failure
-            raise self._error(_CODES[failure.code], failure.message, trailers_of(failure))
-        self._latency = monotonic() - began
-        return bytes(getattr(answer, field))
-
-    def _pipeline(
-        self, request: wire.PipelineRequest, timeout: float
-    ) -> Iterator[wire.PipelineResponse]:
+    async def _pipeline(
+        self,
+        request: wire.PipelineRequest,
+        timeout: float,
+        on_answer: Callable[[wire.PipelineAnswer], None],
+    ) -> None:
         metadata = (("cairn-forward", "on"), *(self._credentials.metadata or ()))
         try:
-            method = self._channel.unary_stream(_path(wire.PipelineResponse))
-            for data in method(request.SerializeToString(), timeout, metadata):
-                yield wire.PipelineResponse.FromString(data)
+            path = _path(wire.PipelineResponse)
+            messages = self._channel.stream(path, request.SerializeToString(), timeout, metadata)
+            self._pipelines.add(messages)
+            try:
+                while (data := await messages.next()) is not None:
+                    for answer in wire.PipelineResponse.FromString(data).answers:
+                        on_answer(answer)
+            finally:
+                self._pipelines.discard(messages)
         except (grpc.RpcError, ValueError) as error:
             raise self.translate(error) from None
 
     def stream(self, request: Message, response: type[R]) -> Stream[R]:
         data = self._serialize(request)
+        stream = Stream(self, response)
+        self.streams.add(stream)  # first, because other threads are looking for room too
         try:
-            method = self._channel.unary_stream(_path(response), None, response.FromString)
-            return Stream(self, method(data, None, self._credentials.metadata))
-        except (grpc.RpcError, ValueError) as error:
-            raise self.translate(error) from None
+            stream.start(
+                self._channel.stream(_path(response), data, None, self._credentials.metadata)
+            )
+        except BaseException as error:
+            stream.close()
+            if isinstance(error, grpc.RpcError | ValueError):
+                raise self.translate(error) from None
+            raise
+        return stream
 
     def _serialize(self, request: Message) -> bytes:
         data = request.SerializeToString()
-        if len(data) > self.max_message_bytes:  # gRPC's own refusal would not tell the outcome
+        limit = self.limits.max_message_bytes
+        if len(data) > limit:  # gRPC's own refusal would not tell the outcome
             raise CairnError(
-                "VALUE_TOO_LARGE",
-                f"The request has {len(data)} bytes; the limit is {self.max_message_bytes}.",
+                "VALUE_TOO_LARGE", f"The request has {len(data)} bytes; the limit is {limit}."
             )
         return data
 
     def translate(self, error: grpc.RpcError | ValueError) -> CairnError:
-        if isinstance(error, ValueError):  # another thread has closed the channel
+        if isinstance(error, ValueError):  # another thread has closed the channel or the stream
             return CairnError("UNREACHABLE", f"{self.endpoint}: {error}", "UNKNOWN")
-        trailers = dict(error.trailing_metadata() or ())
-        return self._error(error.code().name, error.details(), trailers)
+        code = error.code().name
+        trailers = dict(tuple(error.trailing_metadata() or ()))
+        if code == "UNAVAILABLE" and "cairn-reason" not in trailers:
+            self.is_broken = True
+        return self._error(code, error.details(), trailers)
 
     def _error(self, code: str, message: str, trailers: dict[str, Any]) -> CairnError:
         if "cairn-reason" in trailers:
@@ -127,10 +181,14 @@ class Connection:
         outcome = trailers.get("cairn-outcome", outcome)
         return CairnError(reason, f"{self.endpoint}: {message}", outcome)
 
-    def close(self) -> None:
-        for stream in self.streams.copy():
-            stream.close()
-        self._channel.close()
+    async def close(self) -> None:
+        if not self.is_closed:
+            self.is_closed = self.is_broken = True
+            for stream in self.streams.copy():
+                stream.close()
+            for pipeline in self._pipelines.copy():
+                pipeline.cancel()
+            await self._channel.close()
 
 
 def _path(response: type[Message]) -> str:
@@ -139,45 +197,55 @@ def _path(response: type[Message]) -> str:
 
 
 class Stream(Generic[R]):
-    """A response stream. A thread reads one message ahead, because gRPC's reads have no timeout."""
+    """A response stream. It reads a message ahead, because gRPC's reads have no timeout."""
 
-    def __init__(self, connection: Connection, call: Any) -> None:
+    def __init__(self, connection: Connection, response: type[R]) -> None:
+        self.response = response
         self._connection = connection
-        self._call = call
-        self._inbox: queue.SimpleQueue[R | CairnError | None] = queue.SimpleQueue()
-        self._demand: queue.SimpleQueue[bool] = queue.SimpleQueue()
-        connection.streams.add(self)
-        threading.Thread(target=self._pump, name="cairn-stream", daemon=True).start()
+        self._messages: Messages | None = None
+        self._inbox: Mailbox[R | CairnError | EOFError] = connection.runtime.mailbox()
+        self._demand: Mailbox[bool] = connection.runtime.mailbox()
 
-    def _pump(self) -> None:
+    def start(self, messages: Messages) -> None:
+        self._messages = messages
+        self._connection.runtime.spawn("stream", self._pump(messages))
+
+    async def _pump(self, messages: Messages) -> None:
+        end: CairnError | EOFError = CairnError("UNREACHABLE", "The stream was closed.")
         try:
-            for message in self._call:
-                self._inbox.put(message)
-                if not self._demand.get():
-                    raise ValueError("The stream was closed.")
-            self._inbox.put(None)
+            while (data := await messages.next()) is not None:
+                self._inbox.put(self.response.FromString(data))
+                if not await self._demand.get(math.inf):
+                    return
+            end = EOFError()
         except (grpc.RpcError, ValueError) as error:
-            self._inbox.put(self._connection.translate(error))
+            end = self._connection.translate(error)
         finally:
-            self._call.cancel()
-            self._connection.streams.discard(self)
+            self._inbox.put(end)
+            self.close()
 
-    def read(self, timeout: float) -> R | None:
-        """Returns the next message, or None at the end of the stream."""
-        try:
-            item = self._inbox.get(timeout=timeout)
-        except queue.Empty:
-            item = CairnError("DEADLINE_EXCEEDED", f"{self._connection.endpoint} does not answer.")
-        if isinstance(item, CairnError):
+    async def read(self, timeout: float) -> R | None:
+        """Returns the next message, or None after the timeout. Raises EOFError at the end."""
+        item = await self._inbox.get(timeout)
+        if isinstance(item, Exception):
             raise item
-        self._demand.put(True)
+        if item is not None:
+            self._demand.put(True)
         return item
 
+    def timed_out(self) -> CairnError:
+        return CairnError("DEADLINE_EXCEEDED", f"{self._connection.endpoint} does not answer.")
+
     def abandon(self) -> None:
-        """Closes the stream at its next message. Takes no lock, so a finalizer may call it."""
-        self._demand.put(False)
+        """Closes the stream by its next message. Takes no lock, so a finalizer may call it."""
+        if messages := self._messages:
+            messages.abandon()
+        self._connection.streams.discard(self)
+        self._connection.runtime.from_finalizer(lambda: self._demand.put(False))
 
     def close(self) -> None:
-        self.abandon()
-        if not sys.is_finalizing():  # a stopped daemon thread may hold the call's lock
-            self._call.cancel()
+        self._connection.streams.discard(self)
+        self._demand.put(False)
+        messages, self._messages = self._messages, None
+        if messages:
+            messages.cancel()

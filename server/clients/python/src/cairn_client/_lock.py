@@ -2,86 +2,167 @@
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
+import math
 import os
 import random
 import secrets
-import threading
+from collections.abc import Callable
 from time import monotonic
+from typing import Any
 
+from . import _forks as forks
 from . import _wire as wire
 from ._arguments import ttl_millis
 from ._calls import Calls
 from ._errors import CairnError, client_closed
+from ._runtime import Mailbox
 
 _HELD_FRACTION = 7 / 8  # of the time to live, because clocks differ in speed
 _WAIT_AT_NODE_SECONDS = 0.25
+_CLEANUP_SECONDS = 1.0
 
 
 class Lock:
-    """A held lock, which a background thread renews. Thread-safe, and not reentrant."""
+    """A held lock, which a background task renews. Not reentrant.
+
+    Keep a reference to it: a lock that the program drops is released.
+    """
 
     token: int
     """The fencing token. Every later holder has a larger token."""
 
-    lost: threading.Event
+    lost: asyncio.Event
     """Set when the lock is lost or its client is closed, but not by `release`."""
 
-    def __init__(self, calls: Calls, open_locks: set[Lock], key: bytes, ttl: float) -> None:
-        self.token = 0
-        self.lost = threading.Event()
-        self._calls = calls
-        self._open_locks = open_locks
-        self._key = key
-        self._ttl = ttl
-        self._owner = f"process {os.getpid()} {secrets.token_hex(8)}".encode()
-        self._held_until = 0.0
-        self._wait_ended = threading.Event()
-        self._released = threading.Event()
+    def __init__(self, lease: Lease) -> None:
+        self._lease = lease
+        self.token = lease.token
+        self.lost = lease.lost
 
     @property
     def held(self) -> bool:
         """True as long as nobody else can have the lock."""
-        ended = self._released.is_set() or self.lost.is_set() or self._calls.nodes.is_forked()
-        return not ended and monotonic() < self._held_until
+        return self._lease.is_held()
 
-    def release(self) -> None:
-        """Releases the lock. If no node answers, the lock expires instead. May be called twice."""
-        if not self._released.is_set() and not self._calls.nodes.is_forked():
-            self._released.set()
-            self._delete(min(self._ttl, self._calls.timeout))
-            self._open_locks.discard(self)
+    async def release(self) -> None:
+        """Releases the lock, even if the caller is cancelled. If no node answers, it expires."""
+        await self._lease.release()
 
-    def __enter__(self) -> Lock:
+    async def __aenter__(self) -> Lock:
         return self
 
-    def __exit__(self, *exception: object) -> None:
-        self.release()
+    async def __aexit__(self, *exception: object) -> None:
+        await self.release()
 
-    def _acquire(self, wait: float) -> None:
-        self._open_locks.add(self)
+    def __del__(self) -> None:
+        self._lease.abandon()
+
+
+class Lease:
+    """Takes, renews and deletes the key of one lock. Thread-safe.
+
+    A background job takes the key. If the caller itself did and were cancelled, its put could reach
+    the node after the delete that is meant to undo it.
+    """
+
+    def __init__(
+        self, calls: Calls, open_leases: set[Lease], key: bytes, ttl: float, lost: Any
+    ) -> None:
+        self.token = 0
+        self.lost = lost  # an Event of asyncio or of threading
+        self._calls = calls
+        self._runtime = calls.nodes.runtime
+        self._open_leases = open_leases
+        self._key = key
+        self._ttl = ttl
+        self._owner = f"process {os.getpid()} {secrets.token_hex(8)}".encode()
+        self._held_until = 0.0
+        self._is_waiting = True
+        self._is_released = False
+        self._is_abandoned = False
+        self._wake: Mailbox[bool] = self._runtime.mailbox()
+
+    def is_held(self) -> bool:
+        return not (self._has_ended() or forks.is_forked()) and monotonic() < self._held_until
+
+    def _has_ended(self) -> bool:
+        return self._is_released or self._is_abandoned or self.lost.is_set()
+
+    def guard(self) -> wire.TxnCheck:
+        return wire.TxnCheck(key=self._key, condition=self._ownership())
+
+    async def acquire(self, wait: float) -> None:
+        forks.require_usable()
+        result: Mailbox[Exception | bool] = self._runtime.mailbox()
+        self._runtime.enter()
+        self._open_leases.add(self)
         try:
-            sent = self._wait_for_key(wait)
-        except BaseException:
-            self._released.set()
-            self._open_locks.discard(self)
+            self._runtime.spawn("lock", self._keep(wait, result))
+            outcome = await result.get(math.inf)
+        except BaseException as interruption:
+            self._is_abandoned = True
+            self._wake.put(True)
+            if isinstance(interruption, KeyboardInterrupt | SystemExit):  # the job ends with us
+                await _briefly(self._calls, lambda: self not in self._open_leases)
             raise
-        finally:
-            self._wait_ended.set()
-        self._held_until = sent + self._ttl * _HELD_FRACTION
-        threading.Thread(target=self._renew, args=(sent,), name="cairn-lock", daemon=True).start()
+        if isinstance(outcome, Exception):
+            raise outcome
 
-    def _wait_for_key(self, wait: float) -> float:
+    def abandon(self) -> None:
+        """Has the background job release the lock. A finalizer may call this."""
+        if not self._has_ended():
+            self._is_abandoned = True
+            self._runtime.from_finalizer(lambda: self._wake.put(True))
+
+    async def release(self) -> None:
+        if not self._is_released and not forks.is_forked():
+            self._is_released = True
+            self._wake.put(True)
+            await self._runtime.finish(self._give_back())
+
+    async def _give_back(self) -> None:
+        try:
+            await self._delete(min(self._ttl, self._calls.timeout))
+        finally:
+            self._open_leases.discard(self)
+
+    async def _keep(self, wait: float, result: Mailbox[Exception | bool]) -> None:
+        outcome: Exception | bool = client_closed()
+        try:
+            sent = await self._wait_for_key(wait)
+            self._held_until = sent + self._ttl * _HELD_FRACTION
+            outcome = True
+        except Exception as error:
+            outcome = error
+            return
+        finally:
+            self._is_waiting = False
+            if outcome is not True:
+                self._is_released = True
+                self._open_leases.discard(self)
+            result.put(outcome)
+        try:
+            await self._renew(sent)
+        finally:
+            if not self._is_released:
+                self.lost.set()
+                if self._is_abandoned:
+                    await self._give_back()
+                self._open_leases.discard(self)
+
+    async def _wait_for_key(self, wait: float) -> float:
         """Returns the time at which the successful request was sent."""
         in_time = monotonic()
         deadline = in_time + wait
         at_node = 0.0
-        while not self.lost.is_set():
+        while not self._has_ended():
             sent = monotonic()
-            if self._take(at_node):
-                if monotonic() < sent + self._ttl / 2 and not self.lost.is_set():
+            if await self._take(at_node):
+                if monotonic() < sent + self._ttl / 2 and not self._has_ended():
                     return sent
-                self._delete(self._calls.timeout)  # confirmed too late to be renewed in time
+                await self._delete(self._calls.timeout)  # unwanted, or too late to be renewed
                 if monotonic() > in_time + self._calls.timeout:
                     raise CairnError(
                         "DEADLINE_EXCEEDED", "The lock's ttl is too short to renew it."
@@ -92,43 +173,38 @@ class Lock:
             if left <= 0:
                 raise CairnError("LOCK_BUSY", "Another holder has the lock.")
             if at_node:  # older nodes answer at once
-                self._calls.nodes.closed.wait(sent + random.uniform(0.02, 0.05) - in_time)
+                await self._calls.nodes.pause(sent + random.uniform(0.02, 0.05) - in_time)
             at_node = min(_WAIT_AT_NODE_SECONDS, left, self._ttl / 8, self._calls.timeout / 8)
         raise client_closed()
 
-    def _take(self, wait_at_node: float) -> bool:
+    async def _take(self, wait_at_node: float) -> bool:
         request = self._put(wire.Condition(absent=True))
         request.await_delete_millis = int(wait_at_node * 1000)
         try:
-            answer = self._calls.write(request, wire.PutResponse)
-        except (CairnError, KeyboardInterrupt) as error:
-            if not isinstance(error, CairnError) or error.outcome != "NOT_APPLIED":
-                self._delete(min(1.0, self._calls.timeout))
+            answer = await self._calls.write(request, wire.PutResponse, self._calls.timeout)
+        except CairnError as error:
+            if error.outcome != "NOT_APPLIED":
+                await self._delete(min(_CLEANUP_SECONDS, self._calls.timeout))
             raise
         if answer.HasField("found") and not answer.found.ttl_millis:
             raise ValueError("the key has a value that never expires, so it is not a lock")
         self.token = answer.version
         return not answer.not_met
 
-    def _renew(self, sent: float) -> None:
+    async def _renew(self, sent: float) -> None:
         due = sent + self._ttl / 3
-        while not self._released.wait(due - monotonic()) and self.held:
+        while not await self._wake.get(due - monotonic()) and self.is_held():
             sent = monotonic()
             try:
-                request = self._put(self._ownership())
-                answer = self._calls.write(
-                    request, wire.PutResponse, max(0.001, self._held_until - sent)
-                )
+                request, left = self._put(self._ownership()), max(0.001, self._held_until - sent)
+                answer = await self._calls.write(request, wire.PutResponse, left, has_budget=False)
             except CairnError:
                 due = min(monotonic() + self._ttl / 10, self._held_until)
                 continue
-            if answer.not_met or not self.held:
+            if answer.not_met or not self.is_held():
                 break
             self._held_until = sent + self._ttl * _HELD_FRACTION
             due = sent + self._ttl / 3
-        if not self._released.is_set():
-            self.lost.set()
-            self._open_locks.discard(self)
 
     def _ownership(self) -> wire.Condition:
         return wire.Condition(value=self._owner)
@@ -138,19 +214,28 @@ class Lock:
             key=self._key, value=self._owner, ttl_millis=ttl_millis(self._ttl), condition=condition
         )
 
-    def _delete(self, timeout: float) -> None:
+    async def _delete(self, timeout: float) -> None:
         request = wire.DeleteRequest(key=self._key, condition=self._ownership())
         with contextlib.suppress(CairnError):  # the key expires by itself
-            self._calls.write(request, wire.DeleteResponse, timeout)
+            await self._calls.write(request, wire.DeleteResponse, timeout, has_budget=False)
 
 
-def release_all(locks: set[Lock], timeout: float) -> None:
+async def release_all(calls: Calls, open_leases: set[Lease]) -> None:
     """Stops the waiters too, because a release could hand them a lock that nobody then releases."""
-    deadline = monotonic() + timeout
-    for lock in locks:
-        lock.lost.set()
-    for lock in locks:
-        lock._wait_ended.wait(min(1.0, deadline - monotonic()))
-    for lock in locks:
+    deadline = monotonic() + calls.timeout
+    leases = open_leases.copy()
+    for lease in leases:
+        if not lease._is_released:
+            lease.lost.set()
+    await _briefly(calls, lambda: not any(lease._is_waiting for lease in leases))
+    for lease in leases:
         if monotonic() < deadline:  # otherwise no node answers, and the lock expires
-            lock.release()
+            await lease.release()
+        lease._wake.put(True)
+    await _briefly(calls, lambda: open_leases.isdisjoint(leases))  # others may be releasing
+
+
+async def _briefly(calls: Calls, condition: Callable[[], bool]) -> None:
+    deadline = monotonic() + min(_CLEANUP_SECONDS, calls.timeout)
+    while not (condition() or calls.nodes.is_closed) and monotonic() < deadline:
+        await calls.nodes.pause(0.005)

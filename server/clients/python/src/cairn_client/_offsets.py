@@ -74,6 +74,9 @@ class Offsets:
             shard.write_offset = offset
             shard.fresh_until = monotonic() + _FRESH_SECONDS
 
+    def shard_start(self, key: bytes) -> bytes:
+        return self._shard_of(key).keys.start
+
     def for_write(self, key: bytes) -> int | None:
         shard = self._shard_of(key)
         return shard.write_offset if monotonic() < shard.fresh_until else None

@@ -24,8 +24,12 @@ class Range(NamedTuple):
             return bounds
         if bounds.start or bounds.end:
             raise ValueError("give either a prefix, or a start and an end")
-        stem = common.rstrip(b"\xff")
-        return Range(common, stem[:-1] + bytes([stem[-1] + 1]) if stem else b"")
+        return Range(common, _end_of_prefix(common))
+
+    @staticmethod
+    def through(first: bytes, last: bytes, max_key_bytes: int) -> Range:
+        """Includes `last`. A bound may be no longer than a key."""
+        return Range(first, last + b"\0" if len(last) < max_key_bytes else _end_of_prefix(last))
 
     def is_empty(self) -> bool:
         return not self.has(self.start)
@@ -47,3 +51,19 @@ class Range(NamedTuple):
 
     def to_wire(self) -> wire.KeyRange:
         return wire.KeyRange(start=self.start, end=self.end)
+
+
+def _end_of_prefix(prefix: bytes) -> bytes:
+    stem = prefix.rstrip(b"\xff")
+    return stem[:-1] + bytes([stem[-1] + 1]) if stem else b""
+
+
+def merged(ranges: list[Range]) -> list[Range]:
+    """Joins the ranges that overlap or touch."""
+    joined: list[Range] = []
+    for each in sorted(ranges):
+        if joined and (not joined[-1].end or each.start <= joined[-1].end):
+            start, end = joined.pop()
+            each = Range(start, end and each.end and max(end, each.end))
+        joined.append(each)
+    return joined

@@ -3,15 +3,17 @@
 import inspect
 import random
 import re
-from collections.abc import Callable
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Iterator
 from time import monotonic
 from typing import Generic, NamedTuple, TypeVar
 
 from . import _wire as wire
-from ._arguments import STRONG, Data, Duration, T, encode, integer, ttl_millis
-from ._calls import Calls
+from ._arguments import STRONG, Data, Duration, T, encode, encode_keys, integer, ttl_millis
+from ._bulk import multi_get
+from ._calls import Calls, Limit
 from ._errors import CairnError
-from ._range import Range
+from ._range import Range, merged
+from ._scan import Chunks
 
 Result = TypeVar("Result")
 
@@ -48,40 +50,55 @@ def _sum(number: bytes | int | None, delta: int) -> int:
 class Transaction(Generic[T]):
     """Reads see the store and the transaction's own writes, which are buffered until the commit.
 
-    Use it only inside the function that `Client.transact` runs, and on that thread.
+    So only reads are awaited. Use it only inside the function that `Client.transact` runs.
     """
 
-    def __init__(self, calls: Calls, decode: Callable[[bytes], T]) -> None:
+    def __init__(self, calls: Calls, decode: Callable[[bytes], T], limit: Limit) -> None:
         self._calls = calls
         self._decode: Callable[[bytes], T] = decode
+        self._limit = limit
         self._reads: dict[bytes, wire.Value | None] = {}
         self._writes: dict[bytes, _Write] = {}
         self._scanned: list[Range] = []
-        self._scan_offsets: list[wire.Seen] = []
+        self._scan_offsets: list[tuple[Range, wire.Seen]] = []
         self._ended = False
 
-    def get(self, key: Data) -> T | None:
+    async def get(self, key: Data) -> T | None:
         """Returns the key's value, or None if the key does not exist."""
-        value = self._get(self._key(key))
+        value = await self._get(self._key(key))
         return None if value is None else self._decode(value)
 
-    def exists(self, key: Data) -> bool:
-        return self._get(self._key(key)) is not None
+    async def exists(self, key: Data) -> bool:
+        return await self._get(self._key(key)) is not None
 
-    def _get(self, key: bytes) -> bytes | None:
-        own = self._writes.get(key)
-        if own and not isinstance(own.change, int):
-            return own.change
-        if key not in self._reads:
-            answer = self._calls.read(
-                wire.GetRequest(key=key, consistency=STRONG), wire.GetResponse
-            )
-            self._reads[key] = answer.value if answer.HasField("value") else None
-        found = self._reads[key]
+    async def multi_get(self, keys: Iterable[Data]) -> list[T | None]:
+        """Like `get` for each key, but with few requests."""
+        self._require_open()
+        raw = encode_keys(keys)
+        unread = [key for key in dict.fromkeys(raw) if self._must_read(key)]
+        values = await multi_get(self._calls, unread, STRONG, self._limit)
+        for key, value in zip(unread, values, strict=True):
+            self._note_read(key, value)
+        return [await self.get(key) for key in raw]
+
+    async def _get(self, key: bytes) -> bytes | None:
+        if self._must_read(key):
+            request = wire.GetRequest(key=key, consistency=STRONG)
+            answer = await self._calls.read(request, wire.GetResponse, self._limit())
+            self._note_read(key, answer.value if answer.HasField("value") else None)
+        own, found = self._writes.get(key), self._reads.get(key)
         stored = None if found is None else found.data
         return own.applied_to(stored) if own else stored
 
-    def scan(
+    def _must_read(self, key: bytes) -> bool:
+        own = self._writes.get(key)
+        return key not in self._reads and (own is None or isinstance(own.change, int))
+
+    def _note_read(self, key: bytes, value: wire.Value | None) -> None:
+        self._require_open()
+        self._reads.setdefault(key, value)  # concurrent reads of a key must agree
+
+    async def scan(
         self,
         prefix: Data = "",
         *,
@@ -97,38 +114,26 @@ class Transaction(Generic[T]):
             return []
         own = {key: write for key, write in self._writes.items() if keys.has(key)}
         needed = limit and limit + sum(write.change is None for write in own.values())
-        chunks = list(self._calls.scan(wire.ScanResponse, keys, reverse, needed, STRONG))
+        scan = Chunks(self._calls, wire.ScanResponse, keys, reverse, needed, STRONG, self._limit)
+        chunks = []
+        while (chunk := await scan.next()) is not None:
+            chunks.append(chunk)
+        self._require_open()
         stored = {entry.key: entry.value.data for chunk in chunks for entry in chunk.entries}
         deleted = {key for key, write in own.items() if write.change is None}
         found = sorted((stored.keys() | own.keys()) - deleted, reverse=reverse)[:limit]
-        if len(found) == limit:
-            keys = Range(found[-1], keys.end) if reverse else Range(keys.start, found[-1] + b"\0")
+        if len(found) == limit and reverse:
+            keys = Range(found[-1], keys.end)
+        elif len(found) == limit:
+            max_key_bytes = self._calls.nodes.limits.max_key_bytes
+            keys = keys.within(Range.through(b"", found[-1], max_key_bytes))
         self._scanned.append(keys)
-        for chunk in chunks:
-            if chunk.HasField("read"):
-                self._note_scan(keys, chunk.read)
+        self._scan_offsets += [(keys, chunk.read) for chunk in chunks if chunk.HasField("read")]
         pairs = []
         for key in found:
             value = own[key].applied_to(stored.get(key)) if key in own else stored[key]
             pairs.append((self._decode(key), self._decode(value or b"")))
         return pairs
-
-    def _note_scan(self, keys: Range, read: wire.Seen) -> None:
-        """A key must be unchanged since its first scan, and the node accepts no overlaps."""
-        parts = [keys.within(Range(read.start, read.end))]
-        for old in self._scan_offsets:
-            parts = [rest for part in parts for rest in part.without(Range(old.start, old.end))]
-        self._scan_offsets.extend(
-            wire.Seen(
-                shard=read.shard,
-                epoch=read.epoch,
-                offset=read.offset,
-                start=part.start,
-                end=part.end,
-            )
-            for part in parts
-            if not part.is_empty()
-        )
 
     def put(
         self, key: Data, value: Data, *, ttl: Duration | None = None, keep_expiry: bool = False
@@ -164,51 +169,88 @@ class Transaction(Generic[T]):
         if self._ended:
             raise RuntimeError("the transaction has ended: use it only inside its function")
 
-    def _commit(self, guard: wire.TxnCheck | None) -> bool:
+    async def _commit(self, guard: wire.TxnCheck | None) -> bool:
         """Returns False after a conflict."""
+        self._ended = True
         if not (guard or self._writes or self._scanned or len(self._reads) > 1):
             return True
         checks = [guard] if guard else []
         for key, found in self._reads.items():
             same = wire.Condition(version=found.version) if found else wire.Condition(absent=True)
             checks.append(wire.TxnCheck(key=key, condition=same))
-        answer = self._calls.commit(
-            wire.TxnRequest(
-                checks=checks,
-                unchanged=[keys.to_wire() for keys in self._scanned],
-                read=sorted(self._scan_offsets, key=lambda seen: seen.start),
-                writes=[write.to_wire(key) for key, write in self._writes.items()],
-            )
+        request = wire.TxnRequest(
+            checks=checks,
+            unchanged=[keys.to_wire() for keys in merged(self._scanned)],
+            read=self._oldest_scan_offsets(),
+            writes=[write.to_wire(key) for key, write in self._writes.items()],
         )
+        answer = await self._calls.commit(request, self._limit())
         if guard and answer.failed_check == 1:
             raise CairnError("LOCK_LOST", "The lock is lost, so nothing was written.")
         return not answer.not_met
 
+    def _oldest_scan_offsets(self) -> list[wire.Seen]:
+        """A key must be unchanged since its first scan, and the node accepts no overlaps."""
+        offsets: list[wire.Seen] = []
+        for keys, read in sorted(self._scan_offsets, key=lambda scan: scan[1].offset):
+            parts = [keys.within(Range(read.start, read.end))]
+            for old in offsets:
+                parts = [rest for part in parts for rest in part.without(Range(old.start, old.end))]
+            offsets += [
+                wire.Seen(
+                    shard=read.shard,
+                    epoch=read.epoch,
+                    offset=read.offset,
+                    start=part.start,
+                    end=part.end,
+                )
+                for part in parts
+                if not part.is_empty()
+            ]
+        return sorted(offsets, key=lambda seen: seen.start)
 
-def transact(
+    def _require_done(self, result: object, given: object) -> None:
+        """Refuses a result that would use `given`, the function's argument, after the commit."""
+        if inspect.isawaitable(result):
+            if inspect.iscoroutine(result):
+                result.close()
+            raise TypeError(
+                "the transaction's function has returned an awaitable, which would run after the"
+                " commit: await it inside the function, with cairn_client.aio"
+            )
+        if isinstance(result, Iterator | AsyncIterator):
+            variables = inspect.getgeneratorlocals(result) if inspect.isgenerator(result) else {}
+            has_us = any(each is given for each in variables.values())
+            if has_us or not (self._reads or self._writes or self._scanned):
+                raise TypeError(
+                    "the transaction's function has returned an iterator, which would run after"
+                    " the commit: return a list"
+                )
+
+
+async def transact(
     calls: Calls,
     decode: Callable[[bytes], T],
-    work: Callable[[Transaction[T]], Result],
+    work: Callable[[Transaction[T]], Awaitable[Result]],
     guard: wire.TxnCheck | None,
+    limit: Limit,
 ) -> Result:
-    if inspect.iscoroutinefunction(work) or inspect.isgeneratorfunction(work):
-        raise TypeError("a transaction needs a plain function, not a coroutine or generator")
-    deadline = monotonic() + calls.timeout
+    deadline = monotonic() + limit()
     conflicts = 0
     while True:
         began = monotonic()
-        transaction = Transaction(calls, decode)
+        transaction = Transaction(calls, decode, limit)
         try:
-            result = work(transaction)
+            result = await work(transaction)
         except Exception as error:
             if isinstance(error, CairnError) and error.reason not in ("NOT_A_NUMBER", "NOT_TEXT"):
                 raise
             # The exception counts only if the function has read a consistent state.
             transaction._writes.clear()
-            if transaction._commit(None):
+            if await transaction._commit(None):
                 raise
         else:
-            if transaction._commit(guard):
+            if await transaction._commit(guard):
                 return result
         finally:
             transaction._ended = True
@@ -219,4 +261,4 @@ def transact(
                 "TRANSACTION_CONFLICT",
                 f"Others changed what the transaction had read, {conflicts} times in a row.",
             )
-        calls.nodes.closed.wait(pause)
+        await calls.nodes.pause(pause)

@@ -1,0 +1,21 @@
+"""The client for asyncio. Start with `connect`."""
+
+from ._client import Client, Entry, connect
+from ._errors import CairnError, PutAllError
+from ._lock import Lock
+from ._scan import Scan
+from ._transaction import Transaction
+from ._watch import Change, Watch
+
+__all__ = [
+    "CairnError",
+    "Change",
+    "Client",
+    "Entry",
+    "Lock",
+    "PutAllError",
+    "Scan",
+    "Transaction",
+    "Watch",
+    "connect",
+]

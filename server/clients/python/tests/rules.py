@@ -1,0 +1,424 @@
+"""Tests the client against stand-ins: connections, timeouts, cancellation, forks and gevent."""
+
+import asyncio
+import contextlib
+import faulthandler
+import importlib.util
+import itertools
+import pickle
+import subprocess
+import sys
+import threading
+import time
+import types
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+
+import cairn_client
+from cairn_client import CairnError
+from interfaces import IS_ASYNCIO, connect
+from standins import Balancer, Node, refuse
+
+PATIENCE = 60
+
+
+def until(condition):
+    deadline = time.monotonic() + PATIENCE
+    while not condition():
+        assert time.monotonic() < deadline, "waited in vain"
+        time.sleep(0.01)
+
+
+async def soon(condition):
+    await asyncio.to_thread(until, condition)
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        faulthandler.dump_traceback_later(3 * PATIENCE, exit=True)
+        self.data = {b"a": b"1", b"b": b"2"}
+        self.stack = contextlib.ExitStack()
+        self.addCleanup(self.stack.close)
+        self.pool = self.stack.enter_context(ThreadPoolExecutor(32))
+        self.node = self.new_node()
+
+    def new_node(self, **options):
+        return self.stack.enter_context(contextlib.closing(Node(self.data, **options)))
+
+    def connect(self, *targets, timeout=PATIENCE):
+        addresses = [each.address for each in targets or [self.node]]
+        return self.stack.enter_context(connect(addresses, timeout=timeout))
+
+    @contextlib.contextmanager
+    def fails(self, reason, outcome="NOT_APPLIED"):
+        with self.assertRaises(CairnError) as raised:
+            yield raised
+        self.assertEqual((raised.exception.reason, raised.exception.outcome), (reason, outcome))
+
+
+class Connections(Case):
+    def cut_off_behind_balancer(self, first_use):
+        balancer, other = Balancer(self.node), self.new_node()
+        used = first_use(self.connect(balancer))
+        balancer.target, self.node.is_serving = other, False
+        return used
+
+    def test_writes_leave_a_cut_off_node_behind_a_balancer(self):
+        store = self.cut_off_behind_balancer(lambda store: store.get("a") and store)
+        self.assertTrue(store.put("a", "2"))
+
+    def test_a_watch_leaves_a_cut_off_node_although_it_gets_heartbeats(self):
+        watch = self.cut_off_behind_balancer(lambda store: store.watch())
+        self.data[b"news"] = b"1"
+        self.assertEqual(watch.poll(PATIENCE).value, "1")
+
+    def test_eventual_reads_leave_a_cut_off_node(self):
+        store = self.cut_off_behind_balancer(lambda store: store.get("a") and store)
+        self.node.data = {}  # it falls behind
+        until(lambda: store.get("a", level="eventual"))
+
+    def test_a_connection_attempt_outlives_the_calls_that_wait_for_it(self):
+        balancer = Balancer(None)
+        store = self.connect(balancer, timeout=0.25)
+        with self.fails("DEADLINE_EXCEEDED"):
+            store.get("a")
+        balancer.lead(balancer.held.get(), self.node)  # all later attempts hang
+
+        def works():
+            with contextlib.suppress(CairnError):
+                return store.get("a")
+
+        until(works)
+
+    def test_a_second_attempt_races_one_that_hangs_behind_a_balancer(self):
+        balancer = Balancer(None)
+        answer = self.pool.submit(self.connect(balancer).get, "a")
+        with balancer.held.get():
+            balancer.target = self.node
+            self.assertEqual(answer.result(), "1")
+
+    def test_failing_writes_do_not_hold_up_eventual_reads(self):
+        hung = [self.new_node(), self.new_node()]
+        for node in hung:
+            node.hanging.add("*")
+        store = self.connect(self.node, *hung)
+        store.get("a")
+        self.node.is_serving = False
+        self.pool.submit(store.put, "a", "2")
+        for node in hung:
+            until(lambda node=node: node.calls["Describe"])
+            self.assertEqual(store.get("a", level="eventual"), "1")
+            self.assertTrue(node.calls["Describe"][0].is_active())
+
+    def test_a_node_that_does_not_serve_is_better_than_one_that_hangs(self):
+        survivor = self.new_node()
+        survivor.is_serving = False
+        store = self.connect(self.node, survivor)
+        store.get("a")
+        self.node.hanging.add("*")
+        self.assertEqual(store.get("a", level="eventual"), "1")
+
+    def test_open_watches_and_scans_leave_room_for_calls(self):
+        node = self.new_node(max_calls=8)
+        store = self.connect(node)
+        watches = [store.watch() for _ in range(10)]
+        scans = [store.scan() for _ in range(10)]
+        self.assertEqual({next(scan).key for scan in scans}, {"a"})
+        store.put("news", "1")
+        self.assertEqual({next(watch).value for watch in watches}, {"1"})
+        self.assertEqual(node.open_calls("Watch"), 10)
+
+
+class Timeouts(Case):
+    def test_each_call_takes_a_timeout(self):
+        store = self.connect(timeout=10**6)
+        store.get("a")
+        self.node.hanging.add("*")
+        calls = [
+            lambda **t: store.get("a", **t),
+            lambda **t: store.get_entry("a", **t),
+            lambda **t: store.multi_get(["a"], **t),
+            lambda **t: store.exists("a", **t),
+            lambda **t: store.put("a", "1", **t),
+            lambda **t: store.put_all({"a": "1"}, **t),
+            lambda **t: store.delete("a", **t),
+            lambda **t: store.increment("a", **t),
+            lambda **t: store.set_expiry("a", 1, **t),
+            lambda **t: store.remove_expiry("a", **t),
+            lambda **t: next(store.scan(**t)),
+            lambda **t: next(store.keys(**t)),
+            lambda **t: store.clear("a", **t),
+            lambda **t: store.clear_all(**t),
+            lambda **t: store.transact(lambda tx: tx.get("a"), **t),
+            lambda **t: store.watch(**t),
+        ]
+        for call, result in [(each, self.pool.submit(each, timeout=0.05)) for each in calls]:
+            self.assertEqual(result.exception().reason, "DEADLINE_EXCEEDED")
+            self.assertRaises(ValueError, call, timeout=0)
+
+    def test_a_transaction_has_one_timeout_for_all_its_requests(self):
+        def endless(tx):
+            for number in itertools.count():
+                tx.get(str(number))
+
+        with self.fails("DEADLINE_EXCEEDED"):
+            self.connect().transact(endless, timeout=0.1)
+
+    def test_a_short_timeout_is_not_cut_into_shorter_attempts(self):
+        store, given = self.connect(timeout=0.24), []
+        self.node.before["Get"] = lambda _, context: given.append(context.time_remaining())
+
+        def gets_most_of_the_time():
+            with contextlib.suppress(CairnError):
+                store.get("a")
+            return given and given.pop() > 0.2
+
+        until(gets_most_of_the_time)
+
+    def test_a_poll_waits_for_neither_a_heartbeat_nor_a_connection(self):
+        self.node.has_heartbeats = False
+        balancer = Balancer(self.node)
+        watch = self.connect(balancer).watch()
+        self.assertIsNone(watch.poll(0.01))
+        self.assertEqual(self.node.open_calls("Watch"), 1)
+        balancer.target = None
+        self.node.close()
+        until(lambda: watch.poll(0.01) or not balancer.held.empty())
+        self.data[b"news"] = b"1"
+        balancer.lead(balancer.held.get(), self.new_node())
+        until(lambda: watch.poll(0.01))
+
+
+class ManyKeys(Case):
+    def test_multi_get_stays_within_the_limits(self):
+        def limit(request, context):
+            assert len(request.keys) <= 10
+            if len(request.keys) > 5:
+                refuse(context, "ANSWER_TOO_LARGE")
+
+        self.node.before["MultiGet"] = limit
+        self.assertEqual(self.connect().multi_get(["a", "x", "b"] * 9), ["1", None, "2"] * 9)
+
+    def test_put_all_stops_reading_and_sending_at_a_failure(self):
+        self.node.before["Txn"] = lambda _, context: refuse(context, "DATA_CORRUPT", "UNKNOWN")
+        with self.fails("DATA_CORRUPT", "UNKNOWN") as raised:
+            self.connect().put_all((str(number), "") for number in itertools.count())
+        error = pickle.loads(pickle.dumps(raised.exception))
+        self.assertEqual(sorted(error.failures), list(range(error.entries_read)))
+        unknown = [each for each in error.failures.values() if each.outcome == "UNKNOWN"]
+        self.assertEqual(len(unknown), 10 * len(self.node.calls["Txn"]))
+        self.assertLess(len(unknown), error.entries_read)
+
+
+class Transactions(Case):
+    def test_work_that_would_run_after_the_commit_is_an_error(self):
+        async def coroutine(tx):
+            tx.put("c", "1")
+
+        def generator(tx):
+            yield tx.put("c", "1")
+
+        store = self.connect()
+        for work in (
+            lambda tx: coroutine(tx),
+            lambda tx: generator(tx),
+            lambda tx: map(tx.delete, ["a"]),
+        ):
+            self.assertRaises(TypeError, store.transact, work)
+        self.assertEqual(list(store.transact(lambda tx: iter([tx.get("a")]))), ["1"])
+
+
+@unittest.skipIf(IS_ASYNCIO, "for the blocking client")
+class Blocking(Case):
+    def run_program(self, code):
+        command = [sys.executable, "-W", "ignore", "-c", code, self.node.address]
+        subprocess.run(command, check=True, timeout=PATIENCE)
+
+    def test_a_transaction_passes_on_a_stop_iteration(self):
+        self.assertRaises(StopIteration, self.connect().transact, lambda tx: next(iter([])))
+
+    def test_a_generator_that_would_go_on_with_the_transaction_is_an_error(self):
+        with self.assertRaises(TypeError):
+            self.connect().transact(lambda tx: (tx.delete(key) for key in [tx.get("a")]))
+
+    def test_a_lock_that_to_thread_drops_is_released(self):
+        store = self.connect()
+
+        async def give_up():
+            with store.lock("lock", ttl=3600):
+                waiter = asyncio.create_task(asyncio.to_thread(store.lock, "lock", ttl=3600))
+                await soon(lambda: len(self.node.calls["Put"]) > 1)
+                waiter.cancel()
+
+        asyncio.run(give_up())  # waits for the thread, which gets the lock
+        until(lambda: b"lock" not in self.data)
+        store.lock("for good", ttl=3600)
+        with self.fails("LOCK_BUSY"):
+            store.lock("for good", wait=0.05)
+
+    def test_a_dropped_client_ends_its_threads(self):
+        before = set(threading.enumerate())
+        cairn_client.connect(self.node.address, timeout=PATIENCE).get("a")
+        until(lambda: not any("cairn" in each.name for each in set(threading.enumerate()) - before))
+
+    def test_a_child_can_call_once_its_parent_has_closed_its_clients(self):
+        self.run_program("""if True:
+            import asyncio, os, sys, cairn_client, cairn_client.aio
+
+            def blocking():
+                with cairn_client.connect(sys.argv[1], timeout=50) as store, store.watch():
+                    assert next(store.scan()).value == store.get("a") == "1"
+                return store
+
+            async def with_asyncio():
+                async with cairn_client.aio.connect(sys.argv[1], timeout=50) as store:
+                    async with store.watch():
+                        assert await store.get("a") == "1"
+                return store
+
+            for use in (blocking, lambda: asyncio.run(with_asyncio())):
+                closed = use()
+                if os.fork() == 0:
+                    use()
+                    os._exit(0)
+                assert os.wait()[1] == 0
+        """)
+
+    @unittest.skipUnless(importlib.util.find_spec("gevent"), "this Python has no gevent")
+    def test_greenlets_run_while_others_wait_for_the_client(self):
+        self.node.hanging.add("MultiGet")
+        self.run_program("""if True:
+            import sys, cairn_client
+            store = cairn_client.connect(sys.argv[1], timeout=50)  # preloaded
+            import gevent, gevent.monkey
+            gevent.monkey.patch_all()
+
+            with store, store.lock("lock"):
+                assert next(store.scan()).value == "1"
+                stuck = [gevent.spawn(lambda: store.multi_get(["a"])) for _ in range(30)]
+                waiter = gevent.spawn(store.lock, "lock")
+                readers = [gevent.spawn(next, store.watch()) for _ in range(20)]
+                store.put("news", "1")
+                assert {each.get().value for each in readers} == {"1"}
+                gevent.killall([waiter, *stuck])
+        """)
+        self.assertNotIn(b"lock", self.data)
+
+
+@types.coroutine
+def cancelled_at(step, work):
+    """Cancels as the work suspends (even steps) or just as it would resume (odd steps)."""
+    steps, thrown = work.__await__(), None
+    for number in itertools.count(0, 2):
+        try:
+            awaited = steps.throw(thrown) if thrown else next(steps)
+        except StopIteration:
+            assert number <= step, "the cancellation was swallowed"
+            return False
+        except asyncio.CancelledError:
+            return True
+        if number == step:
+            asyncio.current_task().cancel()
+        try:
+            yield awaited
+            thrown = asyncio.CancelledError if number + 1 == step else None
+        except asyncio.CancelledError:
+            thrown = asyncio.CancelledError
+
+
+@unittest.skipUnless(IS_ASYNCIO, "for the asyncio client")
+class Cancellation(Case):
+    def cancel_at_each_await(self, work):
+        async def attempt(step):
+            async with self.store:
+                was_cancelled = await asyncio.create_task(cancel(step))
+                await soon(lambda: not self.node.open_calls("Watch", "Scan"))
+                while self.own_tasks() - {"cairn-connection"}:
+                    await asyncio.sleep(0.01)
+                self.assertNotIn(b"lock", self.data)
+            self.assertEqual(self.own_tasks(), set())
+            return was_cancelled
+
+        async def cancel(step):
+            return await cancelled_at(step, work(self.store))
+
+        for step in itertools.count():
+            self.store = self.new_store()
+            if not asyncio.run(attempt(step)):
+                break
+        self.assertGreater(step, 1)
+        self.assertFalse([each for each in threading.enumerate() if "cairn" in each.name])
+
+    def new_store(self):
+        return cairn_client.aio.connect(self.node.address, timeout=PATIENCE)
+
+    @staticmethod
+    def own_tasks():
+        return {name for task in asyncio.all_tasks() if "cairn" in (name := task.get_name())}
+
+    def test_a_lock(self):
+        async def work(store):
+            async with store.lock("lock", ttl=3600) as lock:
+                await store.transact(lambda tx: tx.put("c", "1"), lock=lock)
+
+        self.cancel_at_each_await(work)
+
+    def test_a_watch(self):
+        async def work(store):
+            async with store.watch() as watch:
+                async for _ in watch:
+                    break
+
+        self.data[b"news"] = b"1"
+        self.cancel_at_each_await(work)
+
+    def test_a_scan(self):
+        async def work(store):
+            async for entry in store.scan():
+                await store.get(entry.key)
+                if entry.key == "b":
+                    break
+
+        self.cancel_at_each_await(work)
+
+    def test_put_all(self):
+        self.cancel_at_each_await(lambda store: store.put_all((str(n), "") for n in range(30)))
+
+    def test_a_put_that_takes_the_lock_after_the_cancellation_is_undone(self):
+        gate = threading.Event()
+        self.node.before["Put"] = lambda *_: gate.wait()
+
+        async def work():
+            async with self.new_store() as store:
+                waiter = asyncio.create_task(store.lock("lock", ttl=3600))
+                await soon(lambda: self.node.calls["Put"])
+                waiter.cancel()
+                await asyncio.wait([waiter])
+                gate.set()
+                await soon(lambda: self.node.calls["Delete"] and b"lock" not in self.data)
+
+        asyncio.run(work())
+
+    def test_a_dropped_lock_is_released_and_a_client_outlives_its_loop(self):
+        store = self.new_store()
+
+        async def work():
+            await store.lock("lock", ttl=3600)
+            await soon(lambda: b"lock" not in self.data)
+
+        asyncio.run(work())
+        asyncio.run(work())
+
+    def test_closing_fails_the_calls_in_flight_without_cancelling_their_tasks(self):
+        self.node.hanging.update(("Get", "Pipeline"))
+
+        async def work():
+            async with self.new_store() as store:
+                calls = asyncio.gather(*(store.get("a") for _ in range(20)), return_exceptions=True)
+                await soon(lambda: self.node.calls["Pipeline"])
+            self.assertEqual({error.reason for error in await calls}, {"CLIENT_CLOSED"})
+
+        asyncio.run(work())
+
+
+unittest.main(warnings="ignore")
