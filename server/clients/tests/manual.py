@@ -3,12 +3,12 @@
 import contextlib
 import http.client
 import re
-import shutil
 import threading
 import time
 from concurrent.futures import Future, ThreadPoolExecutor
 from pathlib import Path
 
+import hosts
 import nodes
 from nodes import PATIENCE_SECONDS, wait_until
 from programs import Program
@@ -20,6 +20,8 @@ PAGES = {".py": ("python", "docs/use/python.md"), ".mjs": ("js", "docs/use/nodej
 def samples(stage):
     """A page's blocks run as one program, which must print what their "prints" comments say."""
     for installation in stage.installations:
+        if installation.folder.name.startswith("asyncio"):
+            continue  # the samples choose their interface themselves
         language, manual = PAGES[installation.suffix]
         for page in ("README.md", manual):
             blocks = re.findall(
@@ -34,9 +36,14 @@ def samples(stage):
 
 
 def web_applications(stage):
-    """The applications lose their node under load."""
-    stage.lead_on_first_node()
-    serve_through(stage, stage.environment, lambda await_visits: stage.kill_first_node())
+    """The applications lose their node under load. Those in a real server use the balancer."""
+
+    def faults(await_visits):
+        stage.balancer.send_only_to(stage.cluster)
+        stage.kill_first_node()
+
+    stage.balance_to_first_node()
+    serve_through(stage, faults, is_long=False)
 
 
 def web_applications_through_all_faults(stage):
@@ -58,38 +65,38 @@ def web_applications_through_all_faults(stage):
                 stage.await_health()
 
     stage.await_health()
-    serve_through(stage, stage.environment | {"CAIRN_ENDPOINTS": stage.balancer.address}, faults)
+    serve_through(stage, faults, is_long=True)
 
 
-def serve_through(stage, environment, faults):
+def serve_through(stage, faults, is_long):
     """All applications share sessions, settings and counters. No request may fail."""
     stage.store.put("settings/limit", "1000000")
+    balanced = stage.environment | {"CAIRN_ENDPOINTS": stage.balancer.address}
     with contextlib.ExitStack() as stack:
-        ports = []
-        for installation in stage.installations:
-            app = f"app{installation.suffix}"
-            if not (installation.folder / app).exists():  # a bundle brings its own
-                shutil.copy(ROOT / "docs/examples/web" / app, installation.folder)
-            program = stack.enter_context(Program(installation, "app", ["0"], environment))
-            ports.append(int(program.line().split()[-1]))
-        assert {request(port, "GET", "/", "unknown")[0] for port in ports} == {401}
-        session = request(ports[0], "POST", "/login/ada")[1]
-        counts = visit_while(faults, ports, session)
+        starting = [
+            hosts.start(each, server, balanced if server or is_long else stage.environment, stack)
+            for each in stage.installations
+            for server in hosts.servers(each, is_long)
+        ]
+        servers = [await_start() for await_start in starting]
+        assert {request(server, "GET", "/", "unknown")[0] for server in servers} == {401}
+        session = request(servers[0], "POST", "/login/ada")[1]
+        counts = visit_while(faults, servers, session)
         assert sorted(counts) == list(range(1, len(counts) + 1))
         stage.store.put("settings/limit", "0")
         wait_until(
-            lambda: {request(port, "GET", "/", session)[0] for port in ports} == {429},
+            lambda: {request(server, "GET", "/", session)[0] for server in servers} == {429},
             "the new limit",
         )
 
 
-def visit_while(faults, ports, session):
-    counts = [[] for _ in ports * 4]
+def visit_while(faults, servers, session):
+    counts = [[] for _ in servers * 4]
     stop = threading.Event()
 
-    def visit(port, own):
+    def visit(server, own):
         while not stop.is_set():
-            status, text = request(port, "GET", "/", session)
+            status, text = request(server, "GET", "/", session)
             assert status == 200, (status, text)
             own.append(int(text.split()[-1]))
 
@@ -102,7 +109,7 @@ def visit_while(faults, ports, session):
         )
 
     with ThreadPoolExecutor(len(counts)) as pool:
-        visitors = [pool.submit(visit, *pair) for pair in zip(ports * 4, counts, strict=True)]
+        visitors = [pool.submit(visit, *pair) for pair in zip(servers * 4, counts, strict=True)]
         try:
             await_visits()
             faults(await_visits)
@@ -114,8 +121,8 @@ def visit_while(faults, ports, session):
     return [count for own in counts for count in own]
 
 
-def request(port, method, path, session=""):
-    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, PATIENCE_SECONDS)) as web:
+def request(server, method, path, session=""):
+    with contextlib.closing(http.client.HTTPConnection(*server, PATIENCE_SECONDS)) as web:
         web.request(method, path, headers={"X-Session": session})
         response = web.getresponse()
         return response.status, response.read().decode().strip()

@@ -27,6 +27,7 @@ with tempfile.TemporaryDirectory() as work:
     try:
         node.wait()
         for folder, interpreter in (word.split("=") for word in sys.argv[2:]):
-            measure(Installation(Path(folder), interpreter), node, cairn.parents[1] / "proto")
+            if not Path(folder).name.startswith("asyncio"):  # rate.py has both interfaces
+                measure(Installation(Path(folder), interpreter), node, cairn.parents[1] / "proto")
     finally:
         node.kill()

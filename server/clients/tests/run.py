@@ -30,6 +30,7 @@ SCENARIOS = [
     "reads_and_writes",
     "odd_data",
     "bad_arguments",
+    "many_keys",
     "conditions",
     "expiry",
     "scans",
@@ -136,7 +137,7 @@ class Stage:
 
     def balance_to_first_node(self):
         self.lead_on_first_node()
-        self.await_health()
+        self.balancer.await_health(self.first, True)
         self.balancer.send_only_to([self.first])
 
     def cut_off_first_node(self):
