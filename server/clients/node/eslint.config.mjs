@@ -1,7 +1,17 @@
 import js from '@eslint/js';
 import typescript from 'typescript-eslint';
 
-const globals = ['Buffer', 'URL', 'console', 'performance', 'process'];
+const globals = [
+  'AbortController',
+  'AbortSignal',
+  'Buffer',
+  'URL',
+  'clearInterval',
+  'console',
+  'performance',
+  'process',
+  'setInterval',
+];
 
 export default typescript.config(
   { ignores: ['**/dist'] },

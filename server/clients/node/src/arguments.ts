@@ -4,7 +4,7 @@ import { isUint8Array } from 'node:util/types';
 import { CairnError } from './errors';
 import { type Long, toLong } from './long';
 import type { Draft } from './messages';
-import type { PutOptions } from './options';
+import type { CallOptions, PutOptions } from './options';
 import type { Condition } from './wire';
 
 export const STRONG = 1;
@@ -41,6 +41,11 @@ export function encode(data: unknown, name: string): Buffer {
   // Different keys would otherwise be stored as the same replacement character.
   if (/\p{Surrogate}/u.test(data)) throw new TypeError(`${name} has half a surrogate pair`);
   return Buffer.from(data);
+}
+
+export function keys(given: Iterable<unknown>): Buffer[] {
+  if (typeof given === 'string') throw new TypeError('expected several keys, such as an array');
+  return [...given].map((key) => encode(key, 'key'));
 }
 
 export function options<O extends object>(given: O, known: readonly (keyof O & string)[]): void {
@@ -92,6 +97,28 @@ export function int64(value: unknown, name: string): bigint {
 
 export function limit(value: unknown): number {
   return value === undefined ? Infinity : integer(value, 'limit', 0);
+}
+
+export function timeout(millis: unknown): number | undefined {
+  return millis === undefined ? undefined : integer(millis, 'timeoutMillis', 1, MAX_TIMER_MILLIS);
+}
+
+/** Checks a call's options, and returns its deadline if it has a timeout of its own. */
+export function call<O extends CallOptions>(
+  given: O,
+  known: readonly (keyof O & string)[],
+): number | undefined {
+  options(given, known);
+  const millis = timeout(given.timeoutMillis);
+  return millis && performance.now() + millis;
+}
+
+/** Throws the reason of a signal that has aborted already. */
+export function signal(given: unknown): AbortSignal | undefined {
+  if (given === undefined) return undefined;
+  if (!(given instanceof AbortSignal)) throw new TypeError('signal must be an AbortSignal');
+  given.throwIfAborted();
+  return given;
 }
 
 /** Rejects 0, which means "never" on the wire. */

@@ -2,9 +2,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { RetryBudget } from './budget';
 import type { Connection } from './connection';
 import { CairnError, clientClosed } from './errors';
-import type { Nodes } from './nodes';
+import type { Route } from './route';
 
 const FIRST_ATTEMPT_MILLIS = 2000;
+/** A short timeout is not divided, because then no attempt might be long enough. */
+const LEAST_ATTEMPT_MILLIS = 250;
 const TRY_SAME_NODE = ['OVERLOADED', 'STORE_BUSY', 'TRANSACTION_PENDING', 'SEEN_OFFSET_TOO_OLD'];
 const TRY_NEXT_NODE = [
   'UNREACHABLE',
@@ -24,24 +26,31 @@ export const TRANSIENT = [...TRY_SAME_NODE, ...TRY_NEXT_NODE];
 /** The attempts of one call: where each goes, how long it may take, and when to give up. */
 export class Attempts {
   maybeApplied = false;
-  readonly #nodes: Nodes;
+  readonly #route: Route;
   readonly #budget?: RetryBudget;
+  readonly #signal?: AbortSignal;
   readonly #callMillis: number;
   #deadline: number;
   /** Starts short, so that a hung node cannot use all the call's time. */
   #attemptMillis: number;
   #connection?: Connection;
+  #failed?: Connection;
   #cause?: CairnError;
   #failures = 0;
   #refusals = 0;
   #wasOverloaded = false;
 
-  constructor(nodes: Nodes, timeoutMillis: number, budget?: RetryBudget) {
-    this.#nodes = nodes;
+  /** @param signal ends the retries, but not an attempt in flight */
+  constructor(route: Route, timeoutMillis: number, budget?: RetryBudget, signal?: AbortSignal) {
+    this.#route = route;
+    this.#signal = signal;
     this.#budget = budget;
     this.#callMillis = timeoutMillis;
     this.#deadline = performance.now() + timeoutMillis;
-    this.#attemptMillis = Math.min(FIRST_ATTEMPT_MILLIS, timeoutMillis / 3);
+    this.#attemptMillis = Math.min(
+      FIRST_ATTEMPT_MILLIS,
+      Math.max(LEAST_ATTEMPT_MILLIS, timeoutMillis / 3),
+    );
   }
 
   get leftMillis(): number {
@@ -50,11 +59,14 @@ export class Attempts {
 
   /** The time for the next attempt. */
   get timeoutMillis(): number {
-    return Math.min(this.#attemptMillis, this.leftMillis);
+    // A long attempt on a node that is cut off would miss the load balancer's change of mind.
+    const most = this.#connection?.wasServing === false ? FIRST_ATTEMPT_MILLIS : Infinity;
+    return Math.min(this.#attemptMillis, most, this.leftMillis);
   }
 
   async connect(): Promise<Connection> {
-    this.#connection = await this.#nodes.current(this.timeoutMillis);
+    this.#connection = await this.#route.connect(this.timeoutMillis, this.#failed);
+    if (this.#signal?.aborted) throw new CairnError('CANCELLED', 'The call was cancelled.');
     return this.#connection;
   }
 
@@ -62,15 +74,22 @@ export class Attempts {
   onProgress(): void {
     this.#deadline = performance.now() + this.#callMillis;
     this.#failures = this.#refusals = 0;
-    this.#cause = undefined;
+    this.#cause = this.#failed = undefined;
   }
 
   /** Pauses before the next attempt, or throws the error of the whole call. */
   async onFailure(error: CairnError, repeatable = true): Promise<void> {
     const { reason } = error;
-    if (this.#nodes.closed) throw this.#final(clientClosed());
+    const { closed, endpoints } = this.#route.cluster;
+    if (closed) throw this.#final(clientClosed());
+    if (this.#signal?.aborted) throw this.#final(error);
     if (!TRANSIENT.includes(reason) && !TRY_EACH_NODE.includes(reason)) throw this.#final(error);
-    if (this.#connection && !TRY_SAME_NODE.includes(reason)) this.#nodes.leave(this.#connection);
+    this.#failed = TRY_SAME_NODE.includes(reason) ? undefined : this.#connection;
+    if (this.#failed) {
+      if (reason === 'UNREACHABLE' || TRY_EACH_NODE.includes(reason))
+        this.#route.leave(this.#failed);
+      else this.#route.doubt(this.#failed, this.#attemptMillis);
+    }
     this.#connection = undefined;
     this.#failures++;
     if (TRY_EACH_NODE.includes(reason) || isWrongCertificate(error)) this.#refusals++;
@@ -78,7 +97,7 @@ export class Attempts {
       this.#wasOverloaded = true;
       if (!this.#budget.onRefusal()) throw this.#final(error);
     }
-    if (!repeatable || this.#refusals > this.#nodes.endpoints.length) throw this.#final(error);
+    if (!repeatable || this.#refusals > endpoints.length) throw this.#final(error);
     // A node refuses an attempt whose time is too short for its queue.
     if (reason === 'DEADLINE_EXCEEDED' || reason === 'OVERLOADED') this.#attemptMillis *= 2;
     if (reason !== 'DEADLINE_EXCEEDED') this.#cause = error;

@@ -4,7 +4,7 @@ import type { Draft, Method, Request, Stream } from './messages';
 import type { PipelineAnswer, PipelineOperation, PipelineResponse } from './wire';
 
 export type Field = 'get' | 'exists' | 'put' | 'delete' | 'increment';
-type Send = (request: Request<'Pipeline'>) => Stream<PipelineResponse>;
+type Send = (request: Request<'Pipeline'>, timeoutMillis: number) => Stream<PipelineResponse>;
 
 /** The field of an operation and of its answer. */
 export const FIELDS: Partial<Record<Method, Field>> = {
@@ -18,52 +18,63 @@ export const FIELDS: Partial<Record<Method, Field>> = {
 export const MAX_REQUEST_BYTES = 4096;
 const FULL_BYTES = 48 << 10;
 const OPERATION_BYTES = 160;
-const MAX_MILLIS = 2 ** 31 - 1;
 
 /**
  * Sends the small requests of one turn of the event loop in one Pipeline call, which costs less than
- * a call for each.
+ * a call for each. Every request keeps its own timeout.
  */
 export class Batch {
-  readonly #timeoutMillis: number;
-  readonly #operations: Draft<PipelineOperation>[] = [];
+  readonly #operations: (Draft<PipelineOperation> & { timeoutMillis: number })[] = [];
   readonly #waiting = new Map<number, (answer: PipelineAnswer | CairnError) => void>();
   #room = FULL_BYTES;
 
-  constructor(send: Send, timeoutMillis: number) {
-    this.#timeoutMillis = timeoutMillis;
+  constructor(send: Send) {
     setImmediate(() => void this.#run(send));
   }
 
-  accepts(timeoutMillis: number): boolean {
-    return this.#room > 0 && timeoutMillis === this.#timeoutMillis;
+  get hasRoom(): boolean {
+    return this.#room > 0;
   }
 
-  add(field: Field, data: Buffer): Promise<PipelineAnswer | CairnError> {
+  add(field: Field, data: Buffer, millis: number): Promise<PipelineAnswer | CairnError> {
     this.#room -= data.length + OPERATION_BYTES;
     const id = this.#operations.length + 1;
-    const timeoutMillis = Math.ceil(Math.min(this.#timeoutMillis, MAX_MILLIS));
+    const timeoutMillis = Math.max(1, Math.ceil(millis)); // 0 would mean none
     this.#operations.push({ id: toLong(id), timeoutMillis, [field]: data });
     return new Promise((resolve) => this.#waiting.set(id, resolve));
   }
 
   async #run(send: Send): Promise<void> {
     this.#room = 0;
+    const timeouts = new Set(this.#operations.map(({ timeoutMillis }) => timeoutMillis));
+    const longest = Math.max(...timeouts);
+    timeouts.delete(longest); // it is the deadline of the call
+    const timers = [...timeouts].map((millis) => setTimeout(() => this.#expire(millis), millis));
     let cause = { reason: 'UNREACHABLE', message: 'The node has not answered the request.' };
     let stream;
     try {
-      stream = send({ operations: this.#operations });
-      for (let response; (response = await stream.read(this.#timeoutMillis));) {
-        for (const answer of response.answers) {
-          this.#waiting.get(answer.id.low)?.(answer);
-          this.#waiting.delete(answer.id.low);
-        }
+      stream = send({ operations: this.#operations }, longest);
+      for (let response; (response = await stream.read(longest));) {
+        for (const answer of response.answers) this.#answer(answer.id.low, answer);
       }
     } catch (error) {
       if (error instanceof CairnError) cause = error;
     }
     stream?.close();
+    timers.forEach(clearTimeout);
     // Their outcome is unknown, whatever the status of the call says.
     this.#waiting.forEach((fail) => fail(new CairnError(cause.reason, cause.message, 'UNKNOWN')));
+  }
+
+  #expire(millis: number): void {
+    for (const id of this.#waiting.keys()) {
+      if (this.#operations[id - 1]?.timeoutMillis !== millis) continue;
+      this.#answer(id, new CairnError('DEADLINE_EXCEEDED', 'The node does not answer.', 'UNKNOWN'));
+    }
+  }
+
+  #answer(id: number, answer: PipelineAnswer | CairnError): void {
+    this.#waiting.get(id)?.(answer);
+    this.#waiting.delete(id);
   }
 }

@@ -9,9 +9,14 @@ import type { Method, Request, Response, Stream } from './messages';
 import type { Nodes } from './nodes';
 import { EMPTY, Range, successor } from './range';
 import { Window } from './window';
+import type { Limits, OptionalValue } from './wire';
 
 type Write = 'Put' | 'Delete' | 'Increment' | 'SetExpiry';
-type WriteRequest<M extends Write> = Request<M> & { key: Buffer; value?: Buffer };
+type WriteRequest<M extends Write> = Request<M> & {
+  key: Buffer;
+  value?: Buffer;
+  consistency?: number;
+};
 
 export interface Scan {
   range: Range;
@@ -19,12 +24,20 @@ export interface Scan {
   /** May be Infinity. */
   limit: number;
   consistency: number;
+  /** The time without progress. */
+  timeoutMillis?: number;
+  deadline?: number;
 }
 
-/** Reads, idempotent writes and resuming scans, in terms of wire messages. */
+/**
+ * Reads, idempotent writes and resuming scans, in terms of wire messages. A deadline is a time of
+ * `performance.now`. A call without one has the client's timeout.
+ */
 export class Calls {
   readonly #clientId = toLong(randomBytes(8).readBigUInt64BE() | 1n);
-  readonly #window = new Window();
+  // By consistency level. In an outage one kind of call may hang while the others still work.
+  readonly #reads: Window[] = [];
+  readonly #writes: Window[] = [];
   readonly #budget = new RetryBudget();
   #sequence = 0;
 
@@ -33,21 +46,65 @@ export class Calls {
     readonly timeoutMillis: number,
   ) {}
 
+  /** Connects if the client has never done so, which also tells it the shards. */
+  async limits(deadline?: number, signal?: AbortSignal): Promise<Limits> {
+    const attempts = this.#attempts(this.#leftMillis(deadline), undefined, signal);
+    while (!this.nodes.limits) {
+      try {
+        await attempts.connect();
+      } catch (error) {
+        requireFailure(error);
+        await attempts.onFailure(error);
+      }
+    }
+    return this.nodes.limits;
+  }
+
+  #attempts(timeoutMillis: number, budget?: RetryBudget, signal?: AbortSignal): Attempts {
+    this.nodes.maybeRefresh();
+    return new Attempts(this.nodes.route, timeoutMillis, budget, signal);
+  }
+
+  #leftMillis(deadline?: number): number {
+    return deadline === undefined ? this.timeoutMillis : Math.max(0, deadline - performance.now());
+  }
+
+  #window(windows: Window[], consistency = STRONG): Window {
+    return (windows[consistency] ??= new Window(this.timeoutMillis));
+  }
+
   async read<M extends 'Get' | 'Exists'>(
     method: M,
     key: Buffer,
     consistency: number,
+    deadline?: number,
   ): Promise<Response<M>> {
     const { offsets } = this.nodes;
     const seen = consistency === SESSION ? offsets.forSession(new Range(key, successor(key))) : [];
-    const answer = await this.#repeat(method, { key, consistency, seen } as Request<M>);
+    const request = { key, consistency, seen } as Request<M>;
+    const answer = await this.#repeat(method, request, consistency, deadline);
     offsets.onResponse(key, answer.header, consistency === STRONG);
     return answer;
   }
 
-  #repeat<M extends Method>(method: M, request: Request<M>): Promise<Response<M>> {
-    return this.#window.run(0, this.timeoutMillis, async (leftMillis) => {
-      for (const attempts = new Attempts(this.nodes, leftMillis, this.#budget); ;) {
+  async readMany(keys: Buffer[], consistency: number, deadline?: number): Promise<OptionalValue[]> {
+    const { offsets } = this.nodes;
+    const seen = consistency === SESSION ? offsets.forSessionOfKeys(keys) : [];
+    const request = { keys, consistency, seen };
+    const answer = await this.#repeat('MultiGet', request, consistency, deadline);
+    for (const read of answer.seen) offsets.onRange(read, read);
+    required(answer.values[keys.length - 1]);
+    return answer.values;
+  }
+
+  #repeat<M extends Method>(
+    method: M,
+    request: Request<M>,
+    consistency: number,
+    deadline?: number,
+  ): Promise<Response<M>> {
+    return this.#window(this.#reads, consistency).run(0, deadline, async (leftMillis) => {
+      for (const attempts = this.#attempts(leftMillis, this.#budget); ;) {
         try {
           const connection = await attempts.connect();
           const answer = await connection.call(method, request, attempts.timeoutMillis);
@@ -61,38 +118,45 @@ export class Calls {
     });
   }
 
-  write<M extends Write>(method: M, request: WriteRequest<M>): Promise<Response<M>> {
-    return this.#window.run(request.value?.length ?? 0, this.timeoutMillis, (leftMillis) =>
-      this.writeNow(method, request, leftMillis, this.#budget),
+  write<M extends Write>(
+    method: M,
+    request: WriteRequest<M>,
+    deadline?: number,
+  ): Promise<Response<M>> {
+    const window = this.#window(this.#writes, request.consistency);
+    return window.run(request.value?.length ?? 0, deadline, (leftMillis) =>
+      this.#write(method, request, this.#attempts(leftMillis, this.#budget)),
     );
   }
 
-  /** Bypasses the queue and by default the retry budget, so that a busy client keeps its locks. */
-  async writeNow<M extends Write>(
+  /** Bypasses the queue and the retry budget, so that a busy client keeps its locks. */
+  writeNow<M extends Write>(
     method: M,
     request: WriteRequest<M>,
     timeoutMillis: number,
-    budget?: RetryBudget,
+    signal?: AbortSignal,
   ): Promise<Response<M>> {
-    const attempts = new Attempts(this.nodes, timeoutMillis, budget);
+    return this.#write(method, request, this.#attempts(timeoutMillis, undefined, signal));
+  }
+
+  async #write<M extends Write>(
+    method: M,
+    request: WriteRequest<M>,
+    attempts: Attempts,
+  ): Promise<Response<M>> {
     const answer = await this.#applyOnce(method, request.key, request, attempts);
     this.nodes.offsets.onResponse(request.key, answer.header, true);
     return answer;
   }
 
-  async commit(request: Request<'Txn'>): Promise<Response<'Txn'>> {
+  async commit(request: Request<'Txn'>, deadline?: number): Promise<Response<'Txn'>> {
     const { writes = [] } = request;
     const bytes = writes.reduce((sum, write) => sum + (write.put?.value?.length ?? 0), 0);
     const apply = (millis: number) =>
-      this.#applyOnce(
-        'Txn',
-        decidingKey(request),
-        request,
-        new Attempts(this.nodes, millis, this.#budget),
-      );
+      this.#applyOnce('Txn', decidingKey(request), request, this.#attempts(millis, this.#budget));
     const answer = await (writes.length > 0
-      ? this.#window.run(bytes, this.timeoutMillis, apply)
-      : this.#repeat('Txn', request));
+      ? this.#window(this.#writes).run(bytes, deadline, apply)
+      : this.#repeat('Txn', request, STRONG, deadline));
     for (const seen of answer.seen) this.nodes.offsets.onRange(seen, seen);
     return answer;
   }
@@ -147,10 +211,10 @@ export class Calls {
   }
 
   /** Prefers a transaction, because Clear has no write id. */
-  async clear(range: Range, consistency: number): Promise<void> {
+  async clear(range: Range, consistency: number, deadline?: number): Promise<void> {
     if (consistency === STRONG) {
       try {
-        await this.commit({ writes: [{ clear: range }] });
+        await this.commit({ writes: [{ clear: range }] }, deadline);
         return;
       } catch (error) {
         requireFailure(error);
@@ -158,12 +222,16 @@ export class Calls {
         if (!clearMayWork || error.outcome !== 'NOT_APPLIED') throw error;
       }
     }
-    const answer = await this.#clearWithoutId(range, consistency);
+    const answer = await this.#clearWithoutId(range, consistency, deadline);
     for (const seen of answer.seen) this.nodes.offsets.onRange(seen, seen);
   }
 
-  async #clearWithoutId(range: Range, consistency: number): Promise<Response<'Clear'>> {
-    for (const attempts = new Attempts(this.nodes, this.timeoutMillis, this.#budget); ;) {
+  async #clearWithoutId(
+    range: Range,
+    consistency: number,
+    deadline?: number,
+  ): Promise<Response<'Clear'>> {
+    for (const attempts = this.#attempts(this.#leftMillis(deadline), this.#budget); ;) {
       let sent = false;
       try {
         const connection = await attempts.connect();
@@ -181,13 +249,13 @@ export class Calls {
 
   async *scan<M extends 'Scan' | 'Keys'>(
     method: M,
-    { range, reverse, limit, consistency }: Scan,
+    { range, reverse, limit, consistency, timeoutMillis, deadline }: Scan,
   ): AsyncGenerator<Response<M>> {
     if (limit === 0 || range.isEmpty()) return;
     const { offsets } = this.nodes;
     const seen = consistency === SESSION ? offsets.forSession(range) : [];
     let after: Buffer | undefined;
-    for (const attempts = new Attempts(this.nodes, this.timeoutMillis); ;) {
+    for (const attempts = this.#attempts(timeoutMillis ?? this.#leftMillis(deadline)); ;) {
       let stream: Stream<Response<M>> | undefined;
       try {
         const left = limit === Infinity ? undefined : toLong(limit);
@@ -201,7 +269,7 @@ export class Calls {
           after = found.at(-1);
           limit -= found.length;
           if (limit === 0 && consistency !== ONE_MOMENT) return;
-          attempts.onProgress();
+          if (deadline === undefined) attempts.onProgress();
         }
         return;
       } catch (error) {

@@ -1,5 +1,6 @@
 import * as check from './arguments';
 import { type Decode, encode } from './arguments';
+import { BulkWrite, multiGet } from './bulk';
 import { Calls, type Scan } from './calls';
 import { CairnError, required } from './errors';
 import { Lock, type TransactOptions } from './lock';
@@ -12,8 +13,10 @@ import type {
   ConnectOptions,
   Data,
   DeleteOptions,
+  Entries,
   IncrementOptions,
   LockOptions,
+  PutAllOptions,
   PutOptions,
   ReadOptions,
   ScanOptions,
@@ -27,16 +30,17 @@ import { Watch } from './watch';
 import type { Value } from './wire';
 
 const CREDENTIALS = ['tlsCa', 'tlsCertificate', 'tlsKey', 'token', 'tokenFile'] as const;
-const CONDITIONS = ['ifVersion', 'ifValue'] as const;
-const DELETE_OPTIONS = [...CONDITIONS, 'ifPresent', 'level'] as const;
+const LEVEL_OPTIONS = ['level', 'timeoutMillis'] as const;
+const CONDITION_OPTIONS = ['ifVersion', 'ifValue', 'timeoutMillis'] as const;
+const DELETE_OPTIONS = [...CONDITION_OPTIONS, 'ifPresent', 'level'] as const;
 const PUT_OPTIONS = ['ttlMillis', 'keepExpiry', 'ifAbsent', ...DELETE_OPTIONS] as const;
+const WATCH_OPTIONS = [...RANGE_OPTIONS, 'snapshot', 'cursor', 'timeoutMillis', 'signal'] as const;
 
 /** Returns a client, which opens its connection with the first call. */
 export function connect(options: ConnectOptions = {}): Client {
   check.options(options, ['endpoints', 'timeoutMillis', ...CREDENTIALS]);
   check.atMost(1, arguments.length);
-  const { timeoutMillis = 15_000 } = options;
-  check.integer(timeoutMillis, 'timeoutMillis', 1, check.MAX_TIMER_MILLIS);
+  const timeoutMillis = check.timeout(options.timeoutMillis) ?? 15_000;
   const nodes = new Nodes(parseEndpoints(options.endpoints), new Credentials(options));
   return new Client(new Calls(nodes, timeoutMillis), new Set(), check.asText);
 }
@@ -70,14 +74,14 @@ export class Client<T = string> {
 
   /** Returns the key's value, or undefined if the key does not exist. */
   async get(key: Data, options: ReadOptions = {}): Promise<T | undefined> {
-    const { value } = await this.#calls.read('Get', encode(key, 'key'), readLevel(options));
+    const { value } = await this.#read('Get', encode(key, 'key'), options);
     return value ? this.#decode(value.data) : undefined;
   }
 
   /** Like `get`, but with the version and the time to live. */
   async getEntry(key: Data, options: ReadOptions = {}): Promise<Entry<T> | undefined> {
     const raw = encode(key, 'key');
-    const { value } = await this.#calls.read('Get', raw, readLevel(options));
+    const { value } = await this.#read('Get', raw, options);
     return value ? this.#entry(raw, value) : undefined;
   }
 
@@ -91,32 +95,58 @@ export class Client<T = string> {
   }
 
   async exists(key: Data, options: ReadOptions = {}): Promise<boolean> {
-    return (await this.#calls.read('Exists', encode(key, 'key'), readLevel(options))).exists;
+    return (await this.#read('Exists', encode(key, 'key'), options)).exists;
+  }
+
+  #read<M extends 'Get' | 'Exists'>(method: M, key: Buffer, options: ReadOptions) {
+    const deadline = check.call(options, LEVEL_OPTIONS);
+    const consistency = check.consistency(options.level, check.READ_LEVELS);
+    return this.#calls.read(method, key, consistency, deadline);
+  }
+
+  /** Returns the values in the order of the keys, with undefined for a key that does not exist. */
+  async multiGet(keys: Iterable<Data>, options: ReadOptions = {}): Promise<(T | undefined)[]> {
+    const deadline = check.call(options, LEVEL_OPTIONS);
+    const consistency = check.consistency(options.level, check.READ_LEVELS);
+    const values = await multiGet(this.#calls, check.keys(keys), consistency, deadline);
+    return values.map((value) => (value ? this.#decode(value.data) : undefined));
   }
 
   /** Returns the key's new version, or undefined if the condition did not hold. */
   async put(key: Data, value: Data, options: PutOptions = {}): Promise<bigint | undefined> {
-    check.options(options, PUT_OPTIONS);
-    const answer = await this.#calls.write('Put', {
+    const deadline = check.call(options, PUT_OPTIONS);
+    const request = {
       key: encode(key, 'key'),
       value: encode(value, 'value'),
       consistency: check.consistency(options.level, check.WRITE_LEVELS),
       condition: check.condition(options),
       ttlMillis: check.ttl(options.ttlMillis),
       keepExpiry: check.flag(options.keepExpiry, 'keepExpiry'),
-    });
+    };
+    const answer = await this.#calls.write('Put', request, deadline);
     return answer.notMet ? undefined : fromLong(answer.version);
+  }
+
+  /** Writes many entries, but not atomically. A `PutAllError` tells which of them have failed. */
+  async putAll(entries: Entries, options: PutAllOptions = {}): Promise<void> {
+    const deadline = check.call(options, ['ttlMillis', 'keepExpiry', ...LEVEL_OPTIONS]);
+    const consistency = check.consistency(options.level, check.WRITE_LEVELS);
+    const expiry = {
+      ttlMillis: check.ttl(options.ttlMillis),
+      keepExpiry: check.flag(options.keepExpiry, 'keepExpiry'),
+    };
+    await new BulkWrite(this.#calls, consistency, expiry, deadline).run(entries);
   }
 
   /** Returns false if the condition did not hold. Use `ifPresent` to learn if the key existed. */
   async delete(key: Data, options: DeleteOptions = {}): Promise<boolean> {
-    check.options(options, DELETE_OPTIONS);
-    const answer = await this.#calls.write('Delete', {
+    const deadline = check.call(options, DELETE_OPTIONS);
+    const request = {
       key: encode(key, 'key'),
       consistency: check.consistency(options.level, check.WRITE_LEVELS),
       condition: check.condition(options),
-    });
-    return !answer.notMet;
+    };
+    return !(await this.#calls.write('Delete', request, deadline)).notMet;
   }
 
   /** Adds to a counter, and returns the sum. Pass a bigint if the sum can exceed 2^53. */
@@ -127,13 +157,13 @@ export class Client<T = string> {
     delta: number | bigint = 1,
     options: IncrementOptions = {},
   ): Promise<number | bigint> {
-    check.options(options, ['ttlMillis']);
-    const answer = await this.#calls.write('Increment', {
+    const deadline = check.call(options, ['ttlMillis', 'timeoutMillis']);
+    const request = {
       key: encode(key, 'key'),
       delta: toLong(check.int64(delta, 'delta')),
       ttlMillis: check.ttl(options.ttlMillis),
-    });
-    const sum = fromLong(answer.value);
+    };
+    const sum = fromLong((await this.#calls.write('Increment', request, deadline)).value);
     if (typeof delta === 'bigint') return sum;
     if (Number.isSafeInteger(Number(sum))) return Number(sum);
     throw new CairnError(
@@ -154,13 +184,13 @@ export class Client<T = string> {
   }
 
   async #setExpiry(key: Data, ttlMillis: number, options: Conditions): Promise<boolean> {
-    check.options(options, CONDITIONS);
-    const answer = await this.#calls.write('SetExpiry', {
+    const deadline = check.call(options, CONDITION_OPTIONS);
+    const request = {
       key: encode(key, 'key'),
       ttlMillis: toLong(ttlMillis),
       condition: check.condition(options),
-    });
-    return !answer.notMet;
+    };
+    return !(await this.#calls.write('SetExpiry', request, deadline)).notMet;
   }
 
   /** Streams the entries of a range in key order. */
@@ -182,21 +212,21 @@ export class Client<T = string> {
   /** Deletes the keys with a prefix, or from `start` up to but excluding `end`. */
   async clear(options: ClearOptions): Promise<void> {
     check.atMost(1, arguments.length);
-    check.options(options, [...RANGE_OPTIONS, 'level']);
+    const deadline = check.call(options, [...RANGE_OPTIONS, ...LEVEL_OPTIONS]);
     const range = Range.of(options);
     const consistency = check.consistency(options.level, check.WRITE_LEVELS);
     if (!options.prefix?.length && !(options.start?.length && options.end?.length)) {
       throw new TypeError('clear needs a prefix, or a start and an end; see also clearAll');
     }
-    if (!range.isEmpty()) await this.#calls.clear(range, consistency);
+    if (!range.isEmpty()) await this.#calls.clear(range, consistency, deadline);
   }
 
   /** Deletes every key of the cluster. */
   async clearAll(options: WriteOptions = {}): Promise<void> {
-    check.options(options, ['level']);
+    const deadline = check.call(options, LEVEL_OPTIONS);
     // Starts at the smallest valid key, because a write id needs the offset of a key.
     const all = new Range(successor(EMPTY), EMPTY);
-    await this.#calls.clear(all, check.consistency(options.level, check.WRITE_LEVELS));
+    await this.#calls.clear(all, check.consistency(options.level, check.WRITE_LEVELS), deadline);
   }
 
   /** Runs `work` as a transaction, again after each conflict, and returns its result. */
@@ -204,34 +234,32 @@ export class Client<T = string> {
     work: (transaction: Transaction<T>) => R | Promise<R>,
     options: TransactOptions = {},
   ): Promise<R> {
-    check.options(options, ['lock']);
+    const deadline = check.call(options, ['lock', 'timeoutMillis']);
     if (options instanceof Lock || ('lock' in options && !(options.lock instanceof Lock))) {
       throw new TypeError('expected { lock }, with the awaited result of client.lock');
     }
-    return Transaction.run(this.#calls, this.#decode, work, options.lock?.ownership);
+    return Transaction.run(this.#calls, this.#decode, work, options.lock?.ownership, deadline);
   }
 
   /** Waits for a lock. Release it in a `finally` block. */
   async lock(name: Data, options: LockOptions = {}): Promise<Lock> {
-    check.options(options, ['ttlMillis', 'waitMillis']);
+    check.options(options, ['ttlMillis', 'waitMillis', 'signal']);
     check.atMost(2, arguments.length);
     const { ttlMillis = 10_000, waitMillis = Number.MAX_SAFE_INTEGER } = options;
     check.integer(ttlMillis, 'ttlMillis', 1, check.MAX_TIMER_MILLIS);
     const lock = new Lock(this.#calls, this.#openLocks, encode(name, 'name'), ttlMillis);
-    await lock.acquire(check.integer(waitMillis, 'waitMillis', 0));
+    await lock.acquire(check.integer(waitMillis, 'waitMillis', 0), check.signal(options.signal));
     return lock;
   }
 
   /** Returns a watch that has begun, so it misses no later change. */
   async watch(options: WatchOptions = {}): Promise<Watch<T>> {
     check.atMost(1, arguments.length);
-    check.options(options, [...RANGE_OPTIONS, 'snapshot', 'cursor']);
+    const deadline = check.call(options, WATCH_OPTIONS);
     const request: Request<'Watch'> = { ranges: [Range.of(options)] };
     if (options.cursor !== undefined) request.cursor = encode(options.cursor, 'cursor');
     else if (check.flag(options.snapshot, 'snapshot')) request.snapshot = true;
-    const watch = new Watch(this.#calls, request, this.#decode);
-    await watch.begin();
-    return watch;
+    return Watch.begin(this.#calls, request, this.#decode, deadline, check.signal(options.signal));
   }
 
   /** Releases the locks, ends the watches, and fails the calls in flight. */
@@ -241,17 +269,13 @@ export class Client<T = string> {
   }
 }
 
-function readLevel(options: ReadOptions): number {
-  check.options(options, ['level']);
-  return check.consistency(options.level, check.READ_LEVELS);
-}
-
 function scanOf(options: ScanOptions): Scan {
-  check.options(options, [...RANGE_OPTIONS, 'limit', 'reverse', 'level']);
+  check.options(options, [...RANGE_OPTIONS, 'limit', 'reverse', ...LEVEL_OPTIONS]);
   return {
     range: Range.of(options),
     reverse: check.flag(options.reverse, 'reverse'),
     limit: check.limit(options.limit),
     consistency: check.consistency(options.level, check.SCAN_LEVELS),
+    timeoutMillis: check.timeout(options.timeoutMillis),
   };
 }

@@ -1,11 +1,11 @@
 // Single attempts of calls on one gRPC channel. Every failure leaves here as a CairnError.
 import * as grpc from '@grpc/grpc-js';
-import { Root, type Type } from 'protobufjs/light';
 import { Batch, type Field, FIELDS, MAX_REQUEST_BYTES } from './batch';
-import { CairnError, type Outcome } from './errors';
+import { parse, serialize } from './codec';
+import { CairnError, type Outcome, requireFailure } from './errors';
 import type { Method, Request, Response, Stream } from './messages';
 import type { Credentials } from './settings';
-import { type ErrorInfo, type PipelineFailure, schema, type WriteFailure } from './wire';
+import type { ErrorInfo, PipelineFailure, WriteFailure } from './wire';
 
 const OPTIONS = {
   'grpc.enable_retries': 0,
@@ -20,22 +20,32 @@ const REFUSED = ['UNAUTHENTICATED', 'PERMISSION_DENIED', 'UNIMPLEMENTED'];
 const BROKEN = ['UNAVAILABLE', 'CANCELLED', 'INTERNAL', 'UNKNOWN'];
 const OUTCOMES = [undefined, 'NOT_APPLIED', 'APPLIED_BELOW_LEVEL'];
 const BATCH_FROM_CALLS = 8;
-const types = Root.fromJSON({ nested: schema }).resolveAll();
+// gRPC's health check, its request { service: 'servez' } and its response { status: NOT_SERVING }.
+const HEALTH_CHECK = '/grpc.health.v1.Health/Check';
+const SERVEZ = Buffer.from('\x0a\x06servez');
+const NOT_SERVING = Buffer.of(0x08, 0x02);
+const unchanged = (bytes: Buffer) => bytes;
 
 /** The channel to one endpoint. It keeps the process alive only while calls are in flight. */
 export class Connection {
   maxMessageBytes = 4 << 20;
+  /** The answer to the last health check. */
+  wasServing = true;
   readonly #client: grpc.Client;
   readonly #metadata: grpc.Metadata;
   readonly #inFlight = new Set<{ cancel(): void }>();
+  readonly #onClose: () => void;
   #calls = 0;
   #batch?: Batch;
+  #closesWhenIdle = false;
   #closed = false;
 
   constructor(
     readonly endpoint: string,
     credentials: Credentials,
+    onClose: () => void,
   ) {
+    this.#onClose = onClose;
     const [security, options] = credentials.forChannel(endpoint);
     this.#client = new grpc.Client(`dns:${endpoint}`, security, { ...OPTIONS, ...options });
     this.#metadata = credentials.metadata;
@@ -51,39 +61,47 @@ export class Connection {
     const busy = ++this.#calls >= BATCH_FROM_CALLS;
     const field = busy && data.length <= MAX_REQUEST_BYTES && FIELDS[method];
     try {
-      if (!field) return await this.#callAlone(method, data, timeoutMillis);
-      return decode(`${method}Response`, await this.#callInBatch(field, data, timeoutMillis));
+      const answer = field
+        ? this.#callInBatch(field, data, timeoutMillis)
+        : this.#callAlone(pathOf(method), data, timeoutMillis);
+      return this.#parse(method, await answer);
     } finally {
       this.#calls--;
+      this.#maybeClose();
     }
   }
 
-  async #callInBatch(field: Field, data: Buffer, timeoutMillis: number): Promise<Buffer> {
-    if (!this.#batch?.accepts(timeoutMillis)) {
-      this.#batch = new Batch(
-        (request) => this.stream('Pipeline', request, timeoutMillis),
-        timeoutMillis,
-      );
+  /** Asks the node what a load balancer's health check asks. Throws if it does not answer. */
+  async isServing(timeoutMillis: number): Promise<boolean> {
+    try {
+      const status = await this.#callAlone(HEALTH_CHECK, SERVEZ, timeoutMillis);
+      this.wasServing = !NOT_SERVING.equals(status);
+    } catch (error) {
+      requireFailure(error);
+      // Nodes before 0.5 do not know the question, and count as serving.
+      if (['UNREACHABLE', 'DEADLINE_EXCEEDED'].includes(error.reason)) throw error;
     }
-    const answer = await this.#batch.add(field, data);
+    return this.wasServing;
+  }
+
+  async #callInBatch(field: Field, data: Buffer, timeoutMillis: number): Promise<Buffer> {
+    if (!this.#batch?.hasRoom) {
+      this.#batch = new Batch((request, millis) => this.stream('Pipeline', request, millis));
+    }
+    const answer = await this.#batch.add(field, data, timeoutMillis);
     if (answer instanceof CairnError) throw answer;
     if (answer.failure) throw this.#translate(statusOf(answer.failure));
     return answer[field];
   }
 
-  #callAlone<M extends Method>(
-    method: M,
-    data: Buffer,
-    timeoutMillis: number,
-  ): Promise<Response<M>> {
+  #callAlone(path: string, data: Buffer, timeoutMillis: number): Promise<Buffer> {
     return new Promise((resolve, reject) => {
       const call = this.#client.makeUnaryRequest(
-        ...this.#prepare(method, data),
-        { deadline: Date.now() + Math.ceil(timeoutMillis) },
+        ...this.#prepare(path, data, timeoutMillis),
         (error, response) => {
-          this.#inFlight.delete(call);
+          this.#forget(call);
           if (error) reject(this.#translate(error));
-          else resolve(response as Response<M>);
+          else resolve(response as Buffer);
         },
       );
       this.#inFlight.add(call);
@@ -96,12 +114,11 @@ export class Connection {
     limitMillis = Infinity,
   ): Stream<Response<M>> {
     const call = this.#client.makeServerStreamRequest(
-      ...this.#prepare(method, this.#serialize(method, request)),
-      { deadline: Date.now() + Math.ceil(limitMillis) },
+      ...this.#prepare(pathOf(method), this.#serialize(method, request), limitMillis),
     );
     this.#inFlight.add(call);
-    call.on('error', () => this.#inFlight.delete(call)); // read reports it
-    const messages = call[Symbol.asyncIterator]() as AsyncIterator<Response<M>, undefined>;
+    call.on('error', () => this.#forget(call)); // read reports it
+    const messages = call[Symbol.asyncIterator]() as AsyncIterator<Buffer, undefined>;
     return {
       read: async (timeoutMillis) => {
         let silent = false;
@@ -109,8 +126,9 @@ export class Connection {
           silent = true;
           call.cancel();
         }, timeoutMillis);
+        let data;
         try {
-          return (await messages.next()).value;
+          data = (await messages.next()).value;
         } catch (error) {
           if (silent)
             throw new CairnError('DEADLINE_EXCEEDED', `${this.endpoint} does not answer.`);
@@ -118,17 +136,17 @@ export class Connection {
         } finally {
           clearTimeout(timer);
         }
+        return data && this.#parse(method, data);
       },
       close: () => {
-        this.#inFlight.delete(call);
+        this.#forget(call);
         call.cancel();
       },
     };
   }
 
   #serialize<M extends Method>(method: M, request: Request<M>): Buffer {
-    if (this.#closed) throw new CairnError('UNREACHABLE', `${this.endpoint} was disconnected.`);
-    const data = (types.get(`${method}Request`) as Type).encode(request).finish() as Buffer;
+    const data = serialize(`${method}Request`, request);
     if (data.length > this.maxMessageBytes) {
       // gRPC's own refusal would not tell the outcome.
       throw new CairnError(
@@ -139,11 +157,19 @@ export class Connection {
     return data;
   }
 
+  #parse<M extends Method>(method: M, data: Buffer): Response<M> {
+    try {
+      return parse(`${method}Response`, data);
+    } catch (error) {
+      throw this.#translate({ details: `The response is malformed: ${String(error)}` });
+    }
+  }
+
   /** Returns the arguments that gRPC takes for any kind of call. */
-  #prepare(method: Method, data: Buffer) {
-    const path = `/cairn.v1.${SERVICES[method] ?? 'Kv'}/${method}`;
-    const parse = (bytes: Buffer): unknown => decode(`${method}Response`, bytes);
-    return [path, (bytes: Buffer) => bytes, parse, data, this.#metadata] as const;
+  #prepare(path: string, data: Buffer, timeoutMillis: number) {
+    if (this.#closed) throw new CairnError('UNREACHABLE', `${this.endpoint} was disconnected.`);
+    const deadline = Date.now() + Math.ceil(timeoutMillis);
+    return [path, unchanged, unchanged, data, this.#metadata, { deadline }] as const;
   }
 
   #translate(error: Partial<grpc.ServiceError>): CairnError {
@@ -162,15 +188,42 @@ export class Connection {
     );
   }
 
+  /** Calls the listener when the connection breaks, or the node has sent GOAWAY. */
+  onDisconnect(listener: () => void): void {
+    const { READY } = grpc.connectivityState;
+    this.#client.getChannel().watchConnectivityState(READY, Infinity, listener);
+  }
+
+  /** Lets the calls in flight complete. */
+  closeWhenIdle(): void {
+    this.#closesWhenIdle = true;
+    this.#maybeClose();
+  }
+
+  #forget(call: { cancel(): void }): void {
+    this.#inFlight.delete(call);
+    this.#maybeClose();
+  }
+
+  #maybeClose(): void {
+    if (!this.#closesWhenIdle || this.#closed) return;
+    // Later, because a write follows the read of its offset on the same connection.
+    setImmediate(() => {
+      if (this.#calls + this.#inFlight.size === 0) this.close();
+    });
+  }
+
   close(): void {
+    if (this.#closed) return;
     this.#closed = true;
     for (const call of this.#inFlight) call.cancel();
     this.#client.close();
+    this.#onClose();
   }
 }
 
-function decode<M>(type: string, data: Buffer): M {
-  return (types.get(type) as Type).decode(data) as M;
+function pathOf(method: Method): string {
+  return `/cairn.v1.${SERVICES[method] ?? 'Kv'}/${method}`;
 }
 
 /** Returns the status that a separate call would have had. */
@@ -178,9 +231,9 @@ function statusOf({ code, message, details }: PipelineFailure): grpc.StatusObjec
   const metadata = new grpc.Metadata();
   for (const { typeUrl, value } of details) {
     if (typeUrl.endsWith('/google.rpc.ErrorInfo')) {
-      metadata.set('cairn-reason', decode<ErrorInfo>('ErrorInfo', value).reason);
+      metadata.set('cairn-reason', parse<ErrorInfo>('ErrorInfo', value).reason);
     } else if (typeUrl.endsWith('/cairn.v1.WriteFailure')) {
-      const { outcome } = decode<WriteFailure>('WriteFailure', value);
+      const { outcome } = parse<WriteFailure>('WriteFailure', value);
       metadata.set('cairn-outcome', OUTCOMES[outcome] ?? 'UNKNOWN');
     }
   }

@@ -15,6 +15,30 @@ export class CairnError extends Error {
   }
 }
 
+/** A `putAll` has not written all its entries. The reason is that of the first one that failed. */
+export class PutAllError extends CairnError {
+  /** The entries from this position on were never sent. Positions count from 0. */
+  readonly entriesRead: number;
+  /** The error of each entry that failed, by position. The others that were read are written. */
+  readonly failures: ReadonlyMap<number, CairnError>;
+
+  /** @internal */
+  constructor(entriesRead: number, failures: Map<number, CairnError>) {
+    const errors = [...failures.values()];
+    const { reason, message } = required(errors[0]);
+    const refused = errors.filter(({ outcome }) => outcome === 'NOT_APPLIED').length;
+    super(
+      reason,
+      `${errors.length} of ${entriesRead} entries failed. The first: ${message}`,
+      refused === entriesRead ? 'NOT_APPLIED' : 'UNKNOWN',
+    );
+    this.entriesRead = entriesRead;
+    this.failures = failures;
+    // Otherwise a logger would print a stack trace for each entry.
+    Object.defineProperty(this, 'failures', { enumerable: false });
+  }
+}
+
 export function clientClosed(): CairnError {
   return new CairnError('CLIENT_CLOSED', 'The client is closed.');
 }

@@ -1,6 +1,6 @@
 export { connect } from './client';
 export type { Client, Entry } from './client';
-export { CairnError } from './errors';
+export { CairnError, PutAllError } from './errors';
 export type { Outcome } from './errors';
 export type { Lock, TransactOptions } from './lock';
 export type * from './options';

@@ -1,15 +1,17 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { unlessAborted } from './abort';
 import type { Calls } from './calls';
 import { CairnError, clientClosed, requireFailure } from './errors';
 import { fromLong, toLong } from './long';
 import type { Draft, Request, Response } from './messages';
+import type { CallOptions } from './options';
 import type { Condition } from './wire';
 
 const HELD_FRACTION = 7 / 8; // of the time to live, because clocks differ in speed
 const WAIT_AT_NODE_MILLIS = 250;
 
-export interface TransactOptions {
+export interface TransactOptions extends CallOptions {
   /** The commit fails with LOCK_LOST unless this lock is still held. */
   lock?: Lock;
 }
@@ -68,11 +70,18 @@ export class Lock {
   }
 
   /** @internal */
-  async acquire(waitMillis: number): Promise<void> {
+  async acquire(waitMillis: number, signal?: AbortSignal): Promise<void> {
     this.#openLocks.add(this);
     const wait = this.#waitForKey(waitMillis);
     this.#waitEnded = wait.catch(() => this.#openLocks.delete(this));
-    await wait;
+    try {
+      await unlessAborted(wait, signal);
+    } catch (error) {
+      // A request that is still under way may get the lock, which the wait then gives back.
+      this.#lost.abort();
+      if (this.held) void this.release();
+      throw error;
+    }
   }
 
   /**
@@ -125,7 +134,7 @@ export class Lock {
       return !notMet;
     } catch (error) {
       if (error instanceof CairnError && error.outcome !== 'NOT_APPLIED') await this.#delete(1000);
-      throw error;
+      throw error instanceof CairnError && this.signal.aborted ? clientClosed() : error;
     }
   }
 
@@ -160,7 +169,7 @@ export class Lock {
 
   #put(request: Request<'Put'>, timeoutMillis: number): Promise<Response<'Put'>> {
     const entry = { key: this.#key, value: this.#owner, ttlMillis: toLong(this.#ttlMillis) };
-    return this.#calls.writeNow('Put', { ...request, ...entry }, timeoutMillis);
+    return this.#calls.writeNow('Put', { ...request, ...entry }, timeoutMillis, this.signal);
   }
 
   async #delete(withinMillis: number): Promise<void> {

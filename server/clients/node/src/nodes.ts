@@ -1,26 +1,27 @@
 import { Connection } from './connection';
-import { CairnError, clientClosed, required } from './errors';
+import { CairnError, required } from './errors';
 import { Offsets } from './offsets';
+import { type Cluster, Route } from './route';
 import type { Credentials } from './settings';
-import type { DescribeResponse } from './wire';
+import type { DescribeResponse, Limits } from './wire';
 
-const HANDSHAKE_MILLIS = 3000;
 const REFRESH_MILLIS = 1000;
+/** Load balancers that speak HTTP/2 commonly allow 100 calls on a connection. */
+const WATCHES_PER_CONNECTION = 90;
 
-/**
- * Stays with one endpoint until it fails, and then takes the next. A node gets calls only after it
- * has answered a Describe, so a write to a node that is down is known not to be applied.
- */
-export class Nodes {
+/** The client's connections, and what it has learnt about the cluster through them. */
+export class Nodes implements Cluster {
   readonly offsets = new Offsets();
+  /** For all calls but watches, which would use up the connection's limit of open calls. */
+  readonly route: Route = new Route(this);
+  /** Those of the node that has answered last, and undefined before the first connection. */
+  limits?: Limits;
   closed = false;
   readonly #credentials: Credentials;
-  readonly #connections = new Map<string, Connection>();
-  #index = 0;
-  #ready?: Connection;
-  #handshake?: Promise<Connection>;
+  readonly #connections = new Set<Connection>();
+  readonly #watches = new Map<Route, Set<object>>();
   #clusterId = '';
-  #describedAt = 0;
+  #nextRefreshAt = 0;
 
   constructor(
     readonly endpoints: string[],
@@ -29,38 +30,22 @@ export class Nodes {
     this.#credentials = credentials;
   }
 
-  current(timeoutMillis: number): Connection | Promise<Connection> {
-    if (this.closed) throw clientClosed();
-    if (this.offsets.outdated && performance.now() > this.#describedAt + REFRESH_MILLIS) {
-      this.#ready = undefined;
-    }
-    if (this.#ready) return this.#ready;
-    this.#handshake ??= this.#greet(Math.min(timeoutMillis, HANDSHAKE_MILLIS)).finally(() => {
-      this.#handshake = undefined;
+  open(endpoint: string): Connection {
+    this.#credentials.reload();
+    const connection = new Connection(endpoint, this.#credentials, () => {
+      this.#connections.delete(connection);
     });
-    return this.#handshake;
+    this.#connections.add(connection);
+    return connection;
   }
 
-  async #greet(timeoutMillis: number): Promise<Connection> {
-    this.#credentials.reload();
-    const endpoint = required(this.endpoints[this.#index]);
-    const connection =
-      this.#connections.get(endpoint) ?? new Connection(endpoint, this.#credentials);
-    this.#connections.set(endpoint, connection);
-    try {
-      const described = await connection.call('Describe', {}, timeoutMillis);
-      this.#check(endpoint, described);
-      connection.maxMessageBytes = required(described.limits).maxMessageBytes;
-      this.offsets.onDescription(described.shards);
-    } catch (error) {
-      this.#connections.delete(endpoint);
-      this.#index = (this.#index + 1) % this.endpoints.length;
-      connection.close();
-      throw error;
-    }
-    this.#describedAt = performance.now();
-    this.#ready = connection;
-    return connection;
+  async describe(connection: Connection, timeoutMillis: number): Promise<void> {
+    const described = await connection.call('Describe', {}, timeoutMillis);
+    this.#check(connection.endpoint, described);
+    this.limits = required(described.limits);
+    connection.maxMessageBytes = this.limits.maxMessageBytes;
+    this.offsets.onDescription(described.shards);
+    this.#nextRefreshAt = performance.now() + REFRESH_MILLIS;
   }
 
   #check(endpoint: string, { capabilities, shards, header }: DescribeResponse): void {
@@ -75,16 +60,33 @@ export class Nodes {
       throw new CairnError('OTHER_CLUSTER', `${endpoint} belongs to another cluster.`);
   }
 
-  /** Sends new calls to the next endpoint. Calls in flight may still complete. */
-  leave(failed: Connection): void {
-    if (this.#ready !== failed) return;
-    this.#ready = undefined;
-    this.#index = (this.#index + 1) % this.endpoints.length;
+  /** Asks for the shards again after they have changed. Calls need not wait for the answer. */
+  maybeRefresh(): void {
+    if (!this.offsets.outdated || performance.now() < this.#nextRefreshAt) return;
+    this.#nextRefreshAt = performance.now() + 3 * REFRESH_MILLIS;
+    const connection = this.route.current();
+    if (connection) this.describe(connection, 3 * REFRESH_MILLIS).catch(() => undefined);
+  }
+
+  /** Returns a route that has room for the watch, and for its own health check. */
+  addWatch(watch: object): Route {
+    const allowed = required(this.limits).maxCallsPerConnection || Infinity;
+    for (const [route, watches] of this.#watches) {
+      if (watches.size >= Math.min(WATCHES_PER_CONNECTION, Math.max(1, allowed - 1))) continue;
+      watches.add(watch);
+      return route;
+    }
+    const route = new Route(this, this.route);
+    this.#watches.set(route, new Set([watch]));
+    return route;
+  }
+
+  removeWatch(watch: object): void {
+    for (const watches of this.#watches.values()) watches.delete(watch);
   }
 
   close(): void {
     this.closed = true;
-    for (const connection of this.#connections.values()) connection.close();
-    this.#connections.clear();
+    for (const connection of this.#connections) connection.close();
   }
 }

@@ -41,7 +41,7 @@ export class Offsets {
   }
 
   onResponse(key: Buffer, header: Position | null, fromLeader: boolean): void {
-    this.#advance(this.#at(this.#indexOf(key)), required(header), fromLeader);
+    this.#advance(this.#at(this.indexOf(key)), required(header), fromLeader);
   }
 
   onRange(keys: Bounds, position: Position): void {
@@ -65,7 +65,7 @@ export class Offsets {
   }
 
   forWrite(key: Buffer): Long | undefined {
-    const shard = this.#at(this.#indexOf(key));
+    const shard = this.#at(this.indexOf(key));
     return performance.now() < shard.freshUntil ? shard.writeOffset : undefined;
   }
 
@@ -75,14 +75,20 @@ export class Offsets {
     );
   }
 
+  forSessionOfKeys(keys: Buffer[]): Seen[] {
+    const indexes = [...new Set(keys.map((key) => this.indexOf(key)))].sort((a, b) => a - b);
+    return indexes.flatMap((index) => this.forSession(this.#at(index).keys));
+  }
+
   #overlapping(keys: Bounds): Shard[] {
-    const end = keys.end.length > 0 ? this.#indexOf(keys.end) + 1 : undefined;
+    const end = keys.end.length > 0 ? this.indexOf(keys.end) + 1 : undefined;
     return this.#shards
-      .slice(this.#indexOf(keys.start), end)
+      .slice(this.indexOf(keys.start), end)
       .filter((shard) => !shard.keys.within(keys).isEmpty());
   }
 
-  #indexOf(key: Buffer): number {
+  /** Returns the same number for keys of the same shard. */
+  indexOf(key: Buffer): number {
     let low = 0;
     for (let high = this.#shards.length - 1; low < high;) {
       const middle = (low + high + 1) >> 1;

@@ -1,6 +1,9 @@
 /** A key or value. Text is stored as UTF-8. */
 export type Data = string | Uint8Array;
 
+/** Pairs of a key and a value, such as a Map, an array or a generator. */
+export type Entries = Iterable<readonly [Data, Data]> | AsyncIterable<readonly [Data, Data]>;
+
 /** The defaults come from the environment variables of the `cairn` command. */
 export interface ConnectOptions {
   /** Addresses as host:port, in an array or separated by commas. */
@@ -15,16 +18,21 @@ export interface ConnectOptions {
   tokenFile?: string;
 }
 
-export interface ReadOptions {
+export interface CallOptions {
+  /** The limit for this whole call, instead of the client's. */
+  timeoutMillis?: number;
+}
+
+export interface ReadOptions extends CallOptions {
   level?: 'strong' | 'eventual' | 'session';
 }
 
-export interface WriteOptions {
+export interface WriteOptions extends CallOptions {
   level?: 'strong' | 'eventual';
 }
 
 /** A write takes at most one condition. An explicit `undefined` throws. */
-export interface Conditions {
+export interface Conditions extends CallOptions {
   ifVersion?: bigint;
   ifValue?: Data;
 }
@@ -43,7 +51,9 @@ export interface PutOptions extends DeleteOptions, ExpiryOptions {
   ifAbsent?: boolean;
 }
 
-export interface IncrementOptions {
+export interface PutAllOptions extends WriteOptions, ExpiryOptions {}
+
+export interface IncrementOptions extends CallOptions {
   /** Applies only if the key is new. */
   ttlMillis?: number;
 }
@@ -64,6 +74,8 @@ export interface TransactionScanOptions extends KeyRange {
 
 export interface ScanOptions extends TransactionScanOptions {
   level?: 'strong' | 'eventual' | 'session' | 'one_moment';
+  /** How long the scan may go without progress. */
+  timeoutMillis?: number;
 }
 
 export interface LockOptions {
@@ -71,6 +83,8 @@ export interface LockOptions {
   ttlMillis?: number;
   /** The call fails with LOCK_BUSY after this time. By default it waits without limit. */
   waitMillis?: number;
+  /** Ends the wait. It has no effect on a lock that the call has returned. */
+  signal?: AbortSignal;
 }
 
 export interface WatchOptions extends KeyRange {
@@ -78,4 +92,8 @@ export interface WatchOptions extends KeyRange {
   snapshot?: boolean;
   /** Continues an earlier watch. It takes precedence over `snapshot`. */
   cursor?: Uint8Array;
+  /** How long the watch may take to begin. */
+  timeoutMillis?: number;
+  /** Closes the watch. The call or the loop that waits then throws the signal's reason. */
+  signal?: AbortSignal;
 }

@@ -9,6 +9,15 @@ export function successor(key: Buffer): Buffer {
   return Buffer.concat([key, Buffer.of(0)]);
 }
 
+/** Returns the smallest key after all that have this prefix, or an empty one if there is none. */
+export function endOfPrefix(prefix: Buffer): Buffer {
+  let last = prefix.length - 1;
+  while (prefix[last] === 0xff) last--;
+  const after = Buffer.from(prefix.subarray(0, last + 1));
+  if (last >= 0) after[last] = after.readUInt8(last) + 1;
+  return after;
+}
+
 /** The keys from `start` up to but excluding `end`. An empty end means no upper bound. */
 export class Range {
   constructor(
@@ -26,11 +35,7 @@ export class Range {
     if (start.length > 0 || end.length > 0)
       throw new TypeError('give either a prefix, or a start and an end');
     const prefix = encode(given.prefix, 'prefix');
-    let last = prefix.length - 1;
-    while (prefix[last] === 0xff) last--;
-    const after = Buffer.from(prefix.subarray(0, last + 1));
-    if (last >= 0) after[last] = after.readUInt8(last) + 1;
-    return new Range(prefix, after);
+    return new Range(prefix, endOfPrefix(prefix));
   }
 
   isEmpty(): boolean {

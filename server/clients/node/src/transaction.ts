@@ -1,13 +1,15 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isGeneratorObject } from 'node:util/types';
 import * as check from './arguments';
 import { type Decode, encode, STRONG } from './arguments';
+import { multiGet } from './bulk';
 import type { Calls } from './calls';
 import { CairnError, required } from './errors';
 import { compareLongs, type Long, toLong } from './long';
 import type { Draft } from './messages';
 import { seenOf } from './offsets';
 import type { Data, ExpiryOptions, IncrementOptions, TransactionScanOptions } from './options';
-import { EMPTY, Range, RANGE_OPTIONS, successor } from './range';
+import { EMPTY, endOfPrefix, Range, RANGE_OPTIONS, successor } from './range';
 import type { Seen, TxnCheck, TxnWrite, Value } from './wire';
 
 /** A buffered put (bytes), increment (bigint) or delete (undefined). */
@@ -28,14 +30,16 @@ const keyOf = (id: string) => Buffer.from(id, 'latin1');
 export class Transaction<T = string> {
   readonly #calls: Calls;
   readonly #decode: Decode<T>;
+  readonly #deadline?: number;
   readonly #reads = new Map<string, Value | null>();
   readonly #writes = new Map<string, Write>();
   readonly #scanned: Range[] = [];
   readonly #scanOffsets: Seen[] = [];
   #ended = false;
 
-  private constructor(calls: Calls, decode: Decode<T>) {
+  private constructor(calls: Calls, decode: Decode<T>, deadline?: number) {
     this.#calls = calls;
+    this.#deadline = deadline;
     this.#decode = decode;
   }
 
@@ -45,15 +49,16 @@ export class Transaction<T = string> {
     decode: Decode<T>,
     work: (transaction: Transaction<T>) => R | Promise<R>,
     guard?: Draft<TxnCheck>,
+    deadline?: number,
   ): Promise<R> {
-    const deadline = performance.now() + calls.timeoutMillis;
+    const lastRunAt = deadline ?? performance.now() + calls.timeoutMillis;
     for (let conflicts = 1; ; conflicts++) {
       const began = performance.now();
-      const committed = await new Transaction(calls, decode).#attempt(work, guard);
+      const committed = await new Transaction(calls, decode, deadline).#attempt(work, guard);
       if (committed) return committed.result;
       const now = performance.now();
       const pauseMillis = Math.random() * Math.min(1000, (now - began) * Math.min(conflicts, 16));
-      if (now + pauseMillis >= deadline) {
+      if (now + pauseMillis >= lastRunAt) {
         throw new CairnError(
           'TRANSACTION_CONFLICT',
           `Others changed what the transaction had read, ${conflicts} times in a row.`,
@@ -73,14 +78,34 @@ export class Transaction<T = string> {
     return (await this.#get(this.#id(key))) !== undefined;
   }
 
+  /** Returns the values in the order of the keys, with undefined for a key that does not exist. */
+  async multiGet(keys: Iterable<Data>): Promise<(T | undefined)[]> {
+    this.#requireOpen();
+    const ids = check.keys(keys).map(idOf);
+    const own = ids.map((id) => this.#writes.get(id));
+    const unread = ids.filter((id, i) => this.#mustRead(id, own[i]));
+    const found = await multiGet(this.#calls, unread.map(keyOf), STRONG, this.#deadline);
+    unread.forEach((id, i) => this.#onRead(id, found[i] ?? null));
+    return ids.map((id, i) => {
+      const value = applied(own[i], this.#reads.get(id)?.data);
+      return value && this.#decode(value);
+    });
+  }
+
   async #get(id: string): Promise<Buffer | undefined> {
     const own = this.#writes.get(id);
-    if (own && typeof own.change !== 'bigint') return own.change;
-    if (!this.#reads.has(id)) {
-      const { value } = await this.#calls.read('Get', keyOf(id), STRONG);
-      if (!this.#reads.has(id)) this.#reads.set(id, value); // concurrent reads must agree
+    if (this.#mustRead(id, own)) {
+      this.#onRead(id, (await this.#calls.read('Get', keyOf(id), STRONG, this.#deadline)).value);
     }
     return applied(own, this.#reads.get(id)?.data);
+  }
+
+  #mustRead(id: string, own: Write | undefined): boolean {
+    return !this.#reads.has(id) && (!own || typeof own.change === 'bigint');
+  }
+
+  #onRead(id: string, value: Value | null): void {
+    if (!this.#reads.has(id)) this.#reads.set(id, value); // concurrent reads must agree
   }
 
   /** Returns [key, value] pairs. Changes beyond the last pair of a limit are no conflict. */
@@ -98,7 +123,7 @@ export class Transaction<T = string> {
     const needed = limit + [...own.keys()].filter(isDeleted).length;
     const stored = new Map<string, Buffer>();
     const offsets: Seen[] = [];
-    const scan = { range, reverse, limit: needed, consistency: STRONG };
+    const scan = { range, reverse, limit: needed, consistency: STRONG, deadline: this.#deadline };
     for await (const { read, entries } of this.#calls.scan('Scan', scan)) {
       if (read) offsets.push(read);
       for (const { key, value } of entries) stored.set(idOf(key), required(value).data);
@@ -112,7 +137,7 @@ export class Transaction<T = string> {
     if (last !== undefined) {
       range = reverse
         ? new Range(keyOf(last), range.end)
-        : new Range(range.start, successor(keyOf(last)));
+        : new Range(range.start, this.#after(keyOf(last)));
     }
     this.#scanned.push(range);
     this.#scanOffsets.push(...offsets.map((read) => seenOf(range.within(read), read)));
@@ -120,6 +145,12 @@ export class Transaction<T = string> {
       this.#decode(keyOf(id)),
       this.#decode(applied(own.get(id), stored.get(id)) ?? EMPTY),
     ]);
+  }
+
+  /** Returns the smallest valid key after this one. Nodes refuse a bound that is too long a key. */
+  #after(key: Buffer): Buffer {
+    const { maxKeyBytes } = required(this.#calls.nodes.limits);
+    return key.length < maxKeyBytes ? successor(key) : endOfPrefix(key);
   }
 
   put(key: Data, value: Data, options: ExpiryOptions = {}): void {
@@ -183,6 +214,10 @@ export class Transaction<T = string> {
     } finally {
       this.#ended = true;
     }
+    const isUnused = this.#reads.size + this.#writes.size + this.#scanned.length === 0;
+    if (isUnused && isGeneratorObject(result)) {
+      throw new TypeError('transact cannot run a generator: pass an ordinary or async function');
+    }
     return (await this.#commit(guard)) ? { result } : undefined;
   }
 
@@ -196,16 +231,30 @@ export class Transaction<T = string> {
         condition: found ? { version: found.version } : { absent: true },
       });
     }
-    const answer = await this.#calls.commit({
+    const request = {
       checks,
-      unchanged: [...this.#scanned],
+      unchanged: merged(this.#scanned),
       read: earliest(this.#scanOffsets),
       writes: [...this.#writes].map(([id, write]) => toWire(keyOf(id), write)),
-    });
+    };
+    const answer = await this.#calls.commit(request, this.#deadline);
     if (guard && answer.failedCheck === 1)
       throw new CairnError('LOCK_LOST', 'The lock is lost, so nothing was written.');
     return !answer.notMet;
   }
+}
+
+/** Joins ranges that overlap or touch, because a transaction may depend on only a few. */
+function merged(ranges: Range[]): Range[] {
+  const kept: Range[] = [];
+  for (const range of [...ranges].sort((a, b) => a.start.compare(b.start))) {
+    const last = kept.at(-1);
+    if (!last || !(last.has(range.start) || last.end.equals(range.start))) kept.push(range);
+    else if (last.end.length > 0 && range.has(last.end)) {
+      kept[kept.length - 1] = new Range(last.start, range.end);
+    }
+  }
+  return kept;
 }
 
 /** A key must be unchanged since its earliest scan, and the node accepts no overlaps. */

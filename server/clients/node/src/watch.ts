@@ -1,12 +1,15 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { unlessAborted } from './abort';
 import { type Decode, encode } from './arguments';
 import { Attempts, TRANSIENT } from './attempts';
 import type { Calls } from './calls';
+import type { Connection } from './connection';
 import { CairnError, required, requireFailure } from './errors';
 import { fromLong } from './long';
 import type { Request, Stream } from './messages';
 import type { Data } from './options';
 import { EMPTY, Range, successor } from './range';
+import type { Route } from './route';
 import type * as wire from './wire';
 
 const TYPES = [undefined, 'put', 'delete', 'expired', 'range_delete', 'entry'] as const;
@@ -31,24 +34,56 @@ export class Watch<T = string> implements AsyncIterableIterator<Change<T>> {
   readonly #decode: Decode<T>;
   /** A generator, because it queues concurrent calls of `next`. */
   readonly #changes = this.#read();
+  readonly #closed = new AbortController();
+  readonly #signal?: AbortSignal;
+  readonly #onAbort = () => this.close();
+  readonly #route: Route;
   #attempts: Attempts;
+  #connection?: Connection;
   #stream?: Stream<wire.WatchResponse>;
   /** The next change comes last. */
   #unread: wire.Change[] = [];
   #previousCursor?: Buffer;
-  #closed = false;
 
   /** @internal */
-  constructor(calls: Calls, request: Request<'Watch'>, decode: Decode<T>) {
+  static async begin<T>(
+    calls: Calls,
+    request: Request<'Watch'>,
+    decode: Decode<T>,
+    deadline = performance.now() + calls.timeoutMillis,
+    signal?: AbortSignal,
+  ): Promise<Watch<T>> {
+    await unlessAborted(calls.limits(deadline, signal), signal);
+    const watch = new Watch(calls, request, decode, deadline, signal);
+    try {
+      // The first message fixes the starting point.
+      while (!(await unlessAborted(watch.#receive(), signal)));
+    } catch (error) {
+      watch.close();
+      throw error;
+    }
+    watch.#attempts = watch.#newAttempts();
+    return watch;
+  }
+
+  private constructor(
+    calls: Calls,
+    request: Request<'Watch'>,
+    decode: Decode<T>,
+    deadline: number,
+    signal?: AbortSignal,
+  ) {
     this.#calls = calls;
     this.#request = { ...request, grouped: true, heartbeatMillis: HEARTBEAT_MILLIS };
     this.#decode = decode;
-    this.#attempts = new Attempts(calls.nodes, calls.timeoutMillis);
+    this.#signal = signal;
+    this.#route = calls.nodes.addWatch(this);
+    this.#attempts = this.#newAttempts(Math.max(0, deadline - performance.now()));
+    signal?.addEventListener('abort', this.#onAbort);
   }
 
-  /** @internal */
-  async begin(): Promise<void> {
-    while (!(await this.#receive())); // the first message fixes the starting point
+  #newAttempts(timeoutMillis = this.#calls.timeoutMillis): Attempts {
+    return new Attempts(this.#route, timeoutMillis, undefined, this.#closed.signal);
   }
 
   /** A position from which a new watch misses no change that this one has yet to return. */
@@ -73,17 +108,26 @@ export class Watch<T = string> implements AsyncIterableIterator<Change<T>> {
 
   /** Ends the iteration, also while it waits for a change. */
   close(): void {
-    this.#closed = true;
+    this.#closed.abort();
+    this.#signal?.removeEventListener('abort', this.#onAbort);
+    this.#calls.nodes.removeWatch(this);
+    this.#endStream();
+  }
+
+  #endStream(): void {
     this.#stream?.close();
+    this.#stream = undefined;
   }
 
   async *#read(): AsyncGenerator<Change<T>, undefined> {
+    const closed = this.#closed.signal;
     try {
-      while (!this.#closed && !this.#calls.nodes.closed) {
+      while (!closed.aborted && !this.#calls.nodes.closed) {
         const change = this.#unread.pop();
         if (change) yield this.#convert(change);
-        else await this.#receive().catch((error) => this.#outlast(error));
+        else await unlessAborted(this.#receive(), closed).catch((error) => this.#outlast(error));
       }
+      this.#signal?.throwIfAborted();
     } finally {
       this.close();
     }
@@ -91,18 +135,26 @@ export class Watch<T = string> implements AsyncIterableIterator<Change<T>> {
 
   /** A watch that has begun keeps trying beyond the deadline of a call. */
   async #outlast(error: unknown): Promise<void> {
+    if (this.#closed.signal.aborted || this.#calls.nodes.closed) return;
     requireFailure(error);
-    if (error.reason === 'CLIENT_CLOSED') return;
     if (!TRANSIENT.includes(error.reason)) throw error;
     await sleep(100);
-    this.#attempts = new Attempts(this.#calls.nodes, this.#calls.timeoutMillis);
+    this.#attempts = this.#newAttempts();
   }
 
   /** Makes one attempt to read a message. */
   async #receive(): Promise<boolean> {
+    if (this.#stream && this.#connection !== this.#route.current()) {
+      this.#endStream(); // its node may be cut off, and would send only heartbeats
+      this.#attempts.onProgress();
+    }
     try {
       const leastMillis = this.#stream ? SILENCE_MILLIS : 0;
-      this.#stream ??= (await this.#attempts.connect()).stream('Watch', this.#request);
+      if (!this.#stream) {
+        this.#connection = await this.#attempts.connect();
+        if (this.#closed.signal.aborted) return false;
+        this.#stream = this.#connection.stream('Watch', this.#request);
+      }
       const message = await this.#stream.read(Math.max(leastMillis, this.#attempts.timeoutMillis));
       if (!message) throw new CairnError('UNREACHABLE', 'The node has ended the watch.');
       this.#attempts.onProgress();
@@ -113,9 +165,8 @@ export class Watch<T = string> implements AsyncIterableIterator<Change<T>> {
       return true;
     } catch (error) {
       requireFailure(error);
-      this.#stream?.close();
-      this.#stream = undefined;
-      if (!this.#closed) await this.#attempts.onFailure(error);
+      this.#endStream();
+      await this.#attempts.onFailure(error);
       return false;
     }
   }

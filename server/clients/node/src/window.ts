@@ -5,7 +5,8 @@ const MAX_BYTES = 4 << 20;
 
 interface Waiter {
   bytes: number;
-  admit: () => void;
+  /** Undefined once the call has timed out. */
+  admit?: () => void;
   next?: Waiter;
 }
 
@@ -14,27 +15,31 @@ interface Waiter {
  * would make attempts time out behind each other, and their retries would multiply the load.
  */
 export class Window {
+  readonly #timeoutMillis: number;
   #calls = 0;
   #bytes = 0;
   #first?: Waiter;
   #last?: Waiter;
   #succeededAt = 0;
 
-  /** Passes the call its time limit. Time in the queue counts only while no call succeeds. */
+  constructor(timeoutMillis: number) {
+    this.#timeoutMillis = timeoutMillis;
+  }
+
+  /**
+   * Passes the call its time limit. Unless it has a deadline of its own, its time in the queue
+   * counts only while no call succeeds.
+   */
   async run<R>(
     bytes: number,
-    timeoutMillis: number,
+    deadline: number | undefined,
     call: (leftMillis: number) => Promise<R>,
   ): Promise<R> {
-    if (this.#first || !this.#tryEnter(bytes)) {
-      const queuedAt = performance.now();
-      await new Promise<void>((admit) => this.#enqueue({ bytes, admit }));
-      timeoutMillis -= performance.now() - Math.max(queuedAt, this.#succeededAt);
-    }
+    let leftMillis = deadline === undefined ? this.#timeoutMillis : deadline - performance.now();
+    if (this.#first || !this.#tryEnter(bytes)) leftMillis = await this.#wait(bytes, deadline);
     try {
-      if (timeoutMillis <= 0)
-        throw new CairnError('DEADLINE_EXCEEDED', 'The call was queued behind calls that failed.');
-      const result = await call(timeoutMillis);
+      if (leftMillis <= 0) throw notSent();
+      const result = await call(leftMillis);
       this.#succeededAt = performance.now();
       return result;
     } finally {
@@ -49,6 +54,32 @@ export class Window {
     return true;
   }
 
+  /** Returns the time that is left when the call has entered. */
+  #wait(bytes: number, deadline: number | undefined): Promise<number> {
+    const queuedAt = performance.now();
+    const leftMillis = () =>
+      (deadline ?? Math.max(queuedAt, this.#succeededAt) + this.#timeoutMillis) - performance.now();
+    return new Promise((resolve, reject) => {
+      let timer: NodeJS.Timeout | undefined;
+      const admit = () => {
+        clearTimeout(timer);
+        resolve(leftMillis());
+      };
+      const waiter: Waiter = { bytes, admit };
+      const maybeExpire = () => {
+        const millis = Math.ceil(leftMillis());
+        if (millis > 0) {
+          timer = setTimeout(maybeExpire, millis);
+        } else {
+          waiter.admit = undefined;
+          reject(notSent());
+        }
+      };
+      this.#enqueue(waiter);
+      maybeExpire();
+    });
+  }
+
   #enqueue(waiter: Waiter): void {
     if (this.#first && this.#last) this.#last.next = waiter;
     else this.#first = waiter;
@@ -58,9 +89,13 @@ export class Window {
   #leave(bytes: number): void {
     this.#calls--;
     this.#bytes -= bytes;
-    while (this.#first && this.#tryEnter(this.#first.bytes)) {
-      this.#first.admit();
+    while (this.#first && (!this.#first.admit || this.#tryEnter(this.#first.bytes))) {
+      this.#first.admit?.();
       this.#first = this.#first.next;
     }
   }
+}
+
+function notSent(): CairnError {
+  return new CairnError('DEADLINE_EXCEEDED', 'The time was up before the request could be sent.');
 }

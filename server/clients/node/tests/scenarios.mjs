@@ -87,6 +87,30 @@ const scenarios = {
     }
   },
 
+  async many_keys() {
+    const many = Array.from({ length: 1200 }, (_, i) => [(i % 2 ? A : Z) + i, `${i}`]);
+    await store.putAll(many, LONG);
+    await store.putAll([[A + 1, 'new']], { level: 'eventual' });
+    const values = await store.multiGet([P, ...many.map(([key]) => key)], { level: 'session' });
+    equal(values, [undefined, '0', 'new', ...many.slice(2).map(([, value]) => value)]);
+    assert((await store.getEntry(Z + 0)).ttlMillis);
+    const large = Buffer.alloc(900_000, 1);
+    const entries = Object.entries({ [A]: '1', '': '2', [Z]: large });
+    const error = await store.putAll(entries).catch(Object);
+    equal([error.reason, [...error.failures.keys()]], ['KEY_EMPTY', [1]]);
+    const tooLargeForOneResponse = await store.binary.multiGet([Z, Z, Z, Z, Z, A]);
+    equal(tooLargeForOneResponse, [...Array(5).fill(large), Buffer.from('1')]);
+    let runs = 0;
+    const read = await store.transact(async (tx) => {
+      tx.put(B, 'own');
+      tx.increment(A);
+      const values = await tx.multiGet([A, B, P]);
+      if (++runs === 1) await store.put(P, 'conflict');
+      return values;
+    });
+    equal(read, ['2', 'own', 'conflict']);
+  },
+
   async odd_data() {
     const texts = ['user/10', 'user/11', 'grüße 🪨', '\0', ' \n', '\ufeffmark', '\ufffd', ''];
     for (const text of texts) await store.put(P + text, text);
@@ -230,6 +254,10 @@ const scenarios = {
     equal(await scanBeside('z', { limit: 9 }), 'cnxz');
     equal(await scanBeside('o', { limit: 1, reverse: true }), 'x');
     equal(await scanBeside('z', { limit: 1, reverse: true }), 'z');
+    const longest = A.padEnd(64 << 10, 'a');
+    await store.put(longest, '1');
+    await store.transact(async (tx) => tx.delete((await tx.scan({ prefix: P, limit: 1 }))[0][0]));
+    equal(await store.exists(longest, { level: 'session' }), false);
   },
 
   async contention() {
@@ -269,6 +297,8 @@ const scenarios = {
   async locks() {
     const first = await store.lock(A, LONG);
     await fails('LOCK_BUSY', store.lock(A, { waitMillis: 100 }));
+    await store.lock(B, LONG); // another key, because a cancelled wait may still take it briefly
+    await fails({ name: 'TimeoutError' }, store.lock(B, { signal: AbortSignal.timeout(100) }));
     await store.transact((tx) => tx.put(Z, '1'), { lock: first });
     await first.release();
     equal([first.held, first.signal.aborted, await store.exists(A)], [false, false, false]);
@@ -370,6 +400,16 @@ const scenarios = {
     await ask('lead_on_first_node');
     await countThrough(store, 'pause_first_node');
     equal(await connect().increment(A), 1);
+  },
+
+  async cut_off_behind_balancer() {
+    await ask('balance_to_first_node');
+    const [busy, idle] = [connect(process.env.BALANCER), connect(process.env.BALANCER)];
+    const change = next(await idle.watch({ prefix: A }));
+    await countThrough(busy, 'cut_off_first_node');
+    await busy.put(A, '1');
+    equal((await change).value, '1');
+    await Promise.all([busy.close(), idle.close()]);
   },
 
   async killed_leader() {

@@ -1,11 +1,11 @@
-// What the scenarios share.
+// What the tests share.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CairnError, connect as connectWith } from 'cairn-client';
 
 export const P = process.env.PREFIX; // a new shard starts at P + 'm'
-export const ENDPOINTS = process.env.CAIRN_ENDPOINTS.split(',');
+export const ENDPOINTS = process.env.CAIRN_ENDPOINTS?.split(',');
 export const FILES = process.env.CREDENTIALS;
 export const OPS = { tlsCertificate: FILES + 'ops.crt', tlsKey: FILES + 'ops.key' };
 

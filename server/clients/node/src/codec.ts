@@ -1,0 +1,62 @@
+// Encodes and decodes the messages of wire.ts.
+//
+// protobufjs picks its types for 64-bit integers and bytes once per process, from the modules that
+// it can load at run time. A bundler can hide those modules, and any library can change the choice.
+// Decoding here does not depend on it.
+import { Reader, Root, type Type } from 'protobufjs/light';
+import { type Long, toLong } from './long';
+import { schema } from './wire';
+
+const types = Root.fromJSON({ nested: schema }).resolveAll();
+for (const { ctor, fieldsArray } of types.nestedArray as Type[]) {
+  const defaults = ctor.prototype as Record<string, unknown>;
+  for (const { name, type, repeated } of fieldsArray) {
+    if (!repeated && type.endsWith('64')) defaults[name] = toLong(0);
+    if (!repeated && type === 'bytes') defaults[name] = Buffer.alloc(0);
+  }
+}
+
+export function serialize(type: string, message: object): Buffer {
+  const data = (types.get(type) as Type).encode(message).finish();
+  return Buffer.isBuffer(data) ? data : Buffer.from(data);
+}
+
+export function parse<M>(type: string, data: Buffer): M {
+  return (types.get(type) as Type).decode(new ExactReader(data)) as M;
+}
+
+class ExactReader extends Reader {
+  declare buf: Buffer;
+
+  override uint64(): Long & { unsigned: boolean } {
+    const value = { low: 0, high: 0, unsigned: true };
+    for (let shift = 0; shift < 64; shift += 7) {
+      const byte = this.buf.readUInt8(this.pos++);
+      const bits = byte & 0x7f;
+      if (shift < 32) value.low |= bits << shift;
+      if (shift >= 28) value.high |= shift === 28 ? bits >>> 4 : bits << (shift - 32);
+      if (byte < 0x80) return value;
+    }
+    throw new RangeError('an integer has more than 64 bits');
+  }
+
+  override sint64() {
+    const { low, high } = this.uint64();
+    const sign = -(low & 1);
+    return { low: ((low >>> 1) | (high << 31)) ^ sign, high: (high >>> 1) ^ sign, unsigned: false };
+  }
+
+  override fixed64() {
+    return { low: this.sfixed32(), high: this.sfixed32(), unsigned: true };
+  }
+
+  override bytes(): Buffer {
+    const length = this.uint32();
+    this.skip(length); // checks the bounds
+    return this.buf.subarray(this.pos - length, this.pos);
+  }
+
+  override string(): string {
+    return this.bytes().toString();
+  }
+}

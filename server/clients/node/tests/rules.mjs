@@ -1,0 +1,370 @@
+// Tests the installed client against mock nodes, which can fail in ways that are slow or hard to
+// arrange with real ones. PROTOS names the distribution's proto folder, and NODE_PATH has esbuild.
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { getEventListeners } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, it } from 'node:test';
+import { inspect, promisify } from 'node:util';
+import * as cairn from 'cairn-client';
+import { Balancer, NEVER, Node, refusal, VERSION } from './mock.mjs';
+import { equal, fails, next, parallel, until } from './support.mjs';
+
+const EVENTUAL = { level: 'eventual' };
+/** Calls have a longer timeout than a test, so a call that waits for too long fails the test. */
+const test = (name, body) => it(name, { timeout: 120_000 }, body);
+const ignore = () => {};
+const text = (buffers) => buffers.map(String);
+
+function connect(t, targets, timeoutMillis = 600_000) {
+  const endpoints = [targets].flat().map(({ address }) => address);
+  const store = cairn.connect({ endpoints, timeoutMillis });
+  t.after(() => store.close());
+  return store;
+}
+
+async function behindBalancer(t) {
+  const [first, second] = [await Node.start(t, 'first'), await Node.start(t, 'second')];
+  const balancer = await Balancer.start(t, first);
+  return { first, second, balancer, store: connect(t, balancer) };
+}
+
+describe('a bundle without node_modules', () => {
+  const program = `
+    import protobuf from 'protobufjs/light';
+    import { connect } from 'cairn-client';
+    if (process.argv[3]) {
+      protobuf.util.Long = null; // as libraries do that want plain numbers
+      protobuf.configure();
+    }
+    async function main(store) {
+      const deltas = [0n, 1n, -1n, 2n ** 31n, 2n ** 35n + 1n, 2n ** 63n - 1n, -(2n ** 63n)];
+      const many = [...deltas, ...deltas, ...deltas]; // enough for a batch
+      const sums = await Promise.all(many.map((delta) => store.increment('a', delta)));
+      const { token } = await store.lock('a', { ttlMillis: 600000 });
+      const { version, ttlMillis } = await store.getEntry('a');
+      console.log(\`\${sums.join() === many.join()} \${token} \${version} \${ttlMillis}\`);
+      await store.close();
+    }
+    main(connect({ endpoints: process.argv[2], timeoutMillis: 60000 }));`;
+
+  test('has exact 64-bit numbers, however protobufjs is configured', async (t) => {
+    const { address } = await Node.start(t);
+    const folder = mkdtempSync(join(tmpdir(), 'cairn-bundle-'));
+    t.after(() => rmSync(folder, { recursive: true }));
+    const outfile = join(folder, 'app.cjs');
+    const esbuild = createRequire(import.meta.url)('esbuild');
+    const stdin = { contents: program, resolveDir: process.cwd() };
+    await esbuild.build({ stdin, outfile, bundle: true, minify: true, platform: 'node' });
+    for (const meddles of ['', 'yes']) {
+      const run = promisify(execFile)(process.execPath, [outfile, address, meddles], { env: {} });
+      equal((await run).stdout, `true ${VERSION} ${VERSION} undefined\n`);
+    }
+  });
+});
+
+describe('batches', () => {
+  test('do not depend on the timeout', async (t) => {
+    const node = await Node.start(t);
+    const store = connect(t, node, 5000);
+    await parallel(2000, () => store.get('a').catch(ignore));
+    assert(node.calls.length < 500, `${node.calls.length} calls`);
+  });
+
+  test('give a request all of a short timeout', async (t) => {
+    const node = await Node.start(t);
+    const store = connect(t, node, 240);
+    const answer = node.Pipeline;
+    let longest = 0;
+    node.Pipeline = (_, call) => {
+      call.on('data', ({ operations }) => {
+        longest = Math.max(longest, operations[0].timeoutMillis);
+      });
+      return answer.call(node, _, call);
+    };
+    await until(() => parallel(20, () => store.get('a')).then(() => longest > 200, ignore));
+  });
+
+  test('keep the timeout of each request', async (t) => {
+    const node = await Node.start(t);
+    const store = connect(t, node);
+    await store.get('a');
+    node.Get = () => NEVER;
+    const patient = parallel(20, () => store.get('a').catch(ignore));
+    await fails('DEADLINE_EXCEEDED', store.get('a', { timeoutMillis: 100 }));
+    await store.close();
+    await patient;
+  });
+});
+
+describe('many keys', () => {
+  test('are read in order, in requests that fit', async (t) => {
+    const node = await Node.start(t);
+    node.limits.maxKeysPerRequest = 40;
+    node.MultiGet = ({ keys }) => {
+      if (text(keys).includes('50') && keys.length > 3) throw refusal('ANSWER_TOO_LARGE');
+      return { values: keys.map((data) => (data % 7 === 0 ? {} : { value: { data } })) };
+    };
+    const keys = Array.from({ length: 200 }, (_, i) => `${i % 150}`);
+    const store = connect(t, node);
+    const expected = keys.map((key) => (key % 7 === 0 ? undefined : key));
+    equal([await store.multiGet(keys), await store.multiGet([])], [expected, []]);
+    equal(Math.max(...node.requests('MultiGet').map(({ keys }) => keys.length)), 40);
+    await fails(TypeError, store.multiGet('key'));
+  });
+
+  test('are written in a transaction for each shard, and the last value wins', async (t) => {
+    const node = await Node.start(t);
+    const entries = ['a1', 'x2', 'b3', 'y4', 'a5'].map((pair) => [...pair]);
+    await connect(t, node).putAll(entries);
+    const pairs = ({ writes }) => writes.map(({ put }) => `${put.key}${put.value}`).join();
+    equal(new Set(node.requests('Txn').map(pairs)), new Set(['a5,b3', 'x2,y4']));
+  });
+
+  test('fail alone, and end the reading of the input', async (t) => {
+    const node = await Node.start(t);
+    node.Txn = ({ writes }) => {
+      if (writes.some(({ put }) => `${put.key}` === 'xb')) throw refusal('PERMISSION_DENIED');
+    };
+    node.Put = ({ key }) => {
+      if (`${key}` === 'xb') throw refusal('PERMISSION_DENIED');
+    };
+    async function* endless() {
+      yield* ['xa', 'xb', 'xc', 'xb'].map((key) => [key, '']);
+      for (let i = 0; ; i++) yield [`${i}`, ''];
+    }
+    const error = await connect(t, node).putAll(endless()).then(assert.fail, Object);
+    assert(error instanceof cairn.PutAllError);
+    equal([error.reason, error.outcome, error.entriesRead], ['PERMISSION_DENIED', 'UNKNOWN', 4096]);
+    equal([...error.failures.keys()], [1, 3]);
+    assert.doesNotMatch(inspect(error), /failures/);
+    equal(new Set(node.requests('Put').map(({ key }) => `${key}`)), new Set(['xa', 'xb', 'xc']));
+  });
+
+  test('are not sent again if they may have been written', async (t) => {
+    const node = await Node.start(t);
+    node.Txn = () => Promise.reject(refusal('OUTSIDE_RETRY_WINDOW', 'UNKNOWN'));
+    const entries = Object.entries({ a: '1', b: '2' });
+    await fails('OUTSIDE_RETRY_WINDOW', connect(t, node).putAll(entries), 'UNKNOWN');
+    equal(node.requests('Put'), []);
+  });
+});
+
+describe('a transaction', () => {
+  async function rangesOf(t, scans) {
+    const node = await Node.start(t);
+    await connect(t, node).transact((tx) => Promise.all(scans.map((scan) => tx.scan(scan))));
+    return node.requests('Txn')[0].unchanged.map(({ start, end }) => `${start}-${end}`);
+  }
+
+  test('may end a scan at a key of the greatest length', async (t) => {
+    const scans = ['1234567', 'abcdefgh'].map((start) => ({ start, limit: 1 }));
+    equal(await rangesOf(t, scans), ['1234567-1234567\0', 'abcdefgh-abcdefgi']);
+  });
+
+  test('joins scanned ranges that overlap or touch', async (t) => {
+    const scans = ['bd', 'ab', 'bc', 'eg', 'f', 'hi'].map(([start, end]) => ({ start, end }));
+    equal(await rangesOf(t, scans), ['a-d', 'e-']);
+  });
+
+  test('rejects a generator, which would never run', async (t) => {
+    async function* work(tx) {
+      yield tx.put('a', '1');
+    }
+    await fails(TypeError, connect(t, await Node.start(t)).transact(work));
+  });
+});
+
+// These mostly wait for the client's timers.
+describe('connections', { concurrency: true }, () => {
+  test('writes leave a node that is cut off', async (t) => {
+    const { first, second, balancer, store } = await behindBalancer(t);
+    await store.put('a', '1');
+    first.cutOff();
+    balancer.node = second;
+    await store.put('a', '2');
+    await until(() => balancer.sockets[0].closed);
+  });
+
+  test('eventual reads leave a node that is cut off', async (t) => {
+    const { first, second, balancer, store } = await behindBalancer(t);
+    equal(await store.get('a', EVENTUAL), 'first');
+    first.cutOff();
+    balancer.node = second;
+    await until(async () => (await store.get('a', EVENTUAL)) === 'second');
+  });
+
+  for (const [fault, cause] of Object.entries({
+    'is cut off': (node) => node.cutOff(),
+    'has sent GOAWAY': (node) => node.server.tryShutdown(ignore),
+  })) {
+    test(`a watch leaves a node that ${fault}`, async (t) => {
+      const { first, second, balancer, store } = await behindBalancer(t);
+      const watch = await store.watch();
+      balancer.node = second;
+      cause(first);
+      await until(async () => (await next(watch)).key === 'second');
+      assert.match(`${second.requests('Watch')[0].cursor}`, /first$/);
+      await until(() => first.watches.size === 0);
+    });
+  }
+
+  test('a node that is cut off is kept while the balancer has no other', async (t) => {
+    const { first, balancer, store } = await behindBalancer(t);
+    await store.put('a', '1');
+    first.cutOff();
+    balancer.node = undefined;
+    store.put('a', '2').catch(ignore);
+    await until(() => balancer.sockets.length > 1);
+    equal(await store.get('a', EVENTUAL), 'first');
+  });
+
+  test('attempts on a node that is cut off stay short, to try the balancer again soon', async (t) => {
+    const node = await Node.start(t);
+    const store = connect(t, node);
+    await store.put('a', '1');
+    node.cutOff();
+    const timeouts = [];
+    node.Put = (_, call) => {
+      timeouts.push(call.getDeadline() - Date.now());
+      throw refusal('DEADLINE_EXCEEDED');
+    };
+    store.put('a', '2').catch(ignore);
+    await until(() => timeouts.length > 4 && timeouts.at(-1) < 3000);
+  });
+
+  test('a slow connection outlasts an attempt', async (t) => {
+    const [node, balancer] = [await Node.start(t), await Balancer.start(t)];
+    const read = connect(t, balancer).get('a');
+    await until(() => balancer.sockets.length > 1);
+    balancer.forward(balancer.sockets[0], node);
+    equal(await read, 'node');
+  });
+
+  test('a slow connection outlasts a call', async (t) => {
+    const [node, balancer] = [await Node.start(t), await Balancer.start(t)];
+    const store = connect(t, balancer, 250);
+    await fails('DEADLINE_EXCEEDED', store.get('a'));
+    await until(() => balancer.sockets.length > 0);
+    balancer.forward(balancer.sockets[0], node);
+    await until(() => store.get('a').catch(ignore));
+  });
+
+  test('failing writes do not take reads to hung nodes', async (t) => {
+    const [node, hung] = [await Node.start(t), await Balancer.start(t)];
+    const store = connect(t, [node, hung, hung]);
+    await store.put('a', '1');
+    node.cutOff();
+    node.Describe = () => NEVER; // so a client that has left cannot come back
+    store.put('a', '2').catch(ignore);
+    await until(() => hung.sockets.length > 0);
+    equal(await store.get('a', EVENTUAL), 'node');
+  });
+
+  test('calls that hang do not hold up other kinds', async (t) => {
+    const node = await Node.start(t);
+    const store = connect(t, node);
+    node.Get = node.Put = ({ consistency }) => (consistency === 2 ? {} : NEVER);
+    for (let i = 0; i < 200; i++) {
+      store.put('a', '1').catch(ignore);
+      store.get('a').catch(ignore);
+    }
+    await store.get('a', EVENTUAL);
+    await store.put('a', '1', EVENTUAL);
+    await fails('DEADLINE_EXCEEDED', store.get('a', { timeoutMillis: 50 })); // in the queue
+  });
+
+  test('watches do not use up the calls of a connection', async (t) => {
+    const store = connect(t, await Node.start(t, 'node', 4));
+    const watches = await parallel(10, () => store.watch());
+    await parallel(10, (i) => watches[i].next());
+    equal(await store.get('a'), 'node');
+  });
+
+  test('every call has a timeout of its own', async (t) => {
+    const store = connect(t, await Balancer.start(t));
+    const short = { timeoutMillis: 50 };
+    const calls = [
+      ...['get', 'getEntry', 'exists', 'delete', 'removeExpiry'].map((m) => store[m]('a', short)),
+      ...['increment', 'setExpiry'].map((method) => store[method]('a', 1, short)),
+      ...['scan', 'keys'].map((method) => store[method](short).next()),
+      store.put('a', '1', short),
+      store.multiGet(['a'], short),
+      store.putAll([['a', '1']], short),
+      store.clear({ prefix: 'a', ...short }),
+      store.clearAll({ ...EVENTUAL, ...short }),
+      store.transact((tx) => tx.get('a'), short),
+      store.transact((tx) => tx.scan(), short),
+      store.transact((tx) => tx.put('a', '1'), short),
+      store.watch(short),
+    ];
+    await Promise.all(calls.map((call) => fails('DEADLINE_EXCEEDED', call)));
+    await fails(RangeError, store.get('a', { timeoutMillis: 0 }));
+  });
+
+  test("a call's timeout may be longer than the client's", async (t) => {
+    const [node, balancer] = [await Node.start(t), await Balancer.start(t)];
+    const store = connect(t, balancer, 50);
+    const patient = store.get('a', { timeoutMillis: 600_000 });
+    await fails('DEADLINE_EXCEEDED', store.get('a'));
+    balancer.node = node;
+    equal(await patient, 'node');
+  });
+});
+
+describe('a signal', () => {
+  const reason = new Error('the request has ended');
+  const isReason = (error) => error === reason;
+
+  test('ends the wait for a lock, and a lock that comes later is given back', async (t) => {
+    const node = await Node.start(t);
+    const controller = new AbortController();
+    let grant;
+    const granted = new Promise((resolve) => (grant = resolve));
+    node.Put = () => (controller.abort(reason), granted);
+    await fails(isReason, connect(t, node).lock('a', { signal: controller.signal }));
+    grant();
+    await until(() => node.requests('Delete').length > 0);
+    equal(node.requests('Delete')[0].condition.value, node.requests('Put')[0].value);
+  });
+
+  test('leaves a lock alone once it is held', async (t) => {
+    const store = connect(t, await Node.start(t));
+    const controller = new AbortController();
+    const lock = await store.lock('a', { signal: controller.signal, ttlMillis: 600_000 });
+    controller.abort(reason);
+    equal([lock.held, lock.signal.aborted], [true, false]);
+    await fails(isReason, store.lock('b', { signal: controller.signal }));
+    await fails(TypeError, store.lock('b', { signal: controller }));
+    await lock.release();
+  });
+
+  test('closes a watch', async (t) => {
+    const node = await Node.start(t);
+    const store = connect(t, node);
+    const controller = new AbortController();
+    const { signal } = controller;
+    (await store.watch({ signal })).close();
+    equal(getEventListeners(signal, 'abort'), []);
+    const watch = await store.watch({ signal });
+    await watch.next();
+    const waiting = watch.next();
+    controller.abort(reason);
+    await fails(isReason, waiting);
+    await until(() => node.watches.size === 0);
+  });
+
+  test('ends calls that wait for a connection', async (t) => {
+    const balancer = await Balancer.start(t);
+    const store = connect(t, balancer);
+    const controller = new AbortController();
+    const { signal } = controller;
+    const calls = [store.lock('a', { signal }), store.watch({ signal })];
+    await until(() => balancer.sockets.length > 0);
+    controller.abort(reason);
+    await Promise.all(calls.map((call) => fails(isReason, call)));
+  });
+});
