@@ -153,6 +153,22 @@
               </target>
             </configuration>
           </execution>
+          <!-- The wheel and the npm tarball. -->
+          <execution>
+            <id>client-packages</id>
+            <phase>prepare-package</phase>
+            <goals><goal>run</goal></goals>
+            <configuration>
+              <target>
+                <delete dir="${project.build.directory}/clients"/>
+                <exec executable="${java.home}/bin/java" failonerror="true">
+                  <arg file="../clients/tools/Packages.java"/>
+                  <arg file="../clients"/>
+                  <arg file="${project.build.directory}/clients"/>
+                </exec>
+              </target>
+            </configuration>
+          </execution>
         </executions>
       </plugin>
       <plugin>

@@ -26,6 +26,10 @@
       <outputDirectory>maven</outputDirectory>
     </fileSet>
     <fileSet>
+      <directory>${project.build.directory}/clients</directory>
+      <outputDirectory>clients</outputDirectory>
+    </fileSet>
+    <fileSet>
       <directory>src/main/dist/licenses</directory>
       <outputDirectory>licenses</outputDirectory>
     </fileSet>

@@ -1,0 +1,20 @@
+import type { RetryBudget } from './budget';
+import type { Connection } from './connection';
+import { CairnError } from './errors';
+import type { Route } from './route';
+export declare const TRANSIENT: string[];
+/** The attempts of one call: where each goes, how long it may take, and when to give up. */
+export declare class Attempts {
+    #private;
+    maybeApplied: boolean;
+    /** @param signal ends the retries, but not an attempt in flight */
+    constructor(route: Route, timeoutMillis: number, budget?: RetryBudget, signal?: AbortSignal);
+    get leftMillis(): number;
+    /** The time for the next attempt. */
+    get timeoutMillis(): number;
+    connect(): Promise<Connection>;
+    /** Restarts the deadline, after a stream has delivered something. */
+    onProgress(): void;
+    /** Pauses before the next attempt, or throws the error of the whole call. */
+    onFailure(error: CairnError, repeatable?: boolean): Promise<void>;
+}

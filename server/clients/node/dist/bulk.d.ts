@@ -1,0 +1,25 @@
+import type { Calls } from './calls';
+import type { Long } from './long';
+import type { Entries } from './options';
+import type { Value } from './wire';
+export declare function multiGet(calls: Calls, keys: Buffer[], consistency: number, deadline?: number): Promise<(Value | null)[]>;
+/**
+ * One call of `putAll`. It reads a round of entries, writes them all, and only then reads on, which
+ * bounds its memory and keeps the writes of a key in order. A batch is a transaction within one
+ * shard, so hundreds of entries share a request and a write id.
+ */
+export declare class BulkWrite {
+    #private;
+    readonly calls: Calls;
+    readonly consistency: number;
+    readonly expiry: {
+        ttlMillis?: Long;
+        keepExpiry: boolean;
+    };
+    readonly deadline?: number | undefined;
+    constructor(calls: Calls, consistency: number, expiry: {
+        ttlMillis?: Long;
+        keepExpiry: boolean;
+    }, deadline?: number | undefined);
+    run(entries: Entries): Promise<void>;
+}

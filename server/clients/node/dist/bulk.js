@@ -1,0 +1,149 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.BulkWrite = void 0;
+exports.multiGet = multiGet;
+// Reads and writes any number of keys, in requests that stay within the nodes' limits.
+const arguments_1 = require("./arguments");
+const attempts_1 = require("./attempts");
+const errors_1 = require("./errors");
+const TOO_LARGE = ['TOO_MANY_KEYS', 'ANSWER_TOO_LARGE', 'VALUE_TOO_LARGE'];
+const ROUND_ENTRIES = 4096;
+const ROUND_BYTES = 4 << 20;
+const BATCH_ENTRIES = 500;
+const BATCH_BYTES = 256 << 10;
+/** The approximate cost of an entry besides its key and value. */
+const ENTRY_BYTES = 100;
+async function multiGet(calls, keys, consistency, deadline) {
+    if (keys.length === 0)
+        return [];
+    const { maxKeysPerRequest, maxMessageBytes } = await calls.limits(deadline);
+    const found = [];
+    // The size of a response is not known before, so the number of keys adapts to it.
+    for (let count = maxKeysPerRequest; found.length < keys.length;) {
+        const part = keys.slice(found.length, found.length + count);
+        try {
+            let bytes = 0;
+            for (const { value } of await calls.readMany(part, consistency, deadline)) {
+                found.push(value);
+                bytes += value?.data.length ?? 0;
+            }
+            if (bytes < maxMessageBytes / 4)
+                count = Math.min(2 * count, maxKeysPerRequest);
+        }
+        catch (error) {
+            (0, errors_1.requireFailure)(error);
+            if (part.length === 1 || !TOO_LARGE.includes(error.reason))
+                throw error;
+            count = Math.ceil(part.length / 2);
+        }
+    }
+    return found;
+}
+/**
+ * One call of `putAll`. It reads a round of entries, writes them all, and only then reads on, which
+ * bounds its memory and keeps the writes of a key in order. A batch is a transaction within one
+ * shard, so hundreds of entries share a request and a write id.
+ */
+class BulkWrite {
+    calls;
+    consistency;
+    expiry;
+    deadline;
+    #failures = [];
+    #entriesRead = 0;
+    constructor(calls, consistency, expiry, deadline) {
+        this.calls = calls;
+        this.consistency = consistency;
+        this.expiry = expiry;
+        this.deadline = deadline;
+    }
+    async run(entries) {
+        const round = new Map();
+        let bytes = 0;
+        for await (const pair of entries) {
+            if (!Array.isArray(pair) || pair.length !== 2) {
+                throw new TypeError('each entry must be an array of a key and a value');
+            }
+            const [key, value] = [(0, arguments_1.encode)(pair[0], 'key'), (0, arguments_1.encode)(pair[1], 'value')];
+            const id = key.toString('latin1');
+            const entry = { key, value, positions: round.get(id)?.positions ?? [] };
+            entry.positions.push(this.#entriesRead++);
+            round.set(id, entry);
+            bytes += bytesOf(entry);
+            if (this.#entriesRead % ROUND_ENTRIES === 0 || bytes >= ROUND_BYTES) {
+                await this.#writeRound([...round.values()]);
+                round.clear();
+                bytes = 0;
+            }
+        }
+        if (round.size > 0)
+            await this.#writeRound([...round.values()]);
+    }
+    async #writeRound(entries) {
+        try {
+            const batches = this.#cut(entries, await this.calls.limits(this.deadline));
+            await Promise.all(batches.map((batch) => this.#write(batch)));
+        }
+        catch (error) {
+            this.#fail(entries, error);
+        }
+        if (this.#failures.length === 0)
+            return;
+        throw new errors_1.PutAllError(this.#entriesRead, new Map(this.#failures.sort(([a], [b]) => a - b)));
+    }
+    #cut(entries, limits) {
+        // A transaction is always strong.
+        const most = this.consistency === arguments_1.STRONG ? Math.min(BATCH_ENTRIES, limits.maxKeysPerRequest) : 1;
+        const mostBytes = Math.min(BATCH_BYTES, limits.maxMessageBytes / 2);
+        const batches = [];
+        const open = new Map();
+        for (const entry of entries) {
+            const shard = this.calls.nodes.offsets.indexOf(entry.key);
+            let batch = open.get(shard);
+            if (!batch || batch.entries.length >= most || batch.bytes + bytesOf(entry) > mostBytes) {
+                open.set(shard, (batch = { entries: [], bytes: 0 }));
+                batches.push(batch.entries);
+            }
+            batch.entries.push(entry);
+            batch.bytes += bytesOf(entry);
+        }
+        return batches;
+    }
+    async #write(batch) {
+        const { calls, consistency, deadline } = this;
+        const puts = batch.map(({ key, value }) => ({ key, value, ...this.expiry }));
+        const only = puts.length === 1 && puts[0];
+        try {
+            if (only)
+                await calls.write('Put', { ...only, consistency }, deadline);
+            else
+                await calls.commit({ writes: puts.map((put) => ({ put })) }, deadline);
+        }
+        catch (error) {
+            if (only || !mayDivide(error))
+                this.#fail(batch, error);
+            else
+                await Promise.all(batch.map((entry) => this.#write([entry])));
+        }
+    }
+    #fail(entries, error) {
+        (0, errors_1.requireFailure)(error);
+        for (const { positions } of entries) {
+            for (const position of positions)
+                this.#failures.push([position, error]);
+        }
+    }
+}
+exports.BulkWrite = BulkWrite;
+/**
+ * One entry may be the reason for a refusal, and must not take the others with it. A batch that may
+ * have been applied is never divided, because its parts would have new write ids.
+ */
+function mayDivide(error) {
+    if (!(error instanceof errors_1.CairnError) || error.outcome !== 'NOT_APPLIED')
+        return false;
+    return error.reason === 'TRANSACTION_PENDING' || !attempts_1.TRANSIENT.includes(error.reason);
+}
+function bytesOf({ key, value }) {
+    return key.length + value.length + ENTRY_BYTES;
+}

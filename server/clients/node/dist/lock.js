@@ -1,0 +1,172 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.Lock = void 0;
+const node_crypto_1 = require("node:crypto");
+const promises_1 = require("node:timers/promises");
+const abort_1 = require("./abort");
+const errors_1 = require("./errors");
+const long_1 = require("./long");
+const HELD_FRACTION = 7 / 8; // of the time to live, because clocks differ in speed
+const WAIT_AT_NODE_MILLIS = 250;
+/**
+ * A held lock, which timers renew. It is stored in the same way as the locks of the Java client and
+ * `cairn lock`. Not reentrant.
+ */
+class Lock {
+    #calls;
+    #openLocks;
+    #key;
+    #ttlMillis;
+    #owner = Buffer.from(`process ${process.pid} ${(0, node_crypto_1.randomBytes)(8).toString('hex')}`);
+    #lost = new AbortController();
+    #token = 0n;
+    #heldUntil = 0;
+    #renewal;
+    #expiry;
+    #waitEnded;
+    #released;
+    /** @internal */
+    constructor(calls, openLocks, key, ttlMillis) {
+        this.#calls = calls;
+        this.#openLocks = openLocks;
+        this.#key = key;
+        this.#ttlMillis = ttlMillis;
+    }
+    /** The fencing token. Every later holder has a larger token. */
+    get token() {
+        return this.#token;
+    }
+    /** True as long as nobody else can have the lock, even right after a blocked event loop. */
+    get held() {
+        return performance.now() < this.#heldUntil;
+    }
+    /** Aborts when the lock is lost or its client is closed, but not on `release`. */
+    get signal() {
+        return this.#lost.signal;
+    }
+    /** Releases the lock. If no node answers, the lock expires instead. May be called twice. */
+    async release() {
+        this.#stop();
+        await (this.#released ??= this.#delete(this.#ttlMillis));
+        this.#openLocks.delete(this);
+    }
+    /** @internal */
+    get ownership() {
+        return { key: this.#key, condition: { value: this.#owner } };
+    }
+    /** @internal */
+    async acquire(waitMillis, signal) {
+        this.#openLocks.add(this);
+        const wait = this.#waitForKey(waitMillis);
+        this.#waitEnded = wait.catch(() => this.#openLocks.delete(this));
+        try {
+            await (0, abort_1.unlessAborted)(wait, signal);
+        }
+        catch (error) {
+            // A request that is still under way may get the lock, which the wait then gives back.
+            this.#lost.abort();
+            if (this.held)
+                void this.release();
+            throw error;
+        }
+    }
+    /**
+     * Ends the wait, or tells the holder and releases the lock.
+     * @internal
+     */
+    async close() {
+        const { held } = this;
+        this.#lose();
+        if (held || this.#released)
+            await this.release();
+        // A request that is waiting at the node may still get the lock, which must then be released.
+        else
+            await Promise.race([this.#waitEnded, (0, promises_1.setTimeout)(1000, undefined, { ref: false })]);
+    }
+    async #waitForKey(waitMillis) {
+        const { timeoutMillis } = this.#calls;
+        let inTime = performance.now();
+        const deadline = inTime + waitMillis;
+        for (let atNodeMillis = 0;;) {
+            if (this.signal.aborted)
+                throw (0, errors_1.clientClosed)();
+            const sent = performance.now();
+            if (await this.#take(atNodeMillis)) {
+                const renewable = performance.now() < sent + this.#ttlMillis / 2;
+                if (renewable && !this.signal.aborted)
+                    return this.#hold(sent);
+                await this.#delete(timeoutMillis);
+                if (performance.now() < inTime + timeoutMillis)
+                    continue;
+                throw new errors_1.CairnError('DEADLINE_EXCEEDED', "The lock's ttlMillis is too short to renew it.");
+            }
+            inTime = performance.now();
+            if (inTime >= deadline)
+                throw new errors_1.CairnError('LOCK_BUSY', 'Another holder has the lock.');
+            const pauseMillis = sent + 20 + 30 * Math.random() - inTime; // older nodes answer at once
+            if (atNodeMillis > 0 && pauseMillis > 0)
+                await (0, promises_1.setTimeout)(pauseMillis);
+            atNodeMillis = Math.min(WAIT_AT_NODE_MILLIS, deadline - inTime, this.#ttlMillis / 8, timeoutMillis / 8);
+        }
+    }
+    async #take(atNodeMillis) {
+        const request = { condition: { absent: true }, awaitDeleteMillis: Math.floor(atNodeMillis) };
+        try {
+            const { found, version, notMet } = await this.#put(request, this.#calls.timeoutMillis);
+            if (found && (0, long_1.fromLong)(found.ttlMillis) === 0n) {
+                throw new TypeError('the key has a value that never expires, so it is not a lock');
+            }
+            this.#token = (0, long_1.fromLong)(version);
+            return !notMet;
+        }
+        catch (error) {
+            if (error instanceof errors_1.CairnError && error.outcome !== 'NOT_APPLIED')
+                await this.#delete(1000);
+            throw error instanceof errors_1.CairnError && this.signal.aborted ? (0, errors_1.clientClosed)() : error;
+        }
+    }
+    #hold(sent) {
+        this.#stop();
+        this.#heldUntil = sent + this.#ttlMillis * HELD_FRACTION;
+        this.#expiry = at(this.#heldUntil, () => this.#lose());
+        this.#renewal = at(sent + this.#ttlMillis / 3, () => void this.#renew());
+    }
+    async #renew() {
+        const sent = performance.now();
+        if (!this.held)
+            return;
+        const answer = await this.#put(this.ownership, this.#heldUntil - sent).catch(() => undefined);
+        if (!this.held)
+            return;
+        if (!answer)
+            this.#renewal = setTimeout(() => void this.#renew(), this.#ttlMillis / 10);
+        else if (answer.notMet)
+            this.#lose();
+        else
+            this.#hold(sent);
+    }
+    #lose() {
+        this.#stop();
+        this.#openLocks.delete(this);
+        if (!this.#released)
+            this.#lost.abort(new errors_1.CairnError('LOCK_LOST', 'The lock is lost.'));
+    }
+    #stop() {
+        this.#heldUntil = 0;
+        clearTimeout(this.#renewal);
+        clearTimeout(this.#expiry);
+    }
+    #put(request, timeoutMillis) {
+        const entry = { key: this.#key, value: this.#owner, ttlMillis: (0, long_1.toLong)(this.#ttlMillis) };
+        return this.#calls.writeNow('Put', { ...request, ...entry }, timeoutMillis, this.signal);
+    }
+    async #delete(withinMillis) {
+        const timeoutMillis = Math.min(withinMillis, this.#calls.timeoutMillis);
+        // After a failure, the key expires by itself.
+        await this.#calls.writeNow('Delete', this.ownership, timeoutMillis).catch(errors_1.requireFailure);
+    }
+}
+exports.Lock = Lock;
+function at(time, task) {
+    return setTimeout(task, Math.max(0, time - performance.now()));
+}

@@ -1,0 +1,295 @@
+"use strict";
+var __createBinding = (this && this.__createBinding) || (Object.create ? (function(o, m, k, k2) {
+    if (k2 === undefined) k2 = k;
+    var desc = Object.getOwnPropertyDescriptor(m, k);
+    if (!desc || ("get" in desc ? !m.__esModule : desc.writable || desc.configurable)) {
+      desc = { enumerable: true, get: function() { return m[k]; } };
+    }
+    Object.defineProperty(o, k2, desc);
+}) : (function(o, m, k, k2) {
+    if (k2 === undefined) k2 = k;
+    o[k2] = m[k];
+}));
+var __setModuleDefault = (this && this.__setModuleDefault) || (Object.create ? (function(o, v) {
+    Object.defineProperty(o, "default", { enumerable: true, value: v });
+}) : function(o, v) {
+    o["default"] = v;
+});
+var __importStar = (this && this.__importStar) || (function () {
+    var ownKeys = function(o) {
+        ownKeys = Object.getOwnPropertyNames || function (o) {
+            var ar = [];
+            for (var k in o) if (Object.prototype.hasOwnProperty.call(o, k)) ar[ar.length] = k;
+            return ar;
+        };
+        return ownKeys(o);
+    };
+    return function (mod) {
+        if (mod && mod.__esModule) return mod;
+        var result = {};
+        if (mod != null) for (var k = ownKeys(mod), i = 0; i < k.length; i++) if (k[i] !== "default") __createBinding(result, mod, k[i]);
+        __setModuleDefault(result, mod);
+        return result;
+    };
+})();
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.Transaction = void 0;
+const promises_1 = require("node:timers/promises");
+const types_1 = require("node:util/types");
+const check = __importStar(require("./arguments"));
+const arguments_1 = require("./arguments");
+const bulk_1 = require("./bulk");
+const errors_1 = require("./errors");
+const long_1 = require("./long");
+const offsets_1 = require("./offsets");
+const range_1 = require("./range");
+// Maps hold keys as strings with one character per byte, which sort as the keys do.
+const idOf = (key) => key.toString('latin1');
+const keyOf = (id) => Buffer.from(id, 'latin1');
+/**
+ * A serializable transaction with optimistic concurrency control. Reads see the store and the
+ * transaction's own writes, which are buffered until the commit.
+ */
+class Transaction {
+    #calls;
+    #decode;
+    #deadline;
+    #reads = new Map();
+    #writes = new Map();
+    #scanned = [];
+    #scanOffsets = [];
+    #ended = false;
+    constructor(calls, decode, deadline) {
+        this.#calls = calls;
+        this.#deadline = deadline;
+        this.#decode = decode;
+    }
+    /** @internal */
+    static async run(calls, decode, work, guard, deadline) {
+        const lastRunAt = deadline ?? performance.now() + calls.timeoutMillis;
+        for (let conflicts = 1;; conflicts++) {
+            const began = performance.now();
+            const committed = await new Transaction(calls, decode, deadline).#attempt(work, guard);
+            if (committed)
+                return committed.result;
+            const now = performance.now();
+            const pauseMillis = Math.random() * Math.min(1000, (now - began) * Math.min(conflicts, 16));
+            if (now + pauseMillis >= lastRunAt) {
+                throw new errors_1.CairnError('TRANSACTION_CONFLICT', `Others changed what the transaction had read, ${conflicts} times in a row.`);
+            }
+            await (0, promises_1.setTimeout)(pauseMillis);
+        }
+    }
+    /** Returns the key's value, or undefined if the key does not exist. */
+    async get(key) {
+        const value = await this.#get(this.#id(key));
+        return value && this.#decode(value);
+    }
+    async exists(key) {
+        return (await this.#get(this.#id(key))) !== undefined;
+    }
+    /** Returns the values in the order of the keys, with undefined for a key that does not exist. */
+    async multiGet(keys) {
+        this.#requireOpen();
+        const ids = check.keys(keys).map(idOf);
+        const own = ids.map((id) => this.#writes.get(id));
+        const unread = ids.filter((id, i) => this.#mustRead(id, own[i]));
+        const found = await (0, bulk_1.multiGet)(this.#calls, unread.map(keyOf), arguments_1.STRONG, this.#deadline);
+        unread.forEach((id, i) => this.#onRead(id, found[i] ?? null));
+        return ids.map((id, i) => {
+            const value = applied(own[i], this.#reads.get(id)?.data);
+            return value && this.#decode(value);
+        });
+    }
+    async #get(id) {
+        const own = this.#writes.get(id);
+        if (this.#mustRead(id, own)) {
+            this.#onRead(id, (await this.#calls.read('Get', keyOf(id), arguments_1.STRONG, this.#deadline)).value);
+        }
+        return applied(own, this.#reads.get(id)?.data);
+    }
+    #mustRead(id, own) {
+        return !this.#reads.has(id) && (!own || typeof own.change === 'bigint');
+    }
+    #onRead(id, value) {
+        if (!this.#reads.has(id))
+            this.#reads.set(id, value); // concurrent reads must agree
+    }
+    /** Returns [key, value] pairs. Changes beyond the last pair of a limit are no conflict. */
+    async scan(options = {}) {
+        this.#requireOpen();
+        check.atMost(1, arguments.length);
+        check.options(options, [...range_1.RANGE_OPTIONS, 'limit', 'reverse']);
+        let range = range_1.Range.of(options);
+        const limit = check.limit(options.limit);
+        const reverse = check.flag(options.reverse, 'reverse');
+        if (limit === 0 || range.isEmpty())
+            return [];
+        const own = new Map([...this.#writes].filter(([id]) => range.has(keyOf(id))));
+        const isDeleted = (id) => own.has(id) && own.get(id)?.change === undefined;
+        const needed = limit + [...own.keys()].filter(isDeleted).length;
+        const stored = new Map();
+        const offsets = [];
+        const scan = { range, reverse, limit: needed, consistency: arguments_1.STRONG, deadline: this.#deadline };
+        for await (const { read, entries } of this.#calls.scan('Scan', scan)) {
+            if (read)
+                offsets.push(read);
+            for (const { key, value } of entries)
+                stored.set(idOf(key), (0, errors_1.required)(value).data);
+        }
+        const ids = [...new Set([...stored.keys(), ...own.keys()])]
+            .filter((id) => !isDeleted(id))
+            .sort();
+        const found = (reverse ? ids.reverse() : ids).slice(0, limit);
+        const last = found[limit - 1];
+        if (last !== undefined) {
+            range = reverse
+                ? new range_1.Range(keyOf(last), range.end)
+                : new range_1.Range(range.start, this.#after(keyOf(last)));
+        }
+        this.#scanned.push(range);
+        this.#scanOffsets.push(...offsets.map((read) => (0, offsets_1.seenOf)(range.within(read), read)));
+        return found.map((id) => [
+            this.#decode(keyOf(id)),
+            this.#decode(applied(own.get(id), stored.get(id)) ?? range_1.EMPTY),
+        ]);
+    }
+    /** Returns the smallest valid key after this one. Nodes refuse a bound that is too long a key. */
+    #after(key) {
+        const { maxKeyBytes } = (0, errors_1.required)(this.#calls.nodes.limits);
+        return key.length < maxKeyBytes ? (0, range_1.successor)(key) : (0, range_1.endOfPrefix)(key);
+    }
+    put(key, value, options = {}) {
+        check.options(options, ['ttlMillis', 'keepExpiry']);
+        this.#buffer(this.#id(key), {
+            change: (0, arguments_1.encode)(value, 'value'),
+            ttlMillis: check.ttl(options.ttlMillis),
+            keepExpiry: check.flag(options.keepExpiry, 'keepExpiry'),
+        });
+    }
+    delete(key) {
+        check.atMost(1, arguments.length);
+        this.#buffer(this.#id(key), { change: undefined });
+    }
+    /** Adds to a counter without reading it, so concurrent increments do not conflict. */
+    increment(key, delta = 1, options = {}) {
+        check.options(options, ['ttlMillis']);
+        const id = this.#id(key);
+        const own = this.#writes.get(id);
+        const total = sum(own?.change, check.int64(delta, 'delta'));
+        const change = !own || typeof own.change === 'bigint' ? total : Buffer.from(`${total}`);
+        this.#buffer(id, { change, ttlMillis: check.ttl(options.ttlMillis), keepExpiry: true });
+    }
+    #buffer(id, write) {
+        const own = this.#writes.get(id);
+        if (own && write.keepExpiry) {
+            // Keeps the expiry that the earlier write has left.
+            if (own.change === undefined)
+                write = { ...write, keepExpiry: false };
+            else
+                write = { ...own, change: write.change };
+        }
+        this.#writes.set(id, write);
+    }
+    #id(key) {
+        this.#requireOpen();
+        return idOf((0, arguments_1.encode)(key, 'key'));
+    }
+    #requireOpen() {
+        if (this.#ended)
+            throw new Error('the transaction has ended: use it only inside its function');
+    }
+    /** Returns undefined after a conflict. */
+    async #attempt(work, guard) {
+        let result;
+        try {
+            result = await work(this);
+        }
+        catch (error) {
+            if (error instanceof errors_1.CairnError && !['NOT_A_NUMBER', 'NOT_TEXT'].includes(error.reason))
+                throw error;
+            // The exception counts only if the function has read a consistent state.
+            this.#writes.clear();
+            if (await this.#commit())
+                throw error;
+            return undefined;
+        }
+        finally {
+            this.#ended = true;
+        }
+        const isUnused = this.#reads.size + this.#writes.size + this.#scanned.length === 0;
+        if (isUnused && (0, types_1.isGeneratorObject)(result)) {
+            throw new TypeError('transact cannot run a generator: pass an ordinary or async function');
+        }
+        return (await this.#commit(guard)) ? { result } : undefined;
+    }
+    async #commit(guard) {
+        if (!guard && this.#writes.size + this.#scanned.length === 0 && this.#reads.size <= 1)
+            return true;
+        const checks = guard ? [guard] : [];
+        for (const [id, found] of this.#reads) {
+            checks.push({
+                key: keyOf(id),
+                condition: found ? { version: found.version } : { absent: true },
+            });
+        }
+        const request = {
+            checks,
+            unchanged: merged(this.#scanned),
+            read: earliest(this.#scanOffsets),
+            writes: [...this.#writes].map(([id, write]) => toWire(keyOf(id), write)),
+        };
+        const answer = await this.#calls.commit(request, this.#deadline);
+        if (guard && answer.failedCheck === 1)
+            throw new errors_1.CairnError('LOCK_LOST', 'The lock is lost, so nothing was written.');
+        return !answer.notMet;
+    }
+}
+exports.Transaction = Transaction;
+/** Joins ranges that overlap or touch, because a transaction may depend on only a few. */
+function merged(ranges) {
+    const kept = [];
+    for (const range of [...ranges].sort((a, b) => a.start.compare(b.start))) {
+        const last = kept.at(-1);
+        if (!last || !(last.has(range.start) || last.end.equals(range.start)))
+            kept.push(range);
+        else if (last.end.length > 0 && range.has(last.end)) {
+            kept[kept.length - 1] = new range_1.Range(last.start, range.end);
+        }
+    }
+    return kept;
+}
+/** A key must be unchanged since its earliest scan, and the node accepts no overlaps. */
+function earliest(scans) {
+    const kept = [];
+    for (const scan of [...scans].sort((a, b) => (0, long_1.compareLongs)(a.offset, b.offset))) {
+        let parts = [new range_1.Range(scan.start, scan.end)].filter((part) => !part.isEmpty());
+        for (const older of kept)
+            parts = parts.flatMap((part) => part.without(older));
+        kept.push(...parts.map((part) => (0, offsets_1.seenOf)(part, scan)));
+    }
+    return kept.sort((a, b) => a.start.compare(b.start));
+}
+function applied(write, stored) {
+    if (!write)
+        return stored;
+    return typeof write.change === 'bigint'
+        ? Buffer.from(`${sum(stored, write.change)}`)
+        : write.change;
+}
+function sum(number, delta) {
+    const text = number?.toString() ?? '0';
+    if (/^[+-]?\d{1,19}$/.test(text)) {
+        const total = BigInt(text) + delta;
+        if (BigInt.asIntN(64, total) === total)
+            return total;
+    }
+    throw new errors_1.CairnError('NOT_A_NUMBER', 'The value or the sum is not a 64-bit integer.');
+}
+function toWire(key, { change, ttlMillis, keepExpiry }) {
+    if (change === undefined)
+        return { delete: key };
+    if (typeof change === 'bigint')
+        return { increment: { key, delta: (0, long_1.toLong)(change), ttlMillis } };
+    return { put: { key, value: change, ttlMillis, keepExpiry } };
+}
