@@ -76,10 +76,14 @@ public record KvrocksStore(Installation installation, boolean hasBlobFiles, List
     Limits limits = hosts.limitsOrNull();
     if (limits != null) {
       all.put("rocksdb.block_cache_size", limits.memoryMib() / 4);
+      all.put("rocksdb.block_size", 4096); // by default a get reads 16 KiB from the disk
     }
     if (hasBlobFiles) {
       all.put("rocksdb.enable_blob_files", "yes");
       all.put("rocksdb.min_blob_size", 512);
+      // The tables hold only keys, so the tree is small.
+      all.put("rocksdb.max_bytes_for_level_base", 16 << 20);
+      all.put("rocksdb.target_file_size_base", 4);
     }
     return all;
   }
