@@ -10,8 +10,8 @@ import java.util.List;
 public final class Activity {
   private static final long STEP_MILLIS = 250;
 
-  /** A store is at rest after so many steps in a row below both of the following rates. */
-  private static final int QUIET_STEPS = 8;
+  /** A store is at rest after so long below both of the following rates. */
+  private static final long QUIET_MILLIS = 2_000;
 
   private static final double QUIET_PROCESSORS = 0.5;
   private static final double QUIET_WRITTEN_BYTES_A_SECOND = 2 << 20;
@@ -69,7 +69,14 @@ public final class Activity {
    */
   public static long awaitRest(List<ProcessHandle> processes)
       throws IOException, InterruptedException {
+    return awaitRest(processes, 0);
+  }
+
+  /** The same for processes that may begin a compaction after they have been quiet for a while. */
+  public static long awaitRest(List<ProcessHandle> processes, long leastMillis)
+      throws IOException, InterruptedException {
     return awaitRest(
+        leastMillis,
         () -> {
           Activity before = new Activity(processes);
           Thread.sleep(STEP_MILLIS);
@@ -77,9 +84,11 @@ public final class Activity {
         });
   }
 
-  static long awaitRest(Steps steps) throws IOException, InterruptedException {
+  static long awaitRest(long leastMillis, Steps steps) throws IOException, InterruptedException {
     long busyNanos = 0;
-    for (int step = 0, quiet = 0; quiet < QUIET_STEPS; step++) {
+    for (int step = 0, quiet = 0;
+        quiet * STEP_MILLIS < QUIET_MILLIS || step * STEP_MILLIS < leastMillis;
+        step++) {
       if (step == MOST_STEPS) {
         throw new IOException("the nodes are still busy ten minutes after their load");
       }
