@@ -84,6 +84,8 @@ public record KvrocksStore(Installation installation, boolean hasBlobFiles, List
       // The tables hold only keys, so the tree is small.
       all.put("rocksdb.max_bytes_for_level_base", 16 << 20);
       all.put("rocksdb.target_file_size_base", 4);
+      // Less garbage collection, which lets the store grow to about twice its live data.
+      all.put("rocksdb.blob_garbage_collection_age_cutoff", 10);
     }
     return all;
   }
