@@ -3,6 +3,8 @@
 import asyncio
 import contextlib
 import faulthandler
+import functools
+import gc
 import importlib.util
 import itertools
 import pickle
@@ -232,7 +234,11 @@ class Transactions(Case):
 class Blocking(Case):
     def run_program(self, code):
         command = [sys.executable, "-W", "ignore", "-c", code, self.node.address]
-        subprocess.run(command, check=True, timeout=PATIENCE)
+        ended = subprocess.run(
+            command, check=False, timeout=PATIENCE, stderr=subprocess.PIPE, text=True
+        )
+        self.assertEqual(ended.returncode, 0, ended.stderr)
+        return ended.stderr
 
     def test_a_transaction_passes_on_a_stop_iteration(self):
         self.assertRaises(StopIteration, self.connect().transact, lambda tx: next(iter([])))
@@ -240,21 +246,6 @@ class Blocking(Case):
     def test_a_generator_that_would_go_on_with_the_transaction_is_an_error(self):
         with self.assertRaises(TypeError):
             self.connect().transact(lambda tx: (tx.delete(key) for key in [tx.get("a")]))
-
-    def test_a_lock_that_to_thread_drops_is_released(self):
-        store = self.connect()
-
-        async def give_up():
-            with store.lock("lock", ttl=3600):
-                waiter = asyncio.create_task(asyncio.to_thread(store.lock, "lock", ttl=3600))
-                await soon(lambda: len(self.node.calls["Put"]) > 1)
-                waiter.cancel()
-
-        asyncio.run(give_up())  # waits for the thread, which gets the lock
-        until(lambda: b"lock" not in self.data)
-        store.lock("for good", ttl=3600)
-        with self.fails("LOCK_BUSY"):
-            store.lock("for good", wait=0.05)
 
     def test_a_dropped_client_ends_its_threads(self):
         before = set(threading.enumerate())
@@ -303,6 +294,102 @@ class Blocking(Case):
                 gevent.killall([waiter, *stuck])
         """)
         self.assertNotIn(b"lock", self.data)
+
+
+@unittest.skipIf(IS_ASYNCIO, "for the blocking client")
+class ToThread(Case):
+    new_loop = staticmethod(asyncio.new_event_loop)
+
+    def setUp(self):
+        super().setUp()
+        self.store = self.connect()
+        self.loop = self.stack.enter_context(contextlib.closing(self.new_loop()))
+        self.take = functools.partial(self.store.lock, "lock", ttl=3600)
+
+    def cancel_during_the_put(self, work):
+        gate = threading.Event()
+        self.node.before["Put"] = lambda *_: gate.wait()
+        waiter = self.loop.create_task(asyncio.to_thread(work))
+        self.loop.run_until_complete(soon(lambda: self.node.calls["Put"]))
+        waiter.cancel()
+        self.loop.run_until_complete(asyncio.wait([waiter]))
+        gate.set()
+        self.loop.run_until_complete(self.loop.shutdown_default_executor())
+
+    def await_release(self):
+        until(lambda: self.node.calls["Delete"] and b"lock" not in self.data)
+
+    def assert_held(self):
+        gc.collect()
+        with self.fails("LOCK_BUSY"):
+            self.store.lock("lock", wait=0.2)
+
+    def test_cancelled_waits_leave_the_pool_to_the_holder(self):
+        async def work():
+            holder = await asyncio.to_thread(self.take)
+            for take in (self.take, lambda: self.take()):
+                self.node.calls["Put"].clear()
+                waiter = asyncio.create_task(asyncio.to_thread(take))
+                await soon(lambda: len(self.node.calls["Put"]) > 1)
+                waiter.cancel()
+                await asyncio.wait_for(
+                    asyncio.gather(*map(asyncio.to_thread, [meet] * 2)), PATIENCE
+                )
+            await asyncio.to_thread(holder.release)
+
+        meet = functools.partial(threading.Barrier(2).wait, PATIENCE)
+        self.loop.set_default_executor(ThreadPoolExecutor(2))
+        self.loop.run_until_complete(work())
+        self.assertNotIn(b"lock", self.data)
+
+    def test_a_lock_that_is_taken_after_the_cancellation_is_released(self):
+        self.cancel_during_the_put(self.take)
+        self.await_release()
+
+    def test_a_lock_is_released_if_its_task_is_cancelled_as_it_would_wake_up(self):
+        async def work():
+            pool, task = ThreadPoolExecutor(1), asyncio.current_task()
+            gate = threading.Event()
+            pool.submit(gate.wait)
+            result = self.loop.run_in_executor(pool, self.take)
+            gate.set()
+            pool.shutdown()  # the result is now on its way to the loop
+            self.loop.call_soon(task.cancel)
+            with self.assertRaises(asyncio.CancelledError):
+                await result
+            self.assertFalse(result.cancelled())
+
+        self.loop.run_until_complete(work())
+        self.await_release()
+
+    def test_a_lock_that_a_task_drops_stays_held(self):
+        async def work():
+            await asyncio.to_thread(self.take)
+
+        self.loop.run_until_complete(work())
+        self.loop.run_until_complete(self.loop.shutdown_default_executor())
+        self.assert_held()
+
+    def test_a_lock_that_a_pool_drops_stays_held(self):
+        with ThreadPoolExecutor(1) as pool:
+            pool.submit(self.take)
+        self.assert_held()
+
+    def test_a_lock_that_a_function_has_received_stays_held_after_a_cancellation(self):
+        def work():
+            lock = self.take()
+            self.store.put("owner", str(lock.token))
+            return lock
+
+        self.cancel_during_the_put(work)
+        self.assertIn(b"owner", self.data)
+        self.assert_held()
+
+
+@unittest.skipUnless(importlib.util.find_spec("uvloop"), "this Python has no uvloop")
+class ToThreadWithUvloop(ToThread):
+    def new_loop(self):
+        return importlib.import_module("uvloop").new_event_loop()
 
 
 @types.coroutine

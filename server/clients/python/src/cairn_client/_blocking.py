@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 import threading
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Generic
@@ -14,11 +15,9 @@ from ._runtime import Item
 from ._scan import Scan
 from ._settings import Credentials, File
 from ._threads import Threads, run
+from ._to_thread import Recipient
 from ._transaction import Result
 from ._watch import Change
-
-# The names of the threads on which asyncio and uvloop run `to_thread`.
-_EXECUTOR_THREADS = ("asyncio_", "ThreadPoolExecutor-")
 
 
 def connect(
@@ -287,7 +286,10 @@ class Client(Generic[T]):
 
     def lock(self, name: Data, *, ttl: Duration = 10, wait: Duration | None = None) -> Lock:
         """Waits for a lock. Fails with LOCK_BUSY if another holder still has it after `wait`."""
-        return Lock(run(self._client._lease(name, ttl, wait, threading.Event())))
+        recipient = Recipient(sys._getframe().f_back)
+        lease = run(self._client._lease(name, ttl, wait, threading.Event(), recipient.is_cancelled))
+        recipient.on_cancellation(lease.abandon)
+        return Lock(lease)
 
     def watch(
         self,
@@ -390,7 +392,6 @@ class Lock:
 
     def __init__(self, lease: Lease) -> None:
         self._lease = lease
-        self._is_from_executor = threading.current_thread().name.startswith(_EXECUTOR_THREADS)
         self.token = lease.token
         self.lost = lease.lost
 
@@ -408,12 +409,6 @@ class Lock:
 
     def __exit__(self, *exception: object) -> None:
         self.release()
-
-    def __del__(self) -> None:
-        # An executor drops the result of a job whose caller has given up. Elsewhere, a program may
-        # drop a lock in order to hold it until it exits.
-        if self._is_from_executor:
-            self._lease.abandon()
 
 
 class Watch(Generic[T]):

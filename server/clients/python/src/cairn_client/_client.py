@@ -373,12 +373,18 @@ class Client(Generic[T]):
 
         return Opening(acquire())
 
-    async def _lease(self, name: Data, ttl: Duration, wait: Duration | None, lost: Any) -> Lease:
+    async def _lease(
+        self,
+        name: Data,
+        ttl: Duration,
+        wait: Duration | None,
+        lost: Any,
+        is_cancelled: Callable[[], bool] = lambda: False,
+    ) -> Lease:
         key, seconds = encode(name, "name"), arguments.seconds(ttl, "ttl")
         lease = Lease(self._calls, self._open_leases, key, seconds, lost)
-        await lease.acquire(
-            math.inf if wait is None else arguments.seconds(wait, "wait", may_be_zero=True)
-        )
+        patience = math.inf if wait is None else arguments.seconds(wait, "wait", may_be_zero=True)
+        await lease.acquire(patience, is_cancelled)
         return lease
 
     def watch(

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import math
 import os
 import random
 import secrets
 from collections.abc import Callable
+from concurrent.futures import CancelledError
 from time import monotonic
 from typing import Any
 
@@ -93,14 +93,16 @@ class Lease:
     def guard(self) -> wire.TxnCheck:
         return wire.TxnCheck(key=self._key, condition=self._ownership())
 
-    async def acquire(self, wait: float) -> None:
+    async def acquire(self, wait: float, is_cancelled: Callable[[], bool]) -> None:
         forks.require_usable()
         result: Mailbox[Exception | bool] = self._runtime.mailbox()
         self._runtime.enter()
         self._open_leases.add(self)
         try:
             self._runtime.spawn("lock", self._keep(wait, result))
-            outcome = await result.get(math.inf)
+            while (outcome := await result.get(_WAIT_AT_NODE_SECONDS)) is None:
+                if is_cancelled():
+                    raise CancelledError  # like a job that was cancelled before it began
         except BaseException as interruption:
             self._is_abandoned = True
             self._wake.put(True)

@@ -1,0 +1,81 @@
+"""Tells a blocking call that the asyncio task which awaits its result has been cancelled.
+
+asyncio does not tell a pool's thread, so this reads the stack and private attributes of futures.
+If a version of Python lacks one of them, the call merely learns of no cancellation.
+"""
+
+import asyncio
+import contextlib
+import dis
+from collections.abc import Callable
+from concurrent.futures import Future
+from types import FrameType
+from typing import Any
+
+
+class Recipient:
+    """The asyncio future, if any, to which a pool passes a result that no other code has seen."""
+
+    def __init__(self, caller: FrameType | None) -> None:
+        self._job = _job_that_returns(caller)
+
+    def is_cancelled(self) -> bool:
+        future = self._future()
+        return future is not None and future.cancelled()
+
+    def on_cancellation(self, action: Callable[[], None]) -> None:
+        """Runs the action unless the result arrives. Call this before returning the result."""
+        future = self._future()
+        if future is None:
+            return
+        if future.cancelled():  # its loop may never run again
+            action()
+        else:
+            with contextlib.suppress(RuntimeError):  # the loop is closed
+                future.get_loop().call_soon_threadsafe(_observe, future, action)
+
+    def _future(self) -> asyncio.Future[Any] | None:
+        """Looks each time, because a job can begin before asyncio has attached its future."""
+        for callback in getattr(self._job, "_done_callbacks", ()):
+            if getattr(callback, "__module__", None) == "asyncio.futures":
+                for cell in getattr(callback, "__closure__", None) or ():
+                    if asyncio.isfuture(cell.cell_contents):
+                        return cell.cell_contents
+        return None
+
+
+def _job_that_returns(frame: FrameType | None) -> Future[Any] | None:
+    """Returns the pool's job, if all functions up to it only return what they have called."""
+    while frame:
+        if frame.f_globals.get("__name__") == "concurrent.futures.thread":
+            if isinstance(job := getattr(frame.f_locals.get("self"), "future", None), Future):
+                return job
+        elif not _returns_next(frame):
+            break
+        frame = frame.f_back
+    return None
+
+
+def _returns_next(frame: FrameType) -> bool:
+    later = frame.f_code.co_code[frame.f_lasti + 2 :: 2]  # an opcode and its argument are two bytes
+    opcodes = (dis.opname[opcode] for opcode in later)
+    return next((name for name in opcodes if name != "CACHE"), None) == "RETURN_VALUE"
+
+
+def _observe(future: asyncio.Future[Any], action: Callable[[], None]) -> None:
+    """A task that is cancelled after its future is done drops the result when it wakes up.
+
+    Only a callback that runs just before the task can see that, so the others move behind it.
+    """
+    others = list(getattr(future, "_callbacks", None) or ())
+    owners = [getattr(callback, "__self__", None) for callback, _ in others]
+    tasks = [owner for owner in owners if isinstance(owner, asyncio.Task)]
+
+    def check(_: object) -> None:
+        if future.cancelled() or (len(tasks) == 1 and getattr(tasks[0], "_must_cancel", False)):
+            action()
+
+    future.add_done_callback(check)
+    for callback, context in others:
+        future.remove_done_callback(callback)
+        future.add_done_callback(callback, context=context)
