@@ -295,6 +295,18 @@ class Blocking(Case):
         """)
         self.assertNotIn(b"lock", self.data)
 
+    @unittest.skipUnless(importlib.util.find_spec("gevent"), "this Python has no gevent")
+    def test_a_program_with_greenlets_exits_without_tracebacks(self):
+        errors = self.run_program("""if True:
+            import gevent.monkey
+            gevent.monkey.patch_all()
+            import sys, cairn_client
+
+            with cairn_client.connect(sys.argv[1], timeout=50) as store:
+                watch = store.watch()
+        """)
+        self.assertNotIn("Traceback", errors)
+
 
 @unittest.skipIf(IS_ASYNCIO, "for the blocking client")
 class ToThread(Case):

@@ -1,5 +1,7 @@
 """The runtime of the blocking client: threads, or gevent's greenlets in their place."""
 
+import atexit
+import gc
 import math
 import os
 import queue
@@ -7,7 +9,7 @@ import sys
 import threading
 from collections.abc import Callable, Coroutine
 from time import monotonic
-from typing import Any, Generic
+from typing import Any, Generic, NoReturn
 
 import grpc
 import grpc.experimental.gevent
@@ -78,8 +80,19 @@ class Channel:
         self._channel.close()
 
 
+class _ClosedChannel:
+    def unary_unary(self, path: str) -> NoReturn:
+        raise ValueError("The channel is closed.")
+
+    unary_stream = unary_unary
+
+
 class GeventChannel(Channel):
-    """Makes gRPC wait in gevent's pool of native threads, where it would block all greenlets."""
+    """Makes gRPC wait in gevent's pool of native threads, where it would block all greenlets.
+
+    gRPC's finalizers print tracebacks if they run after greenlets have ended. So a closed channel
+    drops gRPC's objects, and garbage is collected before the interpreter shuts down.
+    """
 
     _process: int | None = None
     _count = 0
@@ -88,6 +101,7 @@ class GeventChannel(Channel):
         if GeventChannel._process != os.getpid():
             GeventChannel._process = os.getpid()
             grpc.experimental.gevent.init_gevent()
+            atexit.register(gc.collect)
         GeventChannel._count += 1
         pool = sys.modules["gevent"].get_hub().threadpool
         pool.maxsize = max(pool.maxsize, GeventChannel._count + _SPARE_GEVENT_THREADS)
@@ -105,6 +119,7 @@ class GeventChannel(Channel):
     async def close(self) -> None:
         GeventChannel._count -= 1
         await super().close()
+        self._channel = _ClosedChannel()
 
 
 class Threads:
