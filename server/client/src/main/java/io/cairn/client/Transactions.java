@@ -1,10 +1,14 @@
 package io.cairn.client;
 
+import com.google.common.util.concurrent.Futures;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import java.util.Arrays;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -64,6 +68,7 @@ final class Transactions {
       Supplier<T> result;
       try {
         T value = work.apply(transaction);
+        requireDone(value);
         result = () -> value;
         returned = true;
       } catch (RuntimeException thrown) {
@@ -96,6 +101,25 @@ final class Transactions {
       boolean pauses = conflicts % 2 == 1;
       known = pauses ? new TreeMap<>(Arrays::compareUnsigned) : transaction.learned(ended);
       pause(pauses ? pauseNanos(conflicts / 2, runNanos) : 0, conflicts, beganNanos, transaction);
+    }
+  }
+
+  /** Refuses a future whose work would miss the commit, or has failed halfway. */
+  private static void requireDone(@Nullable Object result) {
+    Object work = result instanceof CompletionStage<?> stage ? stage.toCompletableFuture() : result;
+    if (work instanceof Future<?> future && !hasSucceeded(future)) {
+      throw new IllegalStateException(
+          "The transaction's function has returned a future that has not succeeded, so nothing was"
+              + " written: do all the work inside the function, on its thread.");
+    }
+  }
+
+  private static boolean hasSucceeded(Future<?> future) {
+    try {
+      var unused = Futures.getDone(future);
+      return true;
+    } catch (ExecutionException | IllegalStateException failedOrRunning) {
+      return false;
     }
   }
 

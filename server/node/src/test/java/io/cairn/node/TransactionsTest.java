@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -298,6 +299,31 @@ class TransactionsTest extends OwnNodeTest {
         });
     assertThat(runs).hasValue(5);
     assertThat(store.get("copy")).isEqualTo(store.get("hot"));
+  }
+
+  @Test
+  void aFutureThatHasNotSucceededWritesNothing() {
+    start();
+    for (Object future :
+        List.of(
+            new CompletableFuture<>(),
+            new CompletableFuture<>().minimalCompletionStage(),
+            new FutureTask<>(() -> "never run"),
+            CompletableFuture.failedFuture(new ArithmeticException()))) {
+      assertThatThrownBy(() -> putAndReturn(future)).hasMessageContaining("returned a future");
+    }
+    assertThat(store.exists("half")).isFalse();
+
+    putAndReturn(CompletableFuture.completedStage("done"));
+    assertThat(store.exists("half")).isTrue();
+  }
+
+  private void putAndReturn(Object result) {
+    store.transact(
+        tx -> {
+          tx.put("half", "of the work");
+          return result;
+        });
   }
 
   @Test
