@@ -10,11 +10,12 @@ final class AsyncScan {
   private AsyncScan() {}
 
   static <T> CompletableFuture<Long> start(
-      ClientState client, CloseableIterator<T> scan, Consumer<? super T> action) {
+      ClientState client, ResumingScan<?, ?, T> scan, Consumer<? super T> action) {
     Objects.requireNonNull(action, "action");
-    FailureStatus refusal = client.enterOrRefuse(false);
+    boolean isReplicaRead = !scan.isStrong();
+    FailureStatus refusal = client.enterOrRefuse(isReplicaRead, false);
     if (refusal != null) {
-      client.leave();
+      client.leave(isReplicaRead);
       return CompletableFuture.failedFuture(CairnException.of(refusal, null));
     }
     CompletableFuture<Long> result = new CompletableFuture<>();
@@ -31,7 +32,7 @@ final class AsyncScan {
               } catch (Throwable failed) {
                 failure = failed;
               }
-              client.leave();
+              client.leave(isReplicaRead);
               client.callbacks().complete(result, count, failure);
             });
     return result;

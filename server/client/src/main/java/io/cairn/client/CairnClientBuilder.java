@@ -214,7 +214,8 @@ public final class CairnClientBuilder {
 
   /**
    * Largest number of calls under way at the same time. Above the limit, blocking calls wait for
-   * their turn and asynchronous calls fail at once. Default: 10,000.
+   * their turn and asynchronous calls fail at once. EVENTUAL and SESSION reads are counted apart
+   * from the other calls, so that failing writes cannot keep them out. Default: 10,000.
    */
   public CairnClientBuilder maxOutstanding(int calls) {
     options =

@@ -113,7 +113,7 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
   /** Starts a call that ignores the limit of outstanding calls, and overtakes those that wait. */
   Call<Q, A, R> startUrgently() {
     isUrgent = true;
-    client.enter();
+    client.enter(route.isReplicaRead());
     begin();
     return this;
   }
@@ -127,7 +127,7 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
 
   private void leave() {
     if (!isPart) {
-      client.leave();
+      client.leave(route.isReplicaRead());
     }
   }
 
@@ -145,7 +145,7 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
    * @param mayWait as for {@link ClientState#enterOrRefuse}
    */
   Call<Q, A, R> start(boolean mayWait) {
-    FailureStatus refusal = client.enterOrRefuse(mayWait);
+    FailureStatus refusal = client.enterOrRefuse(route.isReplicaRead(), mayWait);
     if (refusal == null) {
       begin();
     } else {

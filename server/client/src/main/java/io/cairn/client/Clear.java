@@ -27,11 +27,11 @@ final class Clear extends CompletableFuture<@Nullable Void> {
    * @param mayWait as for {@link ClientState#enterOrRefuse}
    */
   Clear start(KeyRange range, boolean mayWait) {
-    FailureStatus refusal = client.enterOrRefuse(mayWait);
+    FailureStatus refusal = client.enterOrRefuse(false, mayWait);
     if (refusal == null) {
       clear(range, false);
     } else {
-      client.leave();
+      client.leave(false);
       completeExceptionally(CairnException.of(refusal, null));
     }
     return this;
@@ -67,7 +67,7 @@ final class Clear extends CompletableFuture<@Nullable Void> {
     } else if (rest == null) {
       complete(null);
     } else {
-      client.enter();
+      client.enter(false);
       clear(rest, true);
     }
   }

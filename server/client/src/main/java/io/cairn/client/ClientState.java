@@ -45,7 +45,11 @@ final class ClientState implements AutoCloseable {
   private final long clientId;
   private final CallReports reports;
   private final AtomicLong lastSequence;
-  private final Places places;
+  private final Places usualPlaces;
+
+  /** For reads that any replica answers. Calls that wait for a leader can take all the others. */
+  private final Places replicaPlaces;
+
   private final Cluster cluster;
   private final WaitingCalls waiting;
   private final Detours detours;
@@ -86,7 +90,8 @@ final class ClientState implements AutoCloseable {
     this.timer = timer;
     this.random = random;
     this.clientId = clientId;
-    this.places = new Places(options.maxOutstanding());
+    this.usualPlaces = new Places(options.maxOutstanding());
+    this.replicaPlaces = new Places(options.maxOutstanding());
     this.cluster = new Cluster(nodes, timer, this::describe, this::onMap);
     this.waiting = new WaitingCalls(this);
     this.detours = new Detours(this);
@@ -103,7 +108,8 @@ final class ClientState implements AutoCloseable {
     clientId = shared.clientId;
     reports = shared.reports;
     lastSequence = shared.lastSequence;
-    places = shared.places;
+    usualPlaces = shared.usualPlaces;
+    replicaPlaces = shared.replicaPlaces;
     cluster = shared.cluster;
     waiting = shared.waiting;
     detours = shared.detours;
@@ -119,7 +125,7 @@ final class ClientState implements AutoCloseable {
     Call<?, ?, DescribeResponse> call =
         new Call<>(
             this, Rpc.DESCRIBE, Route.toAnyNode(this), null, id -> request, timer.nanoTime());
-    enter();
+    enter(false);
     call.begin();
     return call;
   }
@@ -135,13 +141,14 @@ final class ClientState implements AutoCloseable {
    * @param mayWait true if the thread may wait until other calls have ended
    * @return why the call must fail; null if it may start
    */
-  @Nullable FailureStatus enterOrRefuse(boolean mayWait) {
+  @Nullable FailureStatus enterOrRefuse(boolean isReplicaRead, boolean mayWait) {
+    Places places = places(isReplicaRead);
     if (mayWait) {
       callbacks.requireMayBlock();
     }
     FailureStatus refusal = null;
     if (!places.tryTake()) {
-      refusal = mayWait ? awaitPlace() : tooMany();
+      refusal = mayWait ? awaitPlace(places) : tooMany();
       if (refusal != null) {
         places.take();
       }
@@ -151,7 +158,11 @@ final class ClientState implements AutoCloseable {
         : refusal;
   }
 
-  private @Nullable FailureStatus awaitPlace() {
+  private Places places(boolean isReplicaRead) {
+    return isReplicaRead ? replicaPlaces : usualPlaces;
+  }
+
+  private @Nullable FailureStatus awaitPlace(Places places) {
     try {
       return places.tryAcquire(options.deadline().toNanos(), TimeUnit.NANOSECONDS)
           ? null
@@ -172,13 +183,13 @@ final class ClientState implements AutoCloseable {
   }
 
   /** Counts an internal call of the client as outstanding. Such a call is never refused. */
-  void enter() {
-    places.take();
+  void enter(boolean isReplicaRead) {
+    places(isReplicaRead).take();
   }
 
   /** A call has ended. */
-  void leave() {
-    places.release();
+  void leave(boolean isReplicaRead) {
+    places(isReplicaRead).release();
   }
 
   Nodes nodes() {

@@ -169,6 +169,7 @@ final class Detours {
       node.pulse().check();
       long nowNanos = client.timer().nanoTime();
       isCutOff = nowNanos - lostNanos >= SILENCE_NANOS;
+      client.nodes().leaveAsReplica(node);
       client.waiting().takeDetours();
       client.timer().schedule(this::probe, Math.max(0, sentNanos + SILENCE_NANOS - nowNanos));
     }

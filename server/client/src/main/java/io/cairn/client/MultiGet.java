@@ -88,7 +88,7 @@ final class MultiGet<R> extends CompletableFuture<R> {
    * @param mayWait as for {@link ClientState#enterOrRefuse}
    */
   CompletableFuture<R> start(boolean mayWait) {
-    FailureStatus refusal = client.enterOrRefuse(mayWait);
+    FailureStatus refusal = client.enterOrRefuse(!toLeaders, mayWait);
     ShardMap map = client.cluster().mapOrNull();
     if (refusal != null) {
       refuse(refusal);
@@ -101,7 +101,7 @@ final class MultiGet<R> extends CompletableFuture<R> {
   }
 
   private void refuse(FailureStatus status) {
-    client.leave();
+    client.leave(!toLeaders);
     completeExceptionally(CairnException.of(status, null));
   }
 
@@ -130,7 +130,7 @@ final class MultiGet<R> extends CompletableFuture<R> {
       }
       send(byNode.values());
     }
-    client.leave(); // its parts are counted now
+    client.leave(!toLeaders); // its parts are counted now
   }
 
   /**
@@ -149,7 +149,7 @@ final class MultiGet<R> extends CompletableFuture<R> {
       synchronized (this) {
         parts.add(part);
       }
-      client.enter();
+      client.enter(!toLeaders);
       part.whenComplete((found, error) -> onPart(group, found, error));
       if (isCancelled()) {
         part.cancel(true);

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node as the client sees it: one channel, and on it one pipelined stream and gRPC calls. Channel
+ * A node as the client sees it: one channel, and on it pipelined streams and gRPC calls. Channel
  * and stream are opened with the first request that needs them. A stream that broke is replaced
  * with the next request. Thread-safe.
  *
@@ -68,15 +68,19 @@ final class Node {
   private volatile boolean isLastHop;
 
   private volatile Pulse pulse = new Pulse(this);
-  private final Uploads uploads = new Uploads();
+  private final Lane usualLane = new Lane();
+  private final Lane replicaLane = new Lane();
+
+  /** Null unless the user has named this address as the way to all nodes. */
+  private final @Nullable HealthCheck healthCheck;
+
   private final RetryBudget retryBudget = new RetryBudget();
   private final AtomicInteger watches = new AtomicInteger();
 
-  /** The channels to former addresses, while they finish their calls. */
+  /** The former channels, while they finish their calls, and those on trial. */
   private final List<ManagedChannel> replaced = new CopyOnWriteArrayList<>();
 
   private final Object streamLock = new Object();
-  private volatile @Nullable NodeStream stream; // written under streamLock
 
   /** True if the node has answered that it does not support pipelined streams. */
   private volatile boolean streamsUnknown;
@@ -85,13 +89,22 @@ final class Node {
   private final Deadlines deadlines = new Deadlines(() -> calls);
 
   /**
+   * The queues in which requests wait for room. Reads that any replica answers have their own,
+   * because calls that wait for a leader in vain fill the others.
+   */
+  private static final class Lane {
+    final Uploads uploads = new Uploads();
+    volatile @Nullable NodeStream stream; // written under streamLock
+  }
+
+  /**
    * A node that is not connected yet.
    *
    * @param name its address, for messages
    * @param opener called at most once
    */
   Node(String name, Supplier<ManagedChannel> opener, Timer timer) {
-    this(name, 0, opener, null, false, timer);
+    this(name, 0, opener, null, false, false, timer);
   }
 
   Node(NodeAddress address, Timer timer) {
@@ -99,12 +112,23 @@ final class Node {
   }
 
   Node(NodeAddress address, boolean forwards, Timer timer) {
-    this(address.toString(), 0, address::open, address, forwards, timer);
+    this(address, forwards, forwards, timer);
+  }
+
+  private Node(NodeAddress address, boolean forwards, boolean checksHealth, Timer timer) {
+    this(address.toString(), 0, address::open, address, forwards, checksHealth, timer);
   }
 
   /** A node in this process. */
   Node(EmbeddedNode embedded, Timer timer) {
-    this("the node in this process", embedded.nodeId(), embedded::newChannel, null, false, timer);
+    this(
+        "the node in this process",
+        embedded.nodeId(),
+        embedded::newChannel,
+        null,
+        false,
+        false,
+        timer);
   }
 
   private Node(
@@ -113,6 +137,7 @@ final class Node {
       Supplier<ManagedChannel> opener,
       @Nullable NodeAddress address,
       boolean forwards,
+      boolean checksHealth,
       Timer timer) {
     this.forwards = forwards;
     this.address = address;
@@ -120,6 +145,7 @@ final class Node {
     this.embeddedId = embeddedId;
     this.opener = opener;
     this.timer = timer;
+    this.healthCheck = checksHealth ? new HealthCheck(this, timer) : null;
     this.handshake = new Handshake(name, how -> newCall(ClusterGrpc.getDescribeMethod(), how));
     this.lastReconnectNanos = new AtomicLong(timer.nanoTime() - RECONNECT_PAUSE_NANOS);
   }
@@ -136,8 +162,16 @@ final class Node {
     return pulse;
   }
 
-  Uploads uploads() {
-    return uploads;
+  private Lane lane(boolean isReplicaRead) {
+    return isReplicaRead ? replicaLane : usualLane;
+  }
+
+  Uploads uploads(boolean isReplicaRead) {
+    return lane(isReplicaRead).uploads;
+  }
+
+  long uploadingBytes() {
+    return usualLane.uploads.bytesUnderWay() + replicaLane.uploads.bytesUnderWay();
   }
 
   RetryBudget retryBudget() {
@@ -155,7 +189,7 @@ final class Node {
   /** Returns this node with a connection of its own, on which it is asked to pass requests on. */
   synchronized Node forwarder(boolean asLastHop) {
     if (forwarder == null && address != null && !closed) {
-      Node made = new Node(address, true, timer);
+      Node made = new Node(address, true, false, timer);
       made.origin = this;
       made.isLastHop = asLastHop;
       forwarder = made;
@@ -206,9 +240,11 @@ final class Node {
    */
   <Q, A> Exchange exchange(
       boolean pipelining, Rpc<Q, A, ?> rpc, Q request, long timeoutNanos, Call<?, A, ?> caller) {
+    onUsed();
     Rpc.Piped<Q, A> piped = rpc.pipedOrNull();
     if (pipelining && piped != null && embeddedId == 0) {
-      NodeStream open = streamOrNull(((MessageLite) request).getSerializedSize());
+      NodeStream open =
+          streamOrNull(((MessageLite) request).getSerializedSize(), caller.route().isReplicaRead());
       Capability needed = Capability.neededByOrNull(request);
       if (open != null
           && !(caller.isUrgent() && open.hasQueue())
@@ -219,27 +255,46 @@ final class Node {
     return new SingleExchange<>(this, rpc, request, timeoutNanos, caller);
   }
 
+  private void onUsed() {
+    if (healthCheck != null) {
+      healthCheck.onUsed();
+    }
+  }
+
+  /** True if a call or a watch is under way. */
+  boolean isBusy() {
+    return watches.get() > 0 || !calls.isEmpty() || streams().stream().anyMatch(NodeStream::isBusy);
+  }
+
+  /** Takes the lock, so that a stream that is being opened is not missed. */
+  private List<NodeStream> streams() {
+    synchronized (streamLock) {
+      return Stream.of(usualLane, replicaLane).flatMap(it -> Stream.ofNullable(it.stream)).toList();
+    }
+  }
+
   /** The stream for a request of this size; null if the request needs a separate gRPC call. */
-  @Nullable NodeStream streamOrNull(int requestBytes) {
+  @Nullable NodeStream streamOrNull(int requestBytes, boolean isReplicaRead) {
     if (streamsUnknown || requestBytes > NodeStream.MAX_REQUEST_BYTES) {
       return null;
     }
-    NodeStream open = stream;
+    Lane lane = lane(isReplicaRead);
+    NodeStream open = lane.stream;
     if (open == null || !open.isOpen()) {
-      open = openStream();
+      open = openStream(lane);
     }
     return open.takes(requestBytes) ? open : null;
   }
 
-  private NodeStream openStream() {
+  private NodeStream openStream(Lane lane) {
     NodeStream opened;
     synchronized (streamLock) {
-      NodeStream open = stream;
+      NodeStream open = lane.stream;
       if (open != null && open.isOpen()) {
         return open;
       }
       opened = new NodeStream(this);
-      stream = opened;
+      lane.stream = opened;
     }
     opened.open(); // without the lock, because the stream may end during this call
     return opened;
@@ -251,6 +306,7 @@ final class Node {
 
   /** Makes the gRPC call for a request. It fails unsent if the node is too old for the request. */
   <Q, A> ClientCall<Q, A> newCall(MethodDescriptor<Q, A> method, CallOptions options, Q request) {
+    onUsed();
     Capability needed = embeddedId == 0 ? Capability.neededByOrNull(request) : null;
     return newCall(method, needed == null ? options : handshake.require(needed, options));
   }
@@ -280,7 +336,7 @@ final class Node {
     if (address != null && !closed && watches.get() >= limit / 2) {
       chosen = siblings.stream().filter(it -> it.watches.get() < limit).findFirst().orElse(null);
       if (chosen == null) {
-        chosen = new Node(address, forwards, timer);
+        chosen = new Node(address, forwards, healthCheck != null, timer);
         chosen.isLastHop = isLastHop;
         siblings.add(chosen);
       }
@@ -390,6 +446,41 @@ final class Node {
     }
   }
 
+  /** Opens another channel to the same address, for {@link #endTrial}; null if closed. */
+  synchronized @Nullable ManagedChannel openTrialOrNull() {
+    if (closed) {
+      return null;
+    }
+    ManagedChannel trial = opener.get();
+    replaced.removeIf(ManagedChannel::isTerminated);
+    replaced.add(trial);
+    return trial;
+  }
+
+  /**
+   * Gives later calls the trial's channel, or closes it.
+   *
+   * @param doubted the connection that the trial was meant to replace
+   */
+  void endTrial(ManagedChannel trial, Pulse doubted, boolean serves) {
+    ManagedChannel loser = trial;
+    synchronized (this) {
+      ManagedChannel old = channel;
+      if (serves && old != null && !closed && doubted.equals(pulse) && doubted.cannotServe()) {
+        loser = old;
+        replaced.add(old);
+        replaced.remove(trial);
+        channel = trial;
+        pulse = new Pulse(this);
+      }
+    }
+    if (loser.equals(trial)) {
+      trial.shutdownNow();
+    } else {
+      shutDown(loser);
+    }
+  }
+
   /** Takes no more calls. Those under way continue. */
   void retire() {
     ManagedChannel open = closeOrNull();
@@ -400,10 +491,7 @@ final class Node {
   }
 
   private void shutDown(ManagedChannel open) {
-    NodeStream openStream = stream;
-    if (openStream != null) {
-      openStream.retire(); // otherwise it would keep the channel alive
-    }
+    streams().forEach(NodeStream::retire); // otherwise they would keep the channel alive
     open.shutdown();
   }
 

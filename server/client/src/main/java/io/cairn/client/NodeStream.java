@@ -122,6 +122,10 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
     return outgoing.waiting().iterator().hasNext();
   }
 
+  boolean isBusy() {
+    return isOpen() && !unanswered.isEmpty();
+  }
+
   /** True if a request of this size fits into a message. */
   boolean takes(int requestBytes) {
     return requestBytes <= maxMessageBytes / 2;

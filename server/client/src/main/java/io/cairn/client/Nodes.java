@@ -38,6 +38,12 @@ final class Nodes implements AutoCloseable {
 
   private volatile Node preferred;
 
+  /**
+   * The preferred node for reads that any replica answers. It does not follow {@link #preferred},
+   * which the search for a leader moves through all nodes, hung ones too.
+   */
+  private volatile Node reader;
+
   /** The nodes that take turns as the preferred node, in that order. */
   private volatile List<Node> candidates;
 
@@ -58,6 +64,7 @@ final class Nodes implements AutoCloseable {
     this.opener = opener;
     this.candidates = this.seeds;
     this.preferred = this.seeds.get(0);
+    this.reader = preferred;
     this.embedded = preferred.embeddedId() == 0 ? null : preferred;
     seeds.forEach(seed -> byAddress.put(seed.name(), seed));
   }
@@ -83,10 +90,10 @@ final class Nodes implements AutoCloseable {
    */
   Node replica(ShardMap map, int shard, int failures) {
     if (failures > 0) {
-      return map.replica(shard, preferred, failures);
+      return map.replica(shard, reader, failures);
     }
     Node here = embedded;
-    Node usual = map.replica(shard, here == null ? preferred : here, 0);
+    Node usual = map.replica(shard, here == null ? reader : here, 0);
     if (usual.equals(here)) {
       return usual;
     }
@@ -114,8 +121,15 @@ final class Nodes implements AutoCloseable {
   /** A call failed at a node. If that is the preferred node, prefers the next one. */
   void leave(Node node) {
     node.onLost();
-    nearest.onFailed(node);
     leave(node, Set.of());
+  }
+
+  /** A node has failed even a request that needs no leader, so reads go to the next one. */
+  synchronized void leaveAsReplica(Node node) {
+    nearest.onFailed(node);
+    if (reader.equals(node)) {
+      reader = candidates.get((candidates.indexOf(node) + 1) % candidates.size());
+    }
   }
 
   /**
@@ -214,6 +228,9 @@ final class Nodes implements AutoCloseable {
     candidates = List.copyOf(kept);
     if (!kept.contains(preferred)) {
       preferred = kept.contains(from) ? from : candidates.get(0);
+    }
+    if (!kept.contains(reader)) {
+      reader = preferred;
     }
     return members;
   }

@@ -20,7 +20,7 @@ final class Pulse {
   private static final long PROBE_NANOS = TimeUnit.MILLISECONDS.toNanos(1500);
 
   /** The time for a first answer, which follows the handshakes of TCP and TLS. */
-  private static final long CONNECT_NANOS = TimeUnit.SECONDS.toNanos(8);
+  static final long CONNECT_NANOS = TimeUnit.SECONDS.toNanos(8);
 
   private static final long MAX_SLACK_NANOS = TimeUnit.SECONDS.toNanos(3);
 
@@ -37,6 +37,7 @@ final class Pulse {
   private volatile long probedNanos = heardNanos;
   private volatile long roundTripNanos;
   private volatile boolean isInCluster;
+  private volatile boolean cannotServe;
 
   Pulse(Node node) {
     this.node = node;
@@ -69,9 +70,19 @@ final class Pulse {
     return silenceNanos() < BEAT_NANOS;
   }
 
+  void setCannotServe(boolean cannot) {
+    cannotServe = cannot;
+  }
+
+  /** True if the node has failed its last {@link HealthCheck} on this connection. */
+  boolean cannotServe() {
+    return cannotServe;
+  }
+
   /** True if the node forwards, but has lately said that it is cut off from its cluster. */
   boolean isDeadEnd() {
-    return node.forwards() && !isInCluster && System.nanoTime() - probedNanos < MEMORY_NANOS;
+    return cannotServe
+        || (node.forwards() && !isInCluster && System.nanoTime() - probedNanos < MEMORY_NANOS);
   }
 
   /**
@@ -91,7 +102,7 @@ final class Pulse {
   /** Returns the silence that a long link, or large requests ahead of a probe, would explain. */
   private long slackNanos() {
     long linkNanos = System.nanoTime() - probedNanos < MEMORY_NANOS ? 2 * roundTripNanos : 0;
-    return Math.min(MAX_SLACK_NANOS, linkNanos + node.uploads().bytesUnderWay() * NANOS_PER_BYTE);
+    return Math.min(MAX_SLACK_NANOS, linkNanos + node.uploadingBytes() * NANOS_PER_BYTE);
   }
 
   /** Probes the connection if it is quiet. Only a probe tells whether a forwarder is a dead end. */

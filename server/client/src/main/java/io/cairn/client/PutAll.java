@@ -96,7 +96,7 @@ final class PutAll<T> {
       writer.close();
       writer.finishLater().join(); // it waits for no node
     }
-    client.leave();
+    client.leave(false);
     if (isInterrupted) {
       Thread.currentThread().interrupt();
     }
@@ -151,13 +151,13 @@ final class PutAll<T> {
             .finishLater()
             .thenRun(
                 () -> {
-                  client.leave();
+                  client.leave(false);
                   client.callbacks().complete(result, null, failureOrNull());
                 });
   }
 
   private boolean enter(boolean mayWait) {
-    FailureStatus refusal = client.enterOrRefuse(mayWait);
+    FailureStatus refusal = client.enterOrRefuse(false, mayWait);
     if (refusal != null) {
       stop(CairnException.of(refusal, null));
     }

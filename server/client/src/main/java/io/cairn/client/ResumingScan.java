@@ -323,7 +323,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
                 0));
   }
 
-  private boolean isStrong() {
+  boolean isStrong() {
     return level == ConsistencyLevel.STRONG;
   }
 

@@ -110,6 +110,11 @@ final class Route {
     return toLeader;
   }
 
+  /** True for a read that any replica of its shards may answer. */
+  boolean isReplicaRead() {
+    return !toLeader && !keys.isEmpty();
+  }
+
   /** The node for the next attempt; null if the shard has no leader. */
   @Nullable Node nextNodeOrNull() {
     awaitsLeader = false;
@@ -217,6 +222,7 @@ final class Route {
   private long nodeFailedNanos(@Nullable Node node, FailureStatus failure) {
     if (node != null) {
       client.nodes().leave(node);
+      client.nodes().leaveAsReplica(node);
     }
     lostNodes++;
     // No pause while there are nodes that were not tried yet.

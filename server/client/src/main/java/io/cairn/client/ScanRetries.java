@@ -82,6 +82,9 @@ final class ScanRetries {
     if (Failures.isTheNodes(failure)) {
       if (node != null && (!isStrong || Failures.isLost(failure))) {
         client.nodes().leave(node);
+        if (!isStrong) {
+          client.nodes().leaveAsReplica(node);
+        }
       } else if (failures > 1) { // the node that describes the cluster may be cut off from it
         client.nodes().leave(client.nodes().preferred(), Set.of());
       }

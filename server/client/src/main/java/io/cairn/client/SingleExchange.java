@@ -61,6 +61,7 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
   private final Call<?, A, ?> caller;
   private final @Nullable Departure departure;
   private final Pulse pulse;
+  private final Uploads uploads;
   private final long startNanos = System.nanoTime();
   private final long timeoutNanos;
 
@@ -89,6 +90,7 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
     this.caller = caller;
     this.timeoutNanos = timeoutNanos;
     pulse = node.pulse();
+    uploads = node.uploads(caller.route().isReplicaRead());
     int size =
         node.embeddedId() != 0 || caller.isUrgent()
             ? 0
@@ -120,7 +122,7 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
       isQueued = true;
       node.onStarted(this);
     }
-    if (!node.uploads().tryAdd(this, latestDeadlineNanos - startNanos) && leaveQueue()) {
+    if (!uploads.tryAdd(this, latestDeadlineNanos - startNanos) && leaveQueue()) {
       end = Status.RESOURCE_EXHAUSTED;
       node.onEnded(this);
       caller.onFailure(node, Failures.shed(node.name()), null, false);
@@ -241,9 +243,9 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
     A answered = answer;
     if (bytes > 0) {
       if (answered != null) {
-        node.uploads().onAnswered(bytes, System.nanoTime() - dequeuedNanos);
+        uploads.onAnswered(bytes, System.nanoTime() - dequeuedNanos);
       }
-      node.uploads().onEnded(bytes);
+      uploads.onEnded(bytes);
     }
     if (status.isOk() && answered != null) {
       caller.onAnswer(node, answered);

@@ -51,6 +51,9 @@ final class WatchStreams implements AutoCloseable {
   private static final FailureStatus DETOUR_OVER =
       FailureStatus.ofRead(Failure.NOT_SERVING, "The watch returns from its detour.");
 
+  private static final FailureStatus CANNOT_SERVE =
+      FailureStatus.ofRead(Failure.NOT_SERVING, "The watch's node fails its health check.");
+
   private static final FailureStatus NO_MEMORY =
       FailureStatus.ofRead(
           Failure.OVERLOADED, "Too many changes wait for the readers of forwarded watches.");
@@ -522,8 +525,8 @@ final class WatchStreams implements AutoCloseable {
   }
 
   /**
-   * Ends the streams whose nodes have sent nothing for too long, and a detour that is no longer
-   * needed. Runs on the timer, because the reader may be blocked.
+   * Ends the streams whose nodes have sent nothing for too long or cannot serve, and a detour that
+   * is no longer needed. Runs on the timer, because the reader may be blocked.
    */
   private void watchForSilence() {
     boolean anyEnded = false;
@@ -536,6 +539,9 @@ final class WatchStreams implements AutoCloseable {
         if (stream.isSilent(nowNanos)) {
           events.add(new End(stream, Failures.noAnswer(stream.node.name())));
           stream.pulse.check();
+          anyEnded = true;
+        } else if (stream.pulse.cannotServe()) { // it would send nothing but heartbeats
+          events.add(new End(stream, CANNOT_SERVE));
           anyEnded = true;
         } else if (stream.node.isDetour() && route.detourOrNull(map().map()) == null) {
           events.add(new End(stream, DETOUR_OVER));

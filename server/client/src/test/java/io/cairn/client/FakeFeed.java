@@ -67,6 +67,10 @@ final class FakeFeed extends ChangeFeedGrpc.ChangeFeedImplBase {
     subscribers.forEach(Subscriber::send);
   }
 
+  void sendHeartbeats() {
+    subscribers.forEach(Subscriber::sendHeartbeat);
+  }
+
   /** Breaks the streams of this node. */
   void breakAll() {
     List<Subscriber> all = List.copyOf(subscribers);
@@ -153,6 +157,10 @@ final class FakeFeed extends ChangeFeedGrpc.ChangeFeedImplBase {
       return key.startsWith(range.getPrefix())
           && order.compare(range.getStart(), key) <= 0
           && (range.getEnd().isEmpty() || order.compare(key, range.getEnd()) < 0);
+    }
+
+    synchronized void sendHeartbeat() {
+      caller.onNext(message(0, List.of()));
     }
 
     synchronized void send() {

@@ -312,7 +312,7 @@ class NodeStreamTest {
     try (FakeNode fake = new FakeNode()) {
       ManagedChannel channel = fake.channel();
       Node node = new Node("left", () -> channel, new ManualTimer());
-      assertThat(node.streamOrNull(10)).isNotNull();
+      assertThat(node.streamOrNull(10, false)).isNotNull();
 
       node.retire();
 
