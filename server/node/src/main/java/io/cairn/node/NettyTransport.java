@@ -32,6 +32,7 @@ final class NettyTransport implements Transport {
   private final NodeConfig config;
   private final EventLoops loops;
   private final Lanes lanes;
+  private final PlainConnections plain = new PlainConnections();
   private volatile @Nullable Server server;
   private volatile @Nullable FileBudget files;
 
@@ -75,12 +76,14 @@ final class NettyTransport implements Transport {
     services.forEach(
         service ->
             builder.addService(
-                Malformed.refusedBy(access.guard(ServerInterceptors.intercept(service, partial)))));
+                Malformed.refusedBy(
+                    access.guard(ServerInterceptors.intercept(service, partial, plain)))));
     server = builder.build().start();
   }
 
   private ChannelFactory<ServerChannel> listening(Security security) {
-    ChannelFactory<ServerChannel> unlimited = TlsFiles.listening(security.tlsOrNull(), "client");
+    ChannelFactory<ServerChannel> unlimited =
+        plain.watch(TlsFiles.listening(security.tlsOrNull(), "client"));
     FileBudget budget = files;
     return budget == null ? unlimited : ConnectionLimit.of(unlimited, budget.clients());
   }
@@ -89,6 +92,11 @@ final class NettyTransport implements Transport {
   public int port() {
     Server started = server;
     return started == null ? 0 : started.getPort();
+  }
+
+  @Override
+  public void dismissPlainStubs() {
+    plain.goAway();
   }
 
   @Override

@@ -117,6 +117,15 @@ final class NodeServices {
                   ? cluster.links().reachedOnlyByOthers(self.nodeId())
                   : List.of());
         });
+    Dismissals dismissals = new Dismissals();
+    shards.onTick(
+        () -> {
+          List<String> reasons = cluster.cannotServeBecause();
+          if (dismissals.isDue(reasons, System.nanoTime())) {
+            transport.dismissPlainStubs(); // first, so that a watch resumes on a new connection
+            feed.dismissPlainStubs(reasons.get(0));
+          }
+        });
     MomentService moments = new MomentService(forwarder, pool, metrics, config.limits());
     localServer =
         new LocalServer(

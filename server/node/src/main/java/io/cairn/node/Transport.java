@@ -26,6 +26,9 @@ interface Transport {
   /** The port on which it listens; 0 if it uses none. */
   int port();
 
+  /** Asks plain gRPC stubs to make their next calls on a new connection. Ends no call. */
+  default void dismissPlainStubs() {}
+
   /**
    * Refuses new calls, waits for running ones until the timeout, then cuts off the rest. Does
    * nothing if it was never started.

@@ -1,5 +1,7 @@
 package io.cairn.node.feed;
 
+import io.cairn.api.Failure;
+import io.cairn.api.FailureStatus;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.NodeIdentity;
 import io.cairn.node.forward.Forwarder;
@@ -50,7 +52,7 @@ public final class ChangeFeedService extends ChangeFeedGrpc.ChangeFeedImplBase
 
   @Override
   public void watch(WatchRequest request, StreamObserver<WatchResponse> observer) {
-    gate.enter(watch, request, new WatchCaller(observer, watch.timer()));
+    gate.enter(watch, request, new WatchCaller(observer, watch.timer(), false));
   }
 
   /** Returns this service for the network, where it forwards unless the client routes. */
@@ -72,9 +74,16 @@ public final class ChangeFeedService extends ChangeFeedGrpc.ChangeFeedImplBase
     return new ChangeFeedGrpc.ChangeFeedImplBase() {
       @Override
       public void watch(WatchRequest request, StreamObserver<WatchResponse> observer) {
-        gate.enter(forwarding, request, new WatchCaller(observer, watch.timer()));
+        gate.enter(
+            forwarding, request, new WatchCaller(observer, watch.timer(), routing.isPlain()));
       }
     };
+  }
+
+  /** Ends the feeds of plain gRPC stubs, which cannot tell that they get only heartbeats. */
+  public void dismissPlainStubs(String why) {
+    feeds.dismissPlainStubs(
+        FailureStatus.ofRead(Failure.NOT_SERVING, why + " Continue at the watch's cursor."));
   }
 
   /** Ends all feeds. Afterwards none uses a log or a store. */

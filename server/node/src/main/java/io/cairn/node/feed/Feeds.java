@@ -238,6 +238,15 @@ final class Feeds implements AutoCloseable {
     }
   }
 
+  void dismissPlainStubs(FailureStatus status) {
+    for (OpenFeed feed : open) {
+      if (feed.caller.isPlain()) {
+        feed.caller.setSuccessor(null);
+        feed.refuse(status);
+      }
+    }
+  }
+
   /** Ends all feeds. Their clients continue at another node. */
   @Override
   public void close() {

@@ -18,22 +18,30 @@ import org.jspecify.annotations.Nullable;
 final class WatchCaller implements Refusable {
   private final ServerCallStreamObserver<WatchResponse> observer;
   private final Timer timer;
+  private final boolean isPlain;
   private final String principal = Principals.current();
 
   private final long arrivedNanos = System.nanoTime();
   private final Wakeups wakeups;
 
+  private volatile @Nullable Predicate<FailureStatus> successor;
+
   // Used by one sender at a time
   private @Nullable ByteString lastCursor;
-  private @Nullable Predicate<FailureStatus> successor;
 
   /**
    * Must be created on the thread that received the request, before the service's method returns.
    */
-  WatchCaller(StreamObserver<WatchResponse> observer, Timer timer) {
+  WatchCaller(StreamObserver<WatchResponse> observer, Timer timer, boolean isPlain) {
     this.observer = (ServerCallStreamObserver<WatchResponse>) observer;
     this.timer = timer;
+    this.isPlain = isPlain;
     wakeups = new Wakeups(this.observer);
+  }
+
+  /** True for a generated stub, which leaves the choice of a node to its connection. */
+  boolean isPlain() {
+    return isPlain;
   }
 
   String principal() {
@@ -48,7 +56,7 @@ final class WatchCaller implements Refusable {
    * Sets what is offered the feed if this node cannot continue it. It returns true if it takes
    * over.
    */
-  void setSuccessor(Predicate<FailureStatus> newSuccessor) {
+  void setSuccessor(@Nullable Predicate<FailureStatus> newSuccessor) {
     successor = newSuccessor;
   }
 

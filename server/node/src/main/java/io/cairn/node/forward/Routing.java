@@ -51,6 +51,11 @@ public enum Routing {
     return this == NODE || this == LAST_HOP || (this != CLIENT && !routes);
   }
 
+  /** True if the call has no header about forwarding, as with a generated stub. */
+  public boolean isPlain() {
+    return this == BY_REQUEST || this == BY_REQUEST_OF_JAVA;
+  }
+
   /** Returns a service that gives each call to the variant for its headers. */
   public static BindableService choosing(Function<Routing, BindableService> variants) {
     Map<Routing, ServerServiceDefinition> bound = new EnumMap<>(Routing.class);

@@ -4,11 +4,13 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntSupplier;
 
 /** A TCP proxy to a local port. Its connections last until one of their ends closes. */
 final class Firewall {
   private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+  private final AtomicInteger connections = new AtomicInteger();
 
   Firewall(IntSupplier port) throws IOException {
     start(() -> accept(port));
@@ -16,6 +18,11 @@ final class Firewall {
 
   String address() {
     return "127.0.0.1:" + listener.getLocalPort();
+  }
+
+  /** Returns how many connections it has accepted so far. */
+  int connections() {
+    return connections.get();
   }
 
   void refuseNewConnections() throws IOException {
@@ -26,6 +33,7 @@ final class Firewall {
     try {
       while (!listener.isClosed()) {
         Socket caller = listener.accept();
+        connections.incrementAndGet();
         Socket node = new Socket(InetAddress.getLoopbackAddress(), port.getAsInt());
         start(() -> copy(caller, node));
         start(() -> copy(node, caller));

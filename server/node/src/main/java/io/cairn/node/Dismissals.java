@@ -1,0 +1,48 @@
+package io.cairn.node;
+
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides when a node that no longer serves sends its plain stubs away. A load balancer chooses a
+ * node only once for each connection, so they would otherwise stay for as long as the fault lasts.
+ *
+ * <p>The dismissal is repeated, because the balancer may not have noticed the fault yet, and leads
+ * some of them back. Used by the thread that ticks.
+ */
+final class Dismissals {
+  private static final Logger LOG = LoggerFactory.getLogger(Dismissals.class);
+
+  /** Gives a balancer's health check time, and limits how often a stub has to reconnect. */
+  static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+  private enum State {
+    STARTING,
+    SERVING,
+    CUT_OFF,
+    DISMISSING
+  }
+
+  private State state = State.STARTING;
+  private long dueNanos;
+
+  /** Returns true if the stubs must be sent away now. */
+  boolean isDue(List<String> cannotServeBecause, long nowNanos) {
+    if (cannotServeBecause.isEmpty()) {
+      state = State.SERVING;
+    } else if (state == State.SERVING) {
+      state = State.CUT_OFF;
+      dueNanos = nowNanos + PAUSE_NANOS;
+    } else if (state != State.STARTING && nowNanos - dueNanos >= 0) {
+      if (state == State.CUT_OFF) {
+        LOG.info("{} It asks plain gRPC stubs to reconnect", cannotServeBecause.get(0));
+      }
+      state = State.DISMISSING;
+      dueNanos = nowNanos + PAUSE_NANOS;
+      return true;
+    }
+    return false;
+  }
+}
