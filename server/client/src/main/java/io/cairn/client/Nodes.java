@@ -124,7 +124,7 @@ final class Nodes implements AutoCloseable {
     leave(node, Set.of());
   }
 
-  /** A node has failed even a request that needs no leader, so reads go to the next one. */
+  /** A node has failed, and not just for lack of a quorum, so reads go to the next one. */
   synchronized void leaveAsReplica(Node node) {
     nearest.onFailed(node);
     if (reader.equals(node)) {

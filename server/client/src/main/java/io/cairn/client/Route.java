@@ -45,6 +45,10 @@ final class Route {
 
   private volatile boolean isDirect;
   private @Nullable Node failed;
+
+  /** The last leader that seemed unable to serve at all. */
+  private @Nullable Node lostLeader;
+
   private boolean awaitsLeader;
   private int soughtShard = NONE;
   private int attemptedShard = NONE;
@@ -210,6 +214,7 @@ final class Route {
   private long leaderFailedNanos(@Nullable Node node, FailureStatus failure) {
     if (node != null && Failures.isLost(failure)) {
       client.nodes().leave(node); // so that the map is fetched from another node
+      lostLeader = node;
     }
     client.cluster().refresh();
     failed = node;
@@ -277,6 +282,9 @@ final class Route {
    * @param positions as from {@link Rpc#positionsOrNull}
    */
   void onAnswer(ResponseHeader header, @Nullable List<Seen> positions) {
+    if (lostLeader != null && !lostLeader.equals(meant)) {
+      client.nodes().leaveAsReplica(lostLeader); // the cluster works, so the fault was that node's
+    }
     if (positions != null) {
       map().saw(header, positions);
       client.cluster().onPositions(header, positions);
