@@ -3,6 +3,9 @@ import { Offsets } from './offsets';
 import { type Cluster, Route } from './route';
 import type { Credentials } from './settings';
 import type { Limits } from './wire';
+interface Watch {
+    close(): void;
+}
 /** The client's connections, and what it has learnt about the cluster through them. */
 export declare class Nodes implements Cluster {
     #private;
@@ -19,7 +22,8 @@ export declare class Nodes implements Cluster {
     /** Asks for the shards again after they have changed. Calls need not wait for the answer. */
     maybeRefresh(): void;
     /** Returns a route that has room for the watch, and for its own health check. */
-    addWatch(watch: object): Route;
-    removeWatch(watch: object): void;
+    addWatch(watch: Watch): Route;
+    removeWatch(watch: Watch): void;
     close(): void;
 }
+export {};

@@ -81,6 +81,9 @@ class Nodes {
     }
     close() {
         this.closed = true;
+        for (const watches of this.#watches.values())
+            for (const watch of watches)
+                watch.close();
         for (const connection of this.#connections)
             connection.close();
     }

@@ -1,6 +1,7 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.Route = void 0;
+const promises_1 = require("node:timers/promises");
 const errors_1 = require("./errors");
 /** As in gRPC. It does not depend on a call's timeout, because later calls need the connection. */
 const DIAL_MILLIS = 20_000;
@@ -10,6 +11,8 @@ const HEAD_START_MILLIS = 1000;
 const REDIAL_MILLIS = 2000;
 /** Limits the new connections while calls fail on every node. */
 const SEARCH_GAP_MILLIS = 500;
+/** The pause after a failed dial, however many calls are waiting. */
+const REST_MILLIS = 100;
 const PROBE_GAP_MILLIS = 2000;
 const PROBE_MILLIS = 3000;
 /**
@@ -26,6 +29,7 @@ const PROBE_MILLIS = 3000;
 class Route {
     cluster;
     #dials = new Map();
+    #restUntil = new Map();
     #current;
     #currentIndex = 0;
     #firstIndex;
@@ -126,6 +130,9 @@ class Route {
         return ended;
     }
     async #greet(connection) {
+        const restMillis = (this.#restUntil.get(connection.endpoint) ?? 0) - performance.now();
+        if (restMillis > 0)
+            await (0, promises_1.setTimeout)(restMillis);
         try {
             if (this.#current && !(await connection.isServing(DIAL_MILLIS)))
                 return false;
@@ -134,6 +141,7 @@ class Route {
         }
         catch (error) {
             (0, errors_1.requireFailure)(error);
+            this.#restUntil.set(connection.endpoint, performance.now() + REST_MILLIS);
             // A refusal says more than a node that is down.
             const isDown = ['UNREACHABLE', 'DEADLINE_EXCEEDED'].includes(error.reason);
             if (this.#dials.has(connection) && !(isDown && this.#failure))

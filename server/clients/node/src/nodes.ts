@@ -9,6 +9,10 @@ const REFRESH_MILLIS = 1000;
 /** Load balancers that speak HTTP/2 commonly allow 100 calls on a connection. */
 const WATCHES_PER_CONNECTION = 90;
 
+interface Watch {
+  close(): void;
+}
+
 /** The client's connections, and what it has learnt about the cluster through them. */
 export class Nodes implements Cluster {
   readonly offsets = new Offsets();
@@ -19,7 +23,7 @@ export class Nodes implements Cluster {
   closed = false;
   readonly #credentials: Credentials;
   readonly #connections = new Set<Connection>();
-  readonly #watches = new Map<Route, Set<object>>();
+  readonly #watches = new Map<Route, Set<Watch>>();
   #clusterId = '';
   #nextRefreshAt = 0;
 
@@ -69,7 +73,7 @@ export class Nodes implements Cluster {
   }
 
   /** Returns a route that has room for the watch, and for its own health check. */
-  addWatch(watch: object): Route {
+  addWatch(watch: Watch): Route {
     const allowed = required(this.limits).maxCallsPerConnection || Infinity;
     for (const [route, watches] of this.#watches) {
       if (watches.size >= Math.min(WATCHES_PER_CONNECTION, Math.max(1, allowed - 1))) continue;
@@ -81,12 +85,13 @@ export class Nodes implements Cluster {
     return route;
   }
 
-  removeWatch(watch: object): void {
+  removeWatch(watch: Watch): void {
     for (const watches of this.#watches.values()) watches.delete(watch);
   }
 
   close(): void {
     this.closed = true;
+    for (const watches of this.#watches.values()) for (const watch of watches) watch.close();
     for (const connection of this.#connections) connection.close();
   }
 }

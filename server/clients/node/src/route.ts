@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Connection } from './connection';
 import { CairnError, clientClosed, required, requireFailure } from './errors';
 
@@ -9,6 +10,8 @@ const HEAD_START_MILLIS = 1000;
 const REDIAL_MILLIS = 2000;
 /** Limits the new connections while calls fail on every node. */
 const SEARCH_GAP_MILLIS = 500;
+/** The pause after a failed dial, however many calls are waiting. */
+const REST_MILLIS = 100;
 const PROBE_GAP_MILLIS = 2000;
 const PROBE_MILLIS = 3000;
 
@@ -39,6 +42,7 @@ interface Dial {
  */
 export class Route {
   readonly #dials = new Map<Connection, Dial>();
+  readonly #restUntil = new Map<string, number>();
   #current?: Connection;
   #currentIndex = 0;
   #firstIndex: number;
@@ -137,12 +141,15 @@ export class Route {
   }
 
   async #greet(connection: Connection): Promise<boolean> {
+    const restMillis = (this.#restUntil.get(connection.endpoint) ?? 0) - performance.now();
+    if (restMillis > 0) await sleep(restMillis);
     try {
       if (this.#current && !(await connection.isServing(DIAL_MILLIS))) return false;
       await this.cluster.describe(connection, DIAL_MILLIS);
       return true;
     } catch (error) {
       requireFailure(error);
+      this.#restUntil.set(connection.endpoint, performance.now() + REST_MILLIS);
       // A refusal says more than a node that is down.
       const isDown = ['UNREACHABLE', 'DEADLINE_EXCEEDED'].includes(error.reason);
       if (this.#dials.has(connection) && !(isDown && this.#failure)) this.#failure = error;

@@ -253,6 +253,14 @@ describe('connections', { concurrency: true }, () => {
     await until(() => store.get('a').catch(ignore));
   });
 
+  test('waiting calls do not multiply the attempts to connect', async (t) => {
+    const balancer = await Balancer.start(t, {});
+    balancer.forward = (socket) => socket.destroy();
+    const store = connect(t, balancer, 1000);
+    await parallel(100, () => store.get('a').catch(ignore));
+    assert(balancer.sockets.length < 15, `${balancer.sockets.length} connections`);
+  });
+
   test('failing writes do not take reads to hung nodes', async (t) => {
     const [node, hung] = [await Node.start(t), await Balancer.start(t)];
     const store = connect(t, [node, hung, hung]);
@@ -355,6 +363,14 @@ describe('a signal', () => {
     controller.abort(reason);
     await fails(isReason, waiting);
     await until(() => node.watches.size === 0);
+  });
+
+  test('keeps no watch of a closed client', async (t) => {
+    const store = connect(t, await Node.start(t));
+    const { signal } = new AbortController();
+    await store.watch({ signal });
+    await store.close();
+    equal(getEventListeners(signal, 'abort'), []);
   });
 
   test('ends calls that wait for a connection', async (t) => {
