@@ -134,7 +134,12 @@ class BulkWrite:
         helpers = []
         try:
             for _ in range(min(len(batches), _REQUESTS_IN_FLIGHT) - 1):
-                helpers.append(runtime.spawn("put_all", assist()))
+                assisting = assist()
+                try:
+                    helpers.append(runtime.spawn("put_all", assisting))
+                except RuntimeError:
+                    assisting.close()
+                    break
             await send()
             for _ in helpers:
                 if isinstance(result := await ended.get(math.inf), Exception):

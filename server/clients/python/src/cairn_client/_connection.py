@@ -121,7 +121,7 @@ class Connection:
         timeout: float,
         on_answer: Callable[[wire.PipelineAnswer], None],
     ) -> None:
-        metadata = (("cairn-forward", "on"), *(self._credentials.metadata or ()))
+        metadata = self._credentials.metadata
         try:
             path = _path(wire.PipelineResponse)
             messages = self._channel.stream(path, request.SerializeToString(), timeout, metadata)

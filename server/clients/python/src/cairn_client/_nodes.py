@@ -14,6 +14,7 @@ from ._settings import Credentials
 
 _CONNECT_SECONDS = 20.0  # as in gRPC
 _DIAL_INTERVAL_SECONDS = 1.0
+_REST_SECONDS = 0.1  # after a failed dial, however many calls are waiting
 _CHECK_INTERVAL_SECONDS = 1.0
 _CHECK_SECONDS = 2.0
 
@@ -46,6 +47,7 @@ class Nodes:
         self._connections: set[Connection] = set()
         self._dials: dict[Connection, float] = {}  # not accepted yet, with their starting times
         self._dialled_at = 0.0
+        self._rest_until = dict.fromkeys(endpoints, 0.0)
         self._next_index = 0
         self._current: Connection | None = None
 
@@ -157,6 +159,7 @@ class Nodes:
 
     async def _greet(self, connection: Connection) -> bool:
         """Returns True if the connection has become the current one."""
+        await self.pause(self._rest_until[connection.endpoint] - monotonic())
         try:
             await self._describe(connection, _CONNECT_SECONDS)
             if self._current and not self._current.is_broken:
@@ -164,6 +167,7 @@ class Nodes:
             losers = self._accept(connection)
         except CairnError as error:
             with self._mutex:
+                self._rest_until[connection.endpoint] = monotonic() + _REST_SECONDS
                 was_wanted = self._dials.pop(connection, None) is not None
             if was_wanted:
                 self._announce(error)

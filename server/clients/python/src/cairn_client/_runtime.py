@@ -11,7 +11,7 @@ JOIN_SECONDS = 1.0
 
 Item = TypeVar("Item")
 Work = Coroutine[Any, Any, None]
-Metadata = tuple[tuple[str, str], ...] | None
+Metadata = tuple[tuple[str, str], ...]
 
 
 class Mailbox(Protocol[Item]):

@@ -8,6 +8,9 @@ from pathlib import Path
 
 File = str | os.PathLike[str]
 
+# Without it, a node forwards no batch, and sends the client away while it is cut off.
+_FORWARD = ("cairn-forward", "on")
+
 
 def parse_endpoints(given: str | Sequence[str] | None) -> list[str]:
     if given is None:
@@ -59,7 +62,7 @@ class Credentials:
         token = self._token_file.read_text("utf-8-sig").strip() if self._token_file else self._token
         if token is not None and not re.fullmatch(r"[!-~]+", token):
             raise ValueError("a token must be one word of printable ASCII characters")
-        self.metadata = (("authorization", f"Bearer {token}"),) if token else None
+        self.metadata = (_FORWARD, ("authorization", f"Bearer {token}")) if token else (_FORWARD,)
 
 
 def _path(given: File | None, variable: str) -> Path | None:
