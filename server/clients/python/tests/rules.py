@@ -275,6 +275,18 @@ class Blocking(Case):
                 assert os.wait()[1] == 0
         """)
 
+    def test_children_inherit_no_epoll_instance_that_they_would_share(self):
+        self.run_program("""if True:
+            import glob, os, sys, cairn_client
+
+            with cairn_client.connect(sys.argv[1], timeout=50) as store:
+                store.get("a")
+            if os.fork() == 0:
+                files = map(os.path.realpath, glob.glob("/proc/self/fd/*"))
+                os._exit(any("eventpoll" in file for file in files))
+            assert os.wait()[1] == 0
+        """)
+
     @unittest.skipUnless(importlib.util.find_spec("gevent"), "this Python has no gevent")
     def test_greenlets_run_while_others_wait_for_the_client(self):
         self.node.hanging.add("MultiGet")

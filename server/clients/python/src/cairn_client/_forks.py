@@ -8,8 +8,13 @@ import time
 import weakref
 from pathlib import Path
 
+import grpc
+
 _SHUTDOWN_SECONDS = 5.0
 _GRPC_THREADS = ("grpc_", "event_engine", "lifeguard", "timer_manager", "default-exec", "resolver-")
+# Older versions keep their epoll instance after they shut down. Forked workers would share it, get
+# pointers into each other's memory from it, and crash.
+_CLOSES_EPOLL_FROM = (1, 80)
 
 _process: int | None = None  # in which gRPC may be running
 _clients: weakref.WeakSet[object] = weakref.WeakSet()  # those that have connected and are open
@@ -31,6 +36,8 @@ def require_usable() -> None:
 
 def on_connect(client: object) -> None:
     global _process, _may_stop
+    if tuple(map(int, grpc.__version__.split(".")[:2])) < _CLOSES_EPOLL_FROM:
+        os.environ.setdefault("GRPC_POLL_STRATEGY", "poll")
     _clients.add(client)
     _process, _may_stop = os.getpid(), True
 
