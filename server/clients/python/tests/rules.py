@@ -8,6 +8,7 @@ import gc
 import importlib.util
 import itertools
 import pickle
+import queue
 import subprocess
 import sys
 import threading
@@ -15,6 +16,7 @@ import time
 import types
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from unittest import mock
 
 import cairn_client
 from cairn_client import CairnError
@@ -78,6 +80,28 @@ class Connections(Case):
         store = self.cut_off_behind_balancer(lambda store: store.get("a") and store)
         self.node.data = {}  # it falls behind
         until(lambda: store.get("a", level="eventual"))
+
+    def test_no_call_looks_like_that_of_a_plain_stub(self):
+        """A node that is cut off would close the connection, even if there is no better one."""
+        headers = []
+        for name in ("Get", "Scan", "Watch"):
+            self.node.before[name] = lambda _, call: headers.append(call.invocation_metadata())
+        store = self.connect()
+        store.get("a")
+        next(store.scan())
+        store.watch().close()
+        self.assertEqual({dict(each).get("cairn-forward") for each in headers}, {"on"})
+
+    def test_waiting_calls_do_not_multiply_the_attempts_to_connect(self):
+        balancer = Balancer(None)
+        store, meet = self.connect(balancer, timeout=0.5), threading.Barrier(30).wait
+        calls = [self.pool.submit(lambda: (meet(), store.get("a"))) for _ in range(30)]
+        refused = 0
+        while not all(call.done() for call in calls):
+            with contextlib.suppress(queue.Empty):
+                balancer.held.get(timeout=0.01).close()
+                refused += 1
+        self.assertLess(refused, 20)
 
     def test_a_connection_attempt_outlives_the_calls_that_wait_for_it(self):
         balancer = Balancer(None)
@@ -247,6 +271,20 @@ class Blocking(Case):
         with self.assertRaises(TypeError):
             self.connect().transact(lambda tx: (tx.delete(key) for key in [tx.get("a")]))
 
+    def test_put_all_works_while_the_interpreter_exits_and_starts_no_threads(self):
+        store = self.connect()
+        store.get("a")
+        start = threading.Thread.start
+
+        def refuse_ours(thread):
+            if "cairn" in thread.name:
+                raise RuntimeError("can't create new thread at interpreter shutdown")
+            start(thread)
+
+        with mock.patch.object(threading.Thread, "start", refuse_ours):
+            store.put_all((str(number), "") for number in range(30))
+        self.assertIn(b"29", self.data)
+
     def test_a_dropped_client_ends_its_threads(self):
         before = set(threading.enumerate())
         cairn_client.connect(self.node.address, timeout=PATIENCE).get("a")
@@ -286,6 +324,22 @@ class Blocking(Case):
                 os._exit(any("eventpoll" in file for file in files))
             assert os.wait()[1] == 0
         """)
+
+    def test_an_asyncio_client_outlives_a_loop_that_is_closed_with_its_tasks_pending(self):
+        self.run_program("""if True:
+            import asyncio, sys, unittest, cairn_client.aio
+
+            store, kept = cairn_client.aio.connect(sys.argv[1], timeout=50), []
+            for name in ("first", "second"):
+                loop = asyncio.new_event_loop()
+                kept.append(loop.run_until_complete(store.lock(name, ttl=3600)))
+                kept.append(loop.run_until_complete(store.watch()))
+                with unittest.TestCase().assertRaisesRegex(RuntimeError, "another event loop"):
+                    asyncio.run(store.get("a"))
+                loop.close()
+            asyncio.run(store.close())
+        """)
+        self.assertEqual(self.data.keys(), {b"a", b"b"})
 
     @unittest.skipUnless(importlib.util.find_spec("gevent"), "this Python has no gevent")
     def test_greenlets_run_while_others_wait_for_the_client(self):
@@ -519,6 +573,29 @@ class Cancellation(Case):
 
         asyncio.run(work())
         asyncio.run(work())
+
+    def test_closing_releases_locks_after_all_tasks_were_cancelled(self):
+        async def work():
+            async with self.new_store() as store:
+                held = await store.lock("held", ttl=3600)
+                self.data[b"granted"] = b""
+
+                def grant_without_an_answer(request, context):
+                    self.data[b"granted"] = request.value
+                    until(lambda: not context.is_active())
+                    refuse(context, "STOPPED")
+
+                self.node.before["Put"] = grant_without_an_answer
+                waiter = asyncio.create_task(store.lock("granted", ttl=3600))
+                await soon(lambda: self.data[b"granted"])
+                others = asyncio.all_tasks() - {asyncio.current_task()}
+                for task in others:
+                    task.cancel()
+                await asyncio.wait(others)
+                self.assertTrue(waiter.cancelled() and held.lost.is_set())
+
+        asyncio.run(work())
+        self.assertEqual(self.data.keys(), {b"a", b"b"})
 
     def test_closing_fails_the_calls_in_flight_without_cancelling_their_tasks(self):
         self.node.hanging.update(("Get", "Pipeline"))

@@ -64,7 +64,8 @@ class Lease:
     """Takes, renews and deletes the key of one lock. Thread-safe.
 
     A background job takes the key. If the caller itself did and were cancelled, its put could reach
-    the node after the delete that is meant to undo it.
+    the node after the delete that is meant to undo it. If the job itself is cancelled, as when a
+    program cancels all tasks, the lease stays open, so that closing the client deletes the key.
     """
 
     def __init__(
@@ -138,12 +139,11 @@ class Lease:
             outcome = True
         except Exception as error:
             outcome = error
+            self._is_released = True
+            self._open_leases.discard(self)
             return
         finally:
             self._is_waiting = False
-            if outcome is not True:
-                self._is_released = True
-                self._open_leases.discard(self)
             result.put(outcome)
         try:
             await self._renew(sent)
@@ -152,7 +152,8 @@ class Lease:
                 self.lost.set()
                 if self._is_abandoned:
                     await self._give_back()
-                self._open_leases.discard(self)
+        if not self._is_released:
+            self._open_leases.discard(self)
 
     async def _wait_for_key(self, wait: float) -> float:
         """Returns the time at which the successful request was sent."""

@@ -5,7 +5,7 @@ import contextlib
 import math
 from collections import deque
 from collections.abc import Callable
-from typing import Any, Generic
+from typing import Any, Generic, cast
 
 import grpc
 
@@ -36,7 +36,7 @@ class Mailbox(Generic[Item]):
 
 
 def _wake(reader: asyncio.Future[None]) -> None:
-    if not reader.done():
+    if not reader.done() and not reader.get_loop().is_closed():
         reader.set_result(None)
 
 
@@ -57,7 +57,8 @@ class Messages:
 
     def cancel(self) -> None:
         self._is_cancelled = True
-        self._call.cancel()
+        with contextlib.suppress(RuntimeError):  # the loop is closed
+            self._call.cancel()
 
     def abandon(self) -> None:
         _schedule(self._loop, self.cancel)
@@ -114,9 +115,12 @@ class Tasks:
     def enter(self) -> None:
         loop = asyncio.get_running_loop()
         if loop is not self._loop:
-            if self._tasks:  # `asyncio.run` ends them, and with them the connections
+            if self._tasks and self._loop and not self._loop.is_closed():
                 raise RuntimeError("The client is in use in another event loop.")
-            self._loop = loop
+            stranded, self._tasks, self._loop = self._tasks, set(), loop
+            for task in stranded:  # their ends close the connections of the old loop
+                with contextlib.suppress(RuntimeError):
+                    cast(Work, task.get_coro()).close()
 
     def channel(self, target: str, tls: Any, options: Any) -> Channel:
         return Channel(target, tls, options)
