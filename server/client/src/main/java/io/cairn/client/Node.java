@@ -416,7 +416,9 @@ final class Node {
    */
   private void replaceChannel(boolean endsCalls) {
     twins().forEach(sibling -> sibling.replaceChannel(endsCalls));
-    replaceOwnChannel(endsCalls);
+    if (endsCalls || !pulse.cannotServe()) { // otherwise a trial looks for a better one
+      replaceOwnChannel(endsCalls);
+    }
   }
 
   /** Gives later calls a new connection. Those under way may still get their answers. */

@@ -134,9 +134,31 @@ class BalancerTest {
       first.serves = false;
       chosen = null;
 
-      await()
-          .until(() -> client.get(KEY, ConsistencyLevel.EVENTUAL) != null && accepted.size() > 2);
+      readUntilTrials(client, 2);
     }
+  }
+
+  @Test
+  void lookingUpTheBalancersNameDoesNotCostTheLastConnection() {
+    String name = "localhost:" + balancer.getLocalPort();
+    try (CairnClient client = client().endpoints(name).maxAttempts(1).build()) {
+      client.put(KEY, KEY);
+      first.serves = false;
+      chosen = null;
+      readUntilTrials(client, 1);
+
+      first.node.faults.add(FakeNode.refuse(Failure.NOT_SERVING));
+      assertThatThrownBy(() -> client.get(KEY, ConsistencyLevel.EVENTUAL))
+          .isInstanceOf(CairnException.class);
+
+      readUntilTrials(client, accepted.size() + 1);
+    }
+  }
+
+  private void readUntilTrials(CairnClient client, int trials) {
+    await()
+        .until(
+            () -> client.get(KEY, ConsistencyLevel.EVENTUAL) != null && accepted.size() > trials);
   }
 
   @Test
