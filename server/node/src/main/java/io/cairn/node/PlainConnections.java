@@ -2,7 +2,15 @@ package io.cairn.node;
 
 import io.cairn.api.Forwarding;
 import io.cairn.v1.ChangeFeedGrpc;
+import io.cairn.v1.Consistency;
+import io.cairn.v1.ExistsRequest;
+import io.cairn.v1.GetRequest;
+import io.cairn.v1.KeysRequest;
 import io.cairn.v1.KvGrpc;
+import io.cairn.v1.MultiGetRequest;
+import io.cairn.v1.PipelineRequest;
+import io.cairn.v1.ScanRequest;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -20,13 +28,19 @@ import java.util.concurrent.ConcurrentHashMap;
 /**
  * The connections of plain stubs: those that have carried a key-value call or a watch without the
  * {@linkplain Forwarding#HEADER header} that other nodes and Cairn's clients send. gRPC gives a
- * service no access to its connection, so the two are matched by the caller's address. Any thread.
+ * service no access to its connection, so the two are matched by the caller's address.
+ *
+ * <p>A connection is spared once it has carried a read that any replica answers. Such reads still
+ * work here, and if the whole cluster has lost its quorum, a balancer offers no other connection.
+ *
+ * <p>Any thread.
  */
 final class PlainConnections implements ServerInterceptor {
 
   private static final class Connection {
     final Channel channel;
     volatile boolean isPlain;
+    volatile boolean isSpared;
 
     Connection(Channel channel) {
       this.channel = channel;
@@ -71,18 +85,52 @@ final class PlainConnections implements ServerInterceptor {
         && (KvGrpc.SERVICE_NAME.equals(service) || ChangeFeedGrpc.SERVICE_NAME.equals(service))) {
       SocketAddress caller = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
       Connection connection = caller == null ? null : open.get(caller);
-      if (connection != null && !connection.isPlain) {
-        connection.isPlain = true;
+      if (connection != null && !connection.isSpared) {
+        return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
+          @Override
+          public void onMessage(Q request) {
+            if (isReplicaRead(request)) {
+              connection.isSpared = true;
+            } else if (!connection.isPlain) {
+              connection.isPlain = true;
+            }
+            super.onMessage(request);
+          }
+        };
       }
     }
     return next.startCall(call, headers);
+  }
+
+  private static boolean isReplicaRead(Object request) {
+    if (request instanceof PipelineRequest pipeline) {
+      return pipeline.getOperationsList().stream()
+          .anyMatch(
+              it ->
+                  isReplicaRead(it.getGet())
+                      || isReplicaRead(it.getMultiGet())
+                      || isReplicaRead(it.getExists()));
+    }
+    Consistency level = Consistency.CONSISTENCY_STRONG;
+    if (request instanceof GetRequest get) {
+      level = get.getConsistency();
+    } else if (request instanceof MultiGetRequest multiGet) {
+      level = multiGet.getConsistency();
+    } else if (request instanceof ExistsRequest exists) {
+      level = exists.getConsistency();
+    } else if (request instanceof ScanRequest scan) {
+      level = scan.getConsistency();
+    } else if (request instanceof KeysRequest keys) {
+      level = keys.getConsistency();
+    }
+    return level == Consistency.CONSISTENCY_EVENTUAL || level == Consistency.CONSISTENCY_SESSION;
   }
 
   /** Sends GOAWAY. gRPC closes each connection only when its calls have ended. */
   @SuppressWarnings("FutureReturnValueIgnored") // onAccepted listens for the end
   void goAway() {
     for (Connection connection : open.values()) {
-      if (connection.isPlain) {
+      if (connection.isPlain && !connection.isSpared) {
         connection.channel.close();
       }
     }

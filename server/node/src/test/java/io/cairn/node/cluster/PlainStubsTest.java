@@ -1,6 +1,7 @@
 package io.cairn.node.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import io.cairn.api.Failure;
@@ -75,6 +76,7 @@ class PlainStubsTest {
       Caller operator = connect(node);
       Caller peer = connect(node);
       Caller library = connect(node);
+      Caller reader = connect(node);
       KvGrpc.KvBlockingStub kv = KvGrpc.newBlockingStub(plain.channel);
       kv.put(TestNodes.put("a", "1"));
       CompletableFuture<FailureStatus> plainWatch = watch(plain.channel);
@@ -82,12 +84,14 @@ class PlainStubsTest {
       Runnable othersCall =
           () -> {
             KvGrpc.newBlockingStub(withHeader(peer, false)).get(EVENTUAL_GET);
+            KvGrpc.newBlockingStub(reader.channel).get(EVENTUAL_GET);
             ClusterGrpc.newBlockingStub(operator.channel)
                 .status(StatusRequest.getDefaultInstance());
             HealthGrpc.newBlockingStub(operator.channel)
                 .check(HealthCheckRequest.getDefaultInstance());
           };
       othersCall.run();
+      KvGrpc.newBlockingStub(reader.channel).put(TestNodes.put("a", "1"));
 
       cluster.makeController(2);
       cluster.split(0, "m");
@@ -115,7 +119,7 @@ class PlainStubsTest {
             .pollInterval(Duration.ofMillis(2))
             .until(
                 () ->
-                    kv.get(EVENTUAL_GET).hasValue()
+                    isAnswered(kv)
                         && java.get(new byte[] {'a'}, ConsistencyLevel.EVENTUAL) != null
                         && plain.proxy.connections() > 2);
         assertThat(javaProxy.connections()).as("the Java client's trials").isGreaterThan(1);
@@ -124,13 +128,20 @@ class PlainStubsTest {
       assertThat(plainWatch.get().message()).contains("majority");
       othersCall.run();
       KvGrpc.newBlockingStub(withHeader(library, true)).get(EVENTUAL_GET);
-      assertThat(List.of(operator, peer, library)).allMatch(it -> it.proxy.connections() == 1);
+      assertThat(List.of(operator, peer, library, reader))
+          .allMatch(it -> it.proxy.connections() == 1);
       assertThat(libraryWatch).isNotDone();
 
       cluster.start(2);
       cluster.start(3);
       assertThat(waiting.get().getVersion()).as("a call outlasts GOAWAY").isPositive();
     }
+  }
+
+  /** Makes a call that is no read, and that the node refuses without a quorum's help. */
+  private static boolean isAnswered(KvGrpc.KvBlockingStub kv) {
+    Throwable refusal = catchThrowable(() -> kv.put(TestNodes.put("", "1")));
+    return Status.fromThrowable(refusal).getCode() == Status.Code.INVALID_ARGUMENT;
   }
 
   private Caller connect(CairnNode node) throws IOException {
