@@ -118,7 +118,7 @@ class Node:
             process = self.command(*words)
             output = process.communicate()[0]
             if process.returncode == 0:
-                return
+                return output
             assert time.monotonic() < deadline, output
 
 

@@ -8,6 +8,7 @@ name of a method of Stage, and waits for a line. The method runs once, when all 
 """
 
 import contextlib
+import json
 import signal
 import socket
 import sys
@@ -173,6 +174,11 @@ class Stage:
         self.stack.callback(self.java.stdin.close)
         self.stack.callback(self.java.kill)
         nodes.wait_until(lambda: self.store.exists("shared/lock"), "the lock of `cairn lock`")
+
+    def list_locks_in_java(self):
+        output = self.first.insist("locks", "--output=json")
+        locks = [json.loads(line) for line in output.splitlines() if line.startswith("{")]
+        return "".join(f"{lock['key']}:{lock['pid']};" for lock in locks if lock["since"])
 
     def unlock_in_java(self):
         self.java.stdin.close()

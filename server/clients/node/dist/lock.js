@@ -2,12 +2,14 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.Lock = void 0;
 const node_crypto_1 = require("node:crypto");
+const node_os_1 = require("node:os");
 const promises_1 = require("node:timers/promises");
 const abort_1 = require("./abort");
 const errors_1 = require("./errors");
 const long_1 = require("./long");
 const HELD_FRACTION = 7 / 8; // of the time to live, because clocks differ in speed
 const WAIT_AT_NODE_MILLIS = 250;
+const HOLDER = /(process[ ,]\d[\w ,.:-]{0,400})[ ,][0-9a-f]{16}$/;
 /**
  * A held lock, which timers renew. It is stored in the same way as the locks of the Java client and
  * `cairn lock`. Not reentrant.
@@ -17,8 +19,8 @@ class Lock {
     #openLocks;
     #key;
     #ttlMillis;
-    #owner = Buffer.from(`process ${process.pid} ${(0, node_crypto_1.randomBytes)(8).toString('hex')}`);
     #lost = new AbortController();
+    #owner = newOwner();
     #token = 0n;
     #heldUntil = 0;
     #renewal;
@@ -91,7 +93,8 @@ class Lock {
             if (this.signal.aborted)
                 throw (0, errors_1.clientClosed)();
             const sent = performance.now();
-            if (await this.#take(atNodeMillis)) {
+            const { notMet, found } = await this.#take(atNodeMillis);
+            if (!notMet) {
                 const renewable = performance.now() < sent + this.#ttlMillis / 2;
                 if (renewable && !this.signal.aborted)
                     return this.#hold(sent);
@@ -102,7 +105,7 @@ class Lock {
             }
             inTime = performance.now();
             if (inTime >= deadline)
-                throw new errors_1.CairnError('LOCK_BUSY', 'Another holder has the lock.');
+                throw busy(found?.data);
             const pauseMillis = sent + 20 + 30 * Math.random() - inTime; // older nodes answer at once
             if (atNodeMillis > 0 && pauseMillis > 0)
                 await (0, promises_1.setTimeout)(pauseMillis);
@@ -110,14 +113,15 @@ class Lock {
         }
     }
     async #take(atNodeMillis) {
+        this.#owner = newOwner();
         const request = { condition: { absent: true }, awaitDeleteMillis: Math.floor(atNodeMillis) };
         try {
-            const { found, version, notMet } = await this.#put(request, this.#calls.timeoutMillis);
-            if (found && (0, long_1.fromLong)(found.ttlMillis) === 0n) {
+            const answer = await this.#put(request, this.#calls.timeoutMillis);
+            if (answer.found && (0, long_1.fromLong)(answer.found.ttlMillis) === 0n) {
                 throw new TypeError('the key has a value that never expires, so it is not a lock');
             }
-            this.#token = (0, long_1.fromLong)(version);
-            return !notMet;
+            this.#token = (0, long_1.fromLong)(answer.version);
+            return answer;
         }
         catch (error) {
             if (error instanceof errors_1.CairnError && error.outcome !== 'NOT_APPLIED')
@@ -167,6 +171,17 @@ class Lock {
     }
 }
 exports.Lock = Lock;
+function newOwner() {
+    const host = (0, node_os_1.hostname)().replace(/[^\w.-]|^$/g, '_');
+    const since = new Date().toISOString().replace(/\.\d+/, '');
+    const id = (0, node_crypto_1.randomBytes)(8).toString('hex');
+    return Buffer.from(`process ${process.pid} on ${host} since ${since} ${id}`);
+}
+function busy(owner = Buffer.alloc(0)) {
+    // In an election, commas separate the words.
+    const holder = HOLDER.exec(Buffer.from(owner).toString())?.[1]?.replaceAll(',', ' ');
+    return new errors_1.CairnError('LOCK_BUSY', `The lock is held by ${holder ?? 'somebody else'}.`);
+}
 function at(time, task) {
     return setTimeout(task, Math.max(0, time - performance.now()));
 }

@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { unlessAborted } from './abort';
 import type { Calls } from './calls';
@@ -10,6 +11,7 @@ import type { Condition } from './wire';
 
 const HELD_FRACTION = 7 / 8; // of the time to live, because clocks differ in speed
 const WAIT_AT_NODE_MILLIS = 250;
+const HOLDER = /(process[ ,]\d[\w ,.:-]{0,400})[ ,][0-9a-f]{16}$/;
 
 export interface TransactOptions extends CallOptions {
   /** The commit fails with LOCK_LOST unless this lock is still held. */
@@ -25,8 +27,8 @@ export class Lock {
   readonly #openLocks: Set<Lock>;
   readonly #key: Buffer;
   readonly #ttlMillis: number;
-  readonly #owner = Buffer.from(`process ${process.pid} ${randomBytes(8).toString('hex')}`);
   readonly #lost = new AbortController();
+  #owner = newOwner();
   #token = 0n;
   #heldUntil = 0;
   #renewal?: NodeJS.Timeout;
@@ -103,7 +105,8 @@ export class Lock {
     for (let atNodeMillis = 0; ;) {
       if (this.signal.aborted) throw clientClosed();
       const sent = performance.now();
-      if (await this.#take(atNodeMillis)) {
+      const { notMet, found } = await this.#take(atNodeMillis);
+      if (!notMet) {
         const renewable = performance.now() < sent + this.#ttlMillis / 2;
         if (renewable && !this.signal.aborted) return this.#hold(sent);
         await this.#delete(timeoutMillis);
@@ -111,7 +114,7 @@ export class Lock {
         throw new CairnError('DEADLINE_EXCEEDED', "The lock's ttlMillis is too short to renew it.");
       }
       inTime = performance.now();
-      if (inTime >= deadline) throw new CairnError('LOCK_BUSY', 'Another holder has the lock.');
+      if (inTime >= deadline) throw busy(found?.data);
       const pauseMillis = sent + 20 + 30 * Math.random() - inTime; // older nodes answer at once
       if (atNodeMillis > 0 && pauseMillis > 0) await sleep(pauseMillis);
       atNodeMillis = Math.min(
@@ -123,15 +126,16 @@ export class Lock {
     }
   }
 
-  async #take(atNodeMillis: number): Promise<boolean> {
+  async #take(atNodeMillis: number): Promise<Response<'Put'>> {
+    this.#owner = newOwner();
     const request = { condition: { absent: true }, awaitDeleteMillis: Math.floor(atNodeMillis) };
     try {
-      const { found, version, notMet } = await this.#put(request, this.#calls.timeoutMillis);
-      if (found && fromLong(found.ttlMillis) === 0n) {
+      const answer = await this.#put(request, this.#calls.timeoutMillis);
+      if (answer.found && fromLong(answer.found.ttlMillis) === 0n) {
         throw new TypeError('the key has a value that never expires, so it is not a lock');
       }
-      this.#token = fromLong(version);
-      return !notMet;
+      this.#token = fromLong(answer.version);
+      return answer;
     } catch (error) {
       if (error instanceof CairnError && error.outcome !== 'NOT_APPLIED') await this.#delete(1000);
       throw error instanceof CairnError && this.signal.aborted ? clientClosed() : error;
@@ -177,6 +181,19 @@ export class Lock {
     // After a failure, the key expires by itself.
     await this.#calls.writeNow('Delete', this.ownership, timeoutMillis).catch(requireFailure);
   }
+}
+
+function newOwner(): Buffer {
+  const host = hostname().replace(/[^\w.-]|^$/g, '_');
+  const since = new Date().toISOString().replace(/\.\d+/, '');
+  const id = randomBytes(8).toString('hex');
+  return Buffer.from(`process ${process.pid} on ${host} since ${since} ${id}`);
+}
+
+function busy(owner: Uint8Array = Buffer.alloc(0)): CairnError {
+  // In an election, commas separate the words.
+  const holder = HOLDER.exec(Buffer.from(owner).toString())?.[1]?.replaceAll(',', ' ');
+  return new CairnError('LOCK_BUSY', `The lock is held by ${holder ?? 'somebody else'}.`);
 }
 
 function at(time: number, task: () => void): NodeJS.Timeout {

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
+import { hostname } from 'node:os';
 import {
   ask,
   connect,
@@ -296,7 +297,9 @@ const scenarios = {
 
   async locks() {
     const first = await store.lock(A, LONG);
-    await fails('LOCK_BUSY', store.lock(A, { waitMillis: 100 }));
+    const message = new RegExp(`held by process ${process.pid} on ${hostname()} since `);
+    await fails({ reason: 'LOCK_BUSY', message }, store.lock(A, { waitMillis: 100 }));
+    assert((await ask('list_locks_in_java')).includes(`${A}:${process.pid};`));
     await store.lock(B, LONG); // another key, because a cancelled wait may still take it briefly
     await fails({ name: 'TimeoutError' }, store.lock(B, { signal: AbortSignal.timeout(100) }));
     await store.transact((tx) => tx.put(Z, '1'), { lock: first });
@@ -318,7 +321,8 @@ const scenarios = {
 
   async shared_with_java() {
     await ask('lock_in_java');
-    await fails('LOCK_BUSY', store.lock('shared/lock', { waitMillis: 0 }));
+    const busy = { reason: 'LOCK_BUSY', message: new RegExp(` on ${hostname()} since `) };
+    await fails(busy, store.lock('shared/lock', { waitMillis: 0 }));
     await ask('unlock_in_java');
     await parallel(5, async () => {
       const lock = await store.lock('shared/lock', LONG);

@@ -3,6 +3,7 @@
 import contextlib
 import os
 import pickle
+import socket
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
@@ -296,7 +297,9 @@ def watches():
 
 def locks():
     with store.lock(A, ttl=300) as first:
-        fails("LOCK_BUSY", lambda: store.lock(A, wait=0.1))
+        busy = fails("LOCK_BUSY", lambda: store.lock(A, wait=0.1))
+        assert f"held by process {os.getpid()} on {socket.gethostname()} since " in busy.message
+        assert f"{A}:{os.getpid()};" in ask("list_locks_in_java")
         store.transact(lambda tx: tx.put(Z, "1"), lock=first)
     assert not first.held and not first.lost.is_set() and not store.exists(A)
 
@@ -316,7 +319,8 @@ def locks():
 
 def shared_with_java():
     ask("lock_in_java")
-    fails("LOCK_BUSY", lambda: store.lock("shared/lock", wait=0))
+    busy = fails("LOCK_BUSY", lambda: store.lock("shared/lock", wait=0))
+    assert f" on {socket.gethostname()} since " in busy.message
     ask("unlock_in_java")
     for _ in range(5):
         with store.lock("shared/lock", ttl=300):

@@ -34,6 +34,7 @@ def fails(expected, call, outcome="NOT_APPLIED"):
         call()
     except cairn_client.CairnError as error:
         assert error.reason in str(expected).split() and error.outcome == outcome
+        return error
     except Exception as error:
         assert type(error) is expected
     else:

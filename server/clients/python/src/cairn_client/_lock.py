@@ -6,10 +6,12 @@ import asyncio
 import contextlib
 import os
 import random
+import re
 import secrets
+import socket
 from collections.abc import Callable
 from concurrent.futures import CancelledError
-from time import monotonic
+from time import gmtime, monotonic, strftime
 from typing import Any
 
 from . import _forks as forks
@@ -22,6 +24,7 @@ from ._runtime import Mailbox
 _HELD_FRACTION = 7 / 8  # of the time to live, because clocks differ in speed
 _WAIT_AT_NODE_SECONDS = 0.25
 _CLEANUP_SECONDS = 1.0
+_HOLDER = re.compile(rb"(process[ ,]\d[\w ,.:-]{0,400})[ ,][0-9a-f]{16}\Z")
 
 
 class Lock:
@@ -78,7 +81,7 @@ class Lease:
         self._open_leases = open_leases
         self._key = key
         self._ttl = ttl
-        self._owner = f"process {os.getpid()} {secrets.token_hex(8)}".encode()
+        self._owner = _new_owner()
         self._held_until = 0.0
         self._is_waiting = True
         self._is_released = False
@@ -162,7 +165,8 @@ class Lease:
         at_node = 0.0
         while not self._has_ended():
             sent = monotonic()
-            if await self._take(at_node):
+            answer = await self._take(at_node)
+            if not answer.not_met:
                 if monotonic() < sent + self._ttl / 2 and not self._has_ended():
                     return sent
                 await self._delete(self._calls.timeout)  # unwanted, or too late to be renewed
@@ -174,13 +178,14 @@ class Lease:
             in_time = monotonic()
             left = deadline - in_time
             if left <= 0:
-                raise CairnError("LOCK_BUSY", "Another holder has the lock.")
+                raise _busy(answer.found.data)
             if at_node:  # older nodes answer at once
                 await self._calls.nodes.pause(sent + random.uniform(0.02, 0.05) - in_time)
             at_node = min(_WAIT_AT_NODE_SECONDS, left, self._ttl / 8, self._calls.timeout / 8)
         raise client_closed()
 
-    async def _take(self, wait_at_node: float) -> bool:
+    async def _take(self, wait_at_node: float) -> wire.PutResponse:
+        self._owner = _new_owner()
         request = self._put(wire.Condition(absent=True))
         request.await_delete_millis = int(wait_at_node * 1000)
         try:
@@ -192,7 +197,7 @@ class Lease:
         if answer.HasField("found") and not answer.found.ttl_millis:
             raise ValueError("the key has a value that never expires, so it is not a lock")
         self.token = answer.version
-        return not answer.not_met
+        return answer
 
     async def _renew(self, sent: float) -> None:
         due = sent + self._ttl / 3
@@ -221,6 +226,18 @@ class Lease:
         request = wire.DeleteRequest(key=self._key, condition=self._ownership())
         with contextlib.suppress(CairnError):  # the key expires by itself
             await self._calls.write(request, wire.DeleteResponse, timeout, has_budget=False)
+
+
+def _new_owner() -> bytes:
+    host = re.sub(r"[^\w.-]|^$", "_", socket.gethostname(), flags=re.ASCII)
+    since = strftime("%Y-%m-%dT%H:%M:%SZ", gmtime())
+    return f"process {os.getpid()} on {host} since {since} {secrets.token_hex(8)}".encode()
+
+
+def _busy(owner: bytes) -> CairnError:
+    named = _HOLDER.search(owner)  # in an election, commas separate the words
+    holder = named[1].decode().replace(",", " ") if named else "somebody else"
+    return CairnError("LOCK_BUSY", f"The lock is held by {holder}.")
 
 
 async def release_all(calls: Calls, open_leases: set[Lease]) -> None:

@@ -15,6 +15,7 @@ import io.cairn.cli.data.ImportCommand;
 import io.cairn.cli.data.IncrementCommand;
 import io.cairn.cli.data.KeysCommand;
 import io.cairn.cli.data.LockCommand;
+import io.cairn.cli.data.LocksCommand;
 import io.cairn.cli.data.PutCommand;
 import io.cairn.cli.data.ScanCommand;
 import io.cairn.cli.data.TxnCommand;
@@ -74,6 +75,7 @@ final class RootCommand extends HelpedCommand {
     COMMANDS.put("scan", ScanCommand.class);
     COMMANDS.put("watch", WatchCommand.class);
     COMMANDS.put("lock", LockCommand.class);
+    COMMANDS.put("locks", LocksCommand.class);
     COMMANDS.put("clear", ClearCommand.class);
     COMMANDS.put("import", ImportCommand.class);
     COMMANDS.put("export", ExportCommand.class);

@@ -4,11 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.cli.TestShell.Result;
 import io.cairn.cli.shell.ExitCode;
+import io.cairn.client.DistributedKVStore;
+import io.cairn.client.Lock;
 import io.cairn.node.CairnNode;
+import io.cairn.node.TestNodes;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -53,6 +57,47 @@ class CommandsOnNodeTest {
       assertThat(run(command, "--one-moment").out()).startsWith("greeting").hasLineCount(1);
       assertThat(run(command, "--one-moment", "--consistency", "eventual").exitCode())
           .isEqualTo(ExitCode.USAGE);
+    }
+  }
+
+  @Test
+  void locksListsTheHoldersAndNoOtherKeys() {
+    String id = "0123456789abcdef";
+    run("put", "--ttl=1h", "a", "process 1 " + id);
+    run("put", "--ttl=1h", "b", "w 3 process,2,on,web-3,since,2021-01-01T00:00:00Z," + id);
+    run("put", "--ttl=1h", "c", "process 3 on batch since 2020-01-01T00:00:00Z " + id);
+    run("put", "--ttl=1h", "c#waiters", id + " " + id);
+    run("put", "--ttl=1h", "no/time", "process 4 on batch since 2020-13 " + id);
+    run("put", "--ttl=1h", "session", "ann " + id);
+    run("put", "lasting", "process 5 " + id);
+
+    assertThat(run("locks").out().replaceAll("\\d+d \\d+h", "AGE").replaceAll(" +", " "))
+        .isEqualTo(
+            """
+             LOCK HELD FOR HOST PROCESS QUEUED CANDIDATE
+             c AGE batch 3 2
+             b AGE web-3 2 0 w 3
+             a ? ? 1 0
+            """);
+    assertThat(run("locks", "--prefix=c", "-o", "json").out().replace('"', '\''))
+        .isEqualTo(
+            "{'key':'c','since':'2020-01-01T00:00:00Z','host':'batch','pid':3,'queued':2,"
+                + "'candidate':null}\n");
+    assertThat(run("locks", "--prefix=d").err()).contains("no lock is held");
+    assertThat(run("lock", "--wait=0", "a", "true").err()).contains("held by process 1.");
+    assertThat(run("lock", "--wait=0", "session", "true").err()).contains("held by somebody else");
+  }
+
+  @Test
+  void aBusyLockNamesItsHolder() {
+    try (DistributedKVStore store = DistributedKVStore.connect(TestNodes.address(node));
+        Lock lock = store.lock("job", Duration.ofHours(1))) {
+      String self = "process " + ProcessHandle.current().pid() + " on ";
+      Result refused = run("lock", "--wait=1ms", "job", "true");
+      assertThat(refused.exitCode()).isEqualTo(ExitCode.FAILED);
+      assertThat(refused.err())
+          .contains("waiting for the lock job, held by " + self, "job is held by " + self);
+      assertThat(lock.isHeld()).isTrue();
     }
   }
 

@@ -385,7 +385,7 @@ public final class CairnClient implements AutoCloseable {
    * @throws IllegalStateException if this thread already holds the lock
    */
   public Lock lock(byte[] key, Duration ttl) {
-    return Objects.requireNonNull(new LockWait(client, key, holder(), ttl, null).acquireOrNull());
+    return Objects.requireNonNull(new LockWait(client, key, null, ttl, null).acquireOrNull());
   }
 
   /**
@@ -396,11 +396,13 @@ public final class CairnClient implements AutoCloseable {
    * @see #lock
    */
   public @Nullable Lock tryLock(byte[] key, Duration ttl, Duration wait) {
-    return new LockWait(client, key, holder(), ttl, Objects.requireNonNull(wait)).acquireOrNull();
+    return new LockWait(client, key, null, ttl, Objects.requireNonNull(wait)).acquireOrNull();
   }
 
-  private static String holder() {
-    return "process " + ProcessHandle.current().pid();
+  /** Returns who holds a lock; null if it is free, or its value does not name a process. */
+  public @Nullable LockHolder lockHolderOrNull(byte[] key) {
+    VersionedValue value = get(key, ConsistencyLevel.STRONG);
+    return value == null ? null : LockHolder.ofOrNull(value);
   }
 
   /**

@@ -529,6 +529,11 @@ public final class DistributedKVStore implements AutoCloseable {
     return client.tryLock(Text.encode("name", name), ttl, wait);
   }
 
+  /** Returns who holds a lock; null if it is free, or its value does not name a process. */
+  public @Nullable LockHolder lockHolderOrNull(String name) {
+    return client.lockHolderOrNull(Text.encode("name", name));
+  }
+
   /**
    * Joins a leader election as a candidate. One program at a time is elected.
    *

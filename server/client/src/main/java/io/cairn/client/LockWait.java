@@ -1,7 +1,5 @@
 package io.cairn.client;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import java.security.SecureRandom;
@@ -49,7 +47,7 @@ final class LockWait implements Dependents.Dependent {
 
   private final ClientState state;
   private final byte[] key;
-  private final String holder;
+  private final @Nullable String candidate;
   private final Duration ttl;
   private final WriteOption expires;
   private final boolean isLimited;
@@ -77,23 +75,24 @@ final class LockWait implements Dependents.Dependent {
   private @Nullable CairnException lastFailure;
 
   /**
-   * @param holder the holder's name, which is stored in the key's value
+   * @param candidate the waiter's name in an election; null for a plain lock
    * @param wait null to wait as long as the nodes answer
    */
-  LockWait(ClientState state, byte[] name, String holder, Duration ttl, @Nullable Duration wait) {
+  LockWait(
+      ClientState state,
+      byte[] name,
+      @Nullable String candidate,
+      Duration ttl,
+      @Nullable Duration wait) {
     this.state = state;
     this.key = name.clone();
-    this.holder = holder;
+    this.candidate = candidate;
     this.ttl = ttl;
     expires = WriteOption.expireAfter(ttl);
     isLimited = wait != null;
     waitNanos = wait == null ? Long.MAX_VALUE : Changes.nanosOf(wait);
     streakNanos = state.locks().streakNanos(key, state.timer().nanoTime());
-    queue = new LockQueue(state.ownCalls(), key, randomId());
-  }
-
-  private static String randomId() {
-    return HexFormat.of().toHexDigits(RANDOM.nextLong());
+    queue = new LockQueue(state.ownCalls(), key, HexFormat.of().toHexDigits(RANDOM.nextLong()));
   }
 
   /** Returns null if somebody else has the lock when the wait is over. */
@@ -157,8 +156,8 @@ final class LockWait implements Dependents.Dependent {
   // Taking
 
   private @Nullable Lock takeOrNull() {
+    byte[] owner = LockHolder.newValue(candidate);
     long sentNanos = state.timer().nanoTime();
-    byte[] owner = (holder + " " + randomId()).getBytes(UTF_8);
     int waitMillis = millisAtNode();
     CompletableFuture<Written> put =
         state.ownCalls().putAfterDelete(key, owner, Condition.absent(), waitMillis, expires);

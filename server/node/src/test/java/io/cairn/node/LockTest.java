@@ -122,6 +122,8 @@ class LockTest extends OwnNodeTest {
               pass(new CountDownLatch(1));
             });
     assertThat(bob.leaderOrNull()).isEqualTo("ann");
+    assertThat(String.valueOf(store.lockHolderOrNull("leader")))
+        .matches("process " + ProcessHandle.current().pid() + " on .+ since .+ candidate ann");
     assertThat(bob.isLeader()).isFalse();
     ann.close();
     await().until(bob::isLeader);

@@ -4,6 +4,7 @@ import io.cairn.api.Printable;
 import io.cairn.client.CairnClient;
 import io.cairn.client.Codec;
 import io.cairn.client.Condition;
+import io.cairn.client.LockHolder;
 import io.cairn.client.WriteOption;
 import io.cairn.client.Written;
 import java.time.Duration;
@@ -15,7 +16,6 @@ import net.javacrumbs.shedlock.core.ClockProvider;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
-import net.javacrumbs.shedlock.support.Utils;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,19 +45,20 @@ public final class CairnLockProvider implements ExtensibleLockProvider {
 
   @Override
   public Optional<SimpleLock> lock(LockConfiguration lock) {
-    return hold(lock, Condition.absent());
+    return hold(lock, LockHolder.newValue(), Condition.absent());
   }
 
-  private Optional<SimpleLock> hold(LockConfiguration lock, Condition condition) {
+  private Optional<SimpleLock> hold(LockConfiguration lock, byte[] holder, Condition condition) {
     Calls.requireMayBlock(client);
     Written written =
-        Calls.await(Calls.inTurn(() -> put(lock, condition, lock.getLockAtMostUntil())));
-    return written.done() ? Optional.of(new Held(lock, written.version())) : Optional.empty();
+        Calls.await(Calls.inTurn(() -> put(lock, holder, condition, lock.getLockAtMostUntil())));
+    return written.done()
+        ? Optional.of(new Held(lock, holder, written.version()))
+        : Optional.empty();
   }
 
   private CompletableFuture<Written> put(
-      LockConfiguration lock, Condition condition, Instant until) {
-    byte[] holder = Codec.TEXT.encode(Utils.getHostname());
+      LockConfiguration lock, byte[] holder, Condition condition, Instant until) {
     return client.async().putIf(key(lock), holder, condition, WriteOption.expireAfter(left(until)));
   }
 
@@ -72,10 +73,12 @@ public final class CairnLockProvider implements ExtensibleLockProvider {
 
   private final class Held extends AbstractSimpleLock {
 
+    private final byte[] holder;
     private final Condition isStillMine;
 
-    Held(LockConfiguration lock, long version) {
+    Held(LockConfiguration lock, byte[] holder, long version) {
       super(lock);
+      this.holder = holder;
       isStillMine = Condition.version(version);
     }
 
@@ -99,13 +102,13 @@ public final class CairnLockProvider implements ExtensibleLockProvider {
     private CompletableFuture<Written> release() {
       Instant until = lockConfiguration.getLockAtLeastUntil();
       return until.isAfter(ClockProvider.now())
-          ? put(lockConfiguration, isStillMine, until)
+          ? put(lockConfiguration, holder, isStillMine, until)
           : client.async().deleteIf(key(lockConfiguration), isStillMine);
     }
 
     @Override
     protected Optional<SimpleLock> doExtend(LockConfiguration longer) {
-      return hold(longer, isStillMine);
+      return hold(longer, holder, isStillMine);
     }
   }
 }

@@ -197,6 +197,8 @@ class StarterTest {
     assertThat(lock(caller, "job", HOUR, Duration.ZERO)).isEmpty();
     SimpleLock longer = first.extend(HOUR.multipliedBy(3), Duration.ZERO).orElseThrow();
     assertThat(ttlMillis("shedlock/job")).isGreaterThan(HOUR.toMillis());
+    assertThat(member.getBean(CairnClient.class).lockHolderOrNull("shedlock/job".getBytes(UTF_8)))
+        .isNotNull();
     longer.unlock();
 
     lock(caller, "job", HOUR.multipliedBy(3), HOUR).orElseThrow().unlock();

@@ -10,11 +10,15 @@ import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.Interruption;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnException;
+import io.cairn.client.ConsistencyLevel;
 import io.cairn.client.Lock;
+import io.cairn.client.LockHolder;
+import io.cairn.client.VersionedValue;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
@@ -85,12 +89,17 @@ public final class LockCommand extends ClientCommand {
     Thread main = Thread.currentThread();
     Interruption interruption = new Interruption(main::interrupt, RELEASE_PATIENCE);
     try (client) { // closing waits until the lock and the place in its queue are given up
-      client.exists(key); // a wrong address fails now, and connecting does not use up the wait
+      // A wrong address fails now, and connecting does not use up the wait.
+      String holder = holderOrNull(client, key);
+      if (holder != null && (wait == null || !wait.isZero())) {
+        shell().err().println("cairn: waiting for the lock " + name + ", held by " + holder + ".");
+      }
       try (Lock lock = client.tryLock(key, ttl, wait == null ? FOREVER : wait)) {
         if (lock == null) {
+          holder = holderOrNull(client, key);
           throw CliException.failed(
-              client.exists(key)
-                  ? "Somebody else has the lock " + name + "."
+              holder != null
+                  ? "The lock " + name + " is held by " + holder + "."
                   : "The lock "
                       + name
                       + " came free too late, or expired before a node confirmed it: try again,"
@@ -106,6 +115,15 @@ public final class LockCommand extends ClientCommand {
     } finally {
       interruption.end();
     }
+  }
+
+  /** Returns null if the key does not exist, or is no lock because it never expires. */
+  private static @Nullable String holderOrNull(CairnClient client, byte[] key) {
+    VersionedValue value = client.get(key, ConsistencyLevel.STRONG);
+    if (value == null || value.ttlMillis() == 0) {
+      return null;
+    }
+    return Objects.toString(LockHolder.ofOrNull(value), "somebody else (`cairn get` shows more)");
   }
 
   /** Waits until the command exits. Ends it if this process gets a signal or loses the lock. */
