@@ -1,4 +1,4 @@
-# Required: your build of server/deploy/Dockerfile, with its tag.
+# Required: your build of deploy/Dockerfile, with its tag.
 image: ""
 imagePullSecrets: []
 
@@ -9,7 +9,7 @@ members: 3
 # Runs no node and no backup. The volumes stay.
 stopped: false
 # `helm upgrade` restarts the nodes in turn, and refuses that while one is down. With false it restarts none, and you
-# run server/deploy/restart-pods.
+# run deploy/restart-pods.
 rollingUpdate: true
 
 # A Secret with tls.crt, tls.key and ca.crt. Every node uses it.
@@ -37,10 +37,26 @@ spreadOver: kubernetes.io/hostname
 zones: false
 # An existing service account for the nodes. Empty: the namespace's default one.
 serviceAccountName: ""
+# For the nodes' pods.
+podAnnotations: {}
+
+# For all pods: the nodes, the backup and the rescue pod.
 nodeSelector: {}
 tolerations: []
-podAnnotations: {}
+priorityClassName: ""
+podLabels: {}
+# Set a field to null to leave it to the platform.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 10001
+  runAsGroup: 10001
+  fsGroup: 10001
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+
+# For the Service that clients call.
 serviceType: ClusterIP
+serviceAnnotations: {}
 clusterDomain: cluster.local
 
 # Runs `cairn backup follow`.

@@ -18,23 +18,37 @@
 {{ dict "app.kubernetes.io/name" "cairn" "app.kubernetes.io/instance" (first .).Release.Name "app.kubernetes.io/component" (last .) | toJson }}
 {{- end }}
 
+{{/* Takes a map. Kubernetes refuses a label or annotation that is not a string, such as that of --set port=7480. */}}
+{{- define "cairn.strings" -}}
+{{- $strings := dict }}
+{{- range $name, $value := . }}
+{{- if not (kindIs "invalid" $value) }}{{ $_ := set $strings $name (toString $value) }}{{ end }}
+{{- end }}
+{{- toJson $strings }}
+{{- end }}
+
+{{/* Takes the context and a component. The chart's own labels win, because its selectors need them. */}}
+{{- define "cairn.podLabels" -}}
+{{ include "cairn.strings" (merge (include "cairn.labels" . | fromJson) ((first .).Values.podLabels | default dict)) }}
+{{- end }}
+
 {{- define "cairn.pod" -}}
 automountServiceAccountToken: false
 enableServiceLinks: false
 imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
-nodeSelector: {{ toJson .Values.nodeSelector }}
+nodeSelector: {{ include "cairn.strings" .Values.nodeSelector }}
 tolerations: {{ toJson .Values.tolerations }}
-securityContext:
-  runAsNonRoot: true
-  runAsUser: 10001
-  runAsGroup: 10001
-  fsGroup: 10001
-  fsGroupChangePolicy: OnRootMismatch
-  seccompProfile: {type: RuntimeDefault}
+{{- with .Values.priorityClassName }}
+priorityClassName: {{ quote . }}
+{{- end }}
+{{- /* The reused values of an earlier chart lack podSecurityContext. */}}
+{{- $earlier := dict "runAsNonRoot" true "runAsUser" 10001 "runAsGroup" 10001 "fsGroup" 10001
+  "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
+securityContext: {{ .Values.podSecurityContext | default $earlier | toJson }}
 {{- end }}
 
 {{- define "cairn.container" -}}
-image: {{ required "Set image to your build of server/deploy/Dockerfile." .Values.image | quote }}
+image: {{ required "Set image to your build of deploy/Dockerfile." .Values.image | quote }}
 securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
 {{- end }}
 

@@ -8,8 +8,8 @@
 {{- end }}
 {{- $host := print "$(POD)." (include "cairn.domain" .) -}}
 metadata:
-  labels: {{ $labels }}
-  annotations: {{ merge (dict "checksum/settings" (include "cairn.settings" . | sha256sum)) .Values.podAnnotations | toJson }}
+  labels: {{ include "cairn.podLabels" (list . "node") }}
+  annotations: {{ merge (dict "checksum/settings" (include "cairn.settings" . | sha256sum)) .Values.podAnnotations | include "cairn.strings" }}
 spec:
   {{- include "cairn.pod" . | nindent 2 }}
   serviceAccountName: {{ .Values.serviceAccountName | default "default" | quote }}

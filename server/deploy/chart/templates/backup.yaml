@@ -11,7 +11,7 @@ spec:
   serviceName: {{ include "cairn.name" . }}-backup
   selector: {matchLabels: {{ $labels }}}
   template:
-    metadata: {labels: {{ $labels }}}
+    metadata: {labels: {{ include "cairn.podLabels" (list . "backup") }}}
     spec:
       {{- include "cairn.pod" . | nindent 6 }}
       serviceAccountName: {{ $backup.serviceAccountName | default "default" | quote }}

@@ -1,3 +1,5 @@
+{{- $mistakes := include "cairn.mistakes" . }}
+{{- if and $mistakes .Release.IsInstall }}{{ fail (print $mistakes " `helm show values` lists the values.") }}{{ end }}
 {{- $name := include "cairn.name" . }}
 {{- $labels := include "cairn.labels" (list . "node") }}
 {{- $pod := include "cairn.nodePod" . }}
@@ -8,7 +10,7 @@
 {{- $changes := ne $checksum (dig "annotations" "checksum/pod" "" .metadata) }}
 {{- $resumes := and (eq .spec.updateStrategy.type "OnDelete") (lt (int .status.updatedReplicas) (int .status.replicas)) }}
 {{- if and (or $changes $resumes) (lt (int .status.readyReplicas) (int .spec.replicas)) }}
-{{- fail (printf "A node is down and this upgrade would restart pods: add --set rollingUpdate=false (with Helm 4 also --server-side=false), then run `server/deploy/restart-pods %s %s`." $.Release.Namespace $name) }}
+{{- fail (printf "A node is down and this upgrade would restart pods: add --set rollingUpdate=false (with Helm 4 also --server-side=false), then run `deploy/restart-pods %s %s`." $.Release.Namespace $name) }}
 {{- end }}
 {{- end }}
 {{- end -}}
@@ -54,7 +56,12 @@ spec:
 ---
 apiVersion: v1
 kind: Service
-metadata: {name: {{ $name }}, labels: {{ $labels }}}
+metadata:
+  name: {{ $name }}
+  labels: {{ $labels }}
+  {{- with .Values.serviceAnnotations }}
+  annotations: {{ include "cairn.strings" . }}
+  {{- end }}
 spec:
   type: {{ .Values.serviceType }}
   selector: {{ $labels }}

@@ -26,7 +26,7 @@ spec:
   podManagementPolicy: Parallel
   selector: {matchLabels: {{ $labels }}}
   template:
-    metadata: {labels: {{ $labels }}}
+    metadata: {labels: {{ include "cairn.podLabels" (list . "rescue") }}}
     spec:
       {{- include "cairn.pod" . | nindent 6 }}
       serviceAccountName: {{ $backup.serviceAccountName | default "default" | quote }}

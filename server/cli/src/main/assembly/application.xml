@@ -4,13 +4,14 @@
     <fileSet>
       <directory>${project.build.directory}/cairn</directory>
       <outputDirectory>.</outputDirectory>
-      <excludes><exclude>bin/**</exclude><exclude>lib/**</exclude></excludes>
+      <excludes><exclude>bin/**</exclude><exclude>deploy/restart-pods</exclude><exclude>lib/**</exclude></excludes>
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>
     </fileSet>
     <fileSet>
-      <directory>${project.build.directory}/cairn/bin</directory>
-      <outputDirectory>bin</outputDirectory>
+      <directory>${project.build.directory}/cairn</directory>
+      <outputDirectory>.</outputDirectory>
+      <includes><include>bin/**</include><include>deploy/restart-pods</include></includes>
       <fileMode>0755</fileMode>
       <directoryMode>0755</directoryMode>
     </fileSet>

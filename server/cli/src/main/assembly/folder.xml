@@ -11,6 +11,9 @@
     <file><source>src/main/dist/README.txt</source><filtered>true</filtered></file>
     <file><source>src/main/dist/conf/cairn.service</source><outputDirectory>conf</outputDirectory></file>
     <file><source>src/main/dist/conf/cairn-backup.service</source><outputDirectory>conf</outputDirectory></file>
+    <file><source>../deploy/Dockerfile</source><outputDirectory>deploy</outputDirectory></file>
+    <file><source>../deploy/dockerignore</source><destName>.dockerignore</destName></file>
+    <file><source>../deploy/restart-pods</source><outputDirectory>deploy</outputDirectory><fileMode>0755</fileMode></file>
     <file><source>../../LICENSE</source></file>
     <file><source>${project.build.directory}/notices/THIRD-PARTY-NOTICES.txt</source></file>
     <file><source>../../CHANGELOG.md</source></file>
@@ -49,6 +52,10 @@
       <directory>../node/src/main/resources</directory>
       <outputDirectory>conf</outputDirectory>
       <includes><include>cairn.yaml</include></includes>
+    </fileSet>
+    <fileSet>
+      <directory>../deploy/chart</directory>
+      <outputDirectory>deploy/chart</outputDirectory>
     </fileSet>
     <fileSet>
       <directory>../deploy/monitoring</directory>
