@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A directory or bucket of backups, and the rules for it: whose it is, which run continues, which
  * cut is restored, what a cut lacks, and what may be deleted. No other class lists, begins or
- * deletes runs. It caches no file, because other processes use the same files.
+ * deletes runs. Other processes use the same files, so it deletes only after a fresh listing.
  */
 public final class BackupDirectory implements AutoCloseable {
 
@@ -55,6 +55,9 @@ public final class BackupDirectory implements AutoCloseable {
     @Override
     void close();
   }
+
+  /** The last cut that this process has stored, and the other runs as they were then. */
+  private record LastCut(RunWriter run, StoredCut cut, OtherRuns others) {}
 
   public static final int DEFAULT_LEAST_RUNS = 2;
 
@@ -78,6 +81,8 @@ public final class BackupDirectory implements AutoCloseable {
 
   /** The number of the last cut that this process has stored. It outlasts the loss of files. */
   private long lastNumber;
+
+  private @Nullable LastCut lastCut;
 
   /**
    * All work on the directory uses this clock and this listener.
@@ -186,21 +191,38 @@ public final class BackupDirectory implements AutoCloseable {
 
   /**
    * Stores a cut after its flushed parts, if the directory and the run are still what they were.
+   * Only a run's first cut, and one that follows a cut of another writer, list the whole directory.
    */
   StoredCut storeCut(RunWriter run, Source.Draft draft, Predicate<Origin> isOwn)
       throws IOException {
-    Catalog catalog = catalog();
-    refuseOtherCluster(catalog, isOwn);
-    if (lastNumber > 0 && catalog.cuts().isEmpty()) {
-      listener.say("Warning: all backups in " + place() + " are gone. Is it still mounted?");
+    LastCut known = lastCut;
+    lastCut = null; // after a failure, everything is listed again
+    Optional<StoredCut> before;
+    OtherRuns others;
+    if (known != null
+        && known.run.equals(run)
+        && isOwn.test(known.cut.origin())
+        && known.others.areUnchanged()) {
+      run.checkInTurn();
+      before = Optional.of(known.cut);
+      others = known.others;
+    } else {
+      Catalog catalog = catalog();
+      refuseOtherCluster(catalog, isOwn);
+      if (lastNumber > 0 && catalog.cuts().isEmpty()) {
+        listener.say("Warning: all backups in " + place() + " are gone. Is it still mounted?");
+      }
+      run.check(catalog.run(run.name()).orElse(null));
+      lastNumber = Math.max(lastNumber, catalog.highestNumber());
+      before = catalog.newest();
+      others = new OtherRuns(target, catalog, run.name());
     }
-    run.check(catalog.run(run.name()).orElse(null));
-    lastNumber = Math.max(lastNumber, catalog.highestNumber()) + 1;
+    lastNumber++;
     StoredCut cut =
         new StoredCut(
             draft.timeMillis(), draft.origin(), draft.cut().bounds(), lastNumber, draft.gaps());
-    Optional<StoredCut> before = catalog.newest();
     run.cutAfterFlush(cut);
+    lastCut = new LastCut(run, cut, others);
     listener.onCut(run.name(), cut);
     if (!cut.keys(Gap.Kind.RESTORING).isEmpty()) {
       listener.say("Warning: a restore is unfinished, so this cut is no backup of its keys.");
@@ -412,7 +434,7 @@ public final class BackupDirectory implements AutoCloseable {
   private boolean delete(Run run, Retention retention) {
     try {
       for (boolean cutsOnly : List.of(true, false)) {
-        Run fresh = relist(run.name()).orElse(null);
+        Run fresh = Run.list(target, run.name()).orElse(null);
         if (fresh == null) {
           break;
         }
@@ -448,18 +470,13 @@ public final class BackupDirectory implements AutoCloseable {
     }
   }
 
-  private Optional<Run> relist(String name) throws IOException {
-    return runs().stream().filter(run -> run.name().equals(name)).findAny();
-  }
-
   /** Frees the space of a run that will get no cut. Does nothing if it has one after all. */
   void discard(RunWriter writer) {
     writer.abandon();
     try {
-      for (Run run : runs()) {
-        if (run.name().equals(writer.name()) && run.cuts().isEmpty()) {
-          run.delete(target);
-        }
+      Run run = Run.list(target, writer.name()).orElse(null);
+      if (run != null && run.cuts().isEmpty()) {
+        run.delete(target);
       }
     } catch (IOException failed) {
       // A run without a cut harms nothing, and --keep deletes it later.

@@ -66,6 +66,11 @@ class BackupDirectoryTest {
   }
 
   private String store(RunWriter run, Gap... gaps) throws IOException {
+    return store(directory, run, gaps);
+  }
+
+  private static String store(BackupDirectory directory, RunWriter run, Gap... gaps)
+      throws IOException {
     directory.storeSalvagedCut(run, ORIGIN, Frontier.of(ALL, new Bound(0, 1, 9)), List.of(gaps));
     return run.name();
   }
@@ -163,6 +168,68 @@ class BackupDirectoryTest {
       order.add(store(writers.get(writer)));
     }
     assertThat(directory.catalog().cuts()).map(cut -> cut.run().name()).isEqualTo(order);
+  }
+
+  @Test
+  void aCutCostsTheSameHoweverManyFilesThereAre() throws IOException {
+    assertThat(requestsOfACut(30, 12_000)).isEqualTo(requestsOfACut(3, 4000));
+  }
+
+  private int requestsOfACut(int oldRuns, int filesOfOwnRun) throws IOException {
+    try (FakeBucket bucket = new FakeBucket(FakeBucket.Conditions.HONOURED);
+        Target objects = Target.open(bucket.address(), FakeBucket.CREDENTIALS)) {
+      for (int day = 0; day < oldRuns; day++) {
+        String run = Run.newName(day);
+        bucket.objects().put(run + "/000001-19700101T000000.000Z.cut", new byte[0]);
+      }
+      directory = new BackupDirectory(objects, () -> now, said::add);
+      RunWriter run = directory.beginRun();
+      store(run);
+      for (int file = 0; file < filesOfOwnRun; file++) {
+        bucket.objects().put(run.name() + "/" + file + Run.UNFINISHED, new byte[0]);
+      }
+      bucket.takeRequests();
+      store(run);
+      return bucket.takeRequests();
+    }
+  }
+
+  @Test
+  void aCutOfAnotherProcessIsNoticedInAnyRun() throws IOException {
+    BackupDirectory other = new BackupDirectory(target, () -> now, said::add);
+    RunWriter paused = other.beginRun();
+    store(other, paused);
+    for (int day = 0; day < 3; day++) {
+      backUp();
+    }
+    RunWriter own = directory.beginRun();
+    store(own);
+    for (RunWriter run : List.of(other.beginRun(), paused)) {
+      for (int i = 0; i < 10; i++) {
+        store(other, run);
+      }
+      for (int turn = 0; turn < (run.equals(paused) ? 4 : 1); turn++) {
+        store(own);
+      }
+      assertThat(chosen(null)).isEqualTo(own.name());
+    }
+  }
+
+  @Test
+  void aBadPartOfALongRunIsNoticedInTurn() throws IOException {
+    try (FakeBucket bucket = new FakeBucket(FakeBucket.Conditions.HONOURED);
+        Target objects = Target.open(bucket.address(), FakeBucket.CREDENTIALS)) {
+      RunWriter run = RunWriter.begin(objects, 0);
+      run.flush(RunWriter.NO_CURSOR);
+      for (int file = 0; file < 5000; file++) { // these sort before the part
+        bucket.objects().put(run.name() + "/-" + file, new byte[0]);
+      }
+      run.checkInTurn();
+      run.checkInTurn();
+      run.checkInTurn();
+      bucket.objects().put(Run.partName(run.name(), 1), new byte[1]);
+      assertThatThrownBy(run::checkInTurn).hasMessageContaining("has changed its size");
+    }
   }
 
   @Test

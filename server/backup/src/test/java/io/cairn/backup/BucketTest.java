@@ -101,6 +101,18 @@ class BucketTest {
     }
   }
 
+  @Test
+  void runsAndStretchesOfARunAreListed() throws IOException {
+    try (Target target = Target.open(address("backups/stretches"), S3Server.ENVIRONMENT)) {
+      for (int part = 1; part <= 3; part++) {
+        target.create(Run.partName(RUN, part), new byte[part]);
+      }
+      assertThat(target.runs()).containsExactly(RUN);
+      assertThat(target.list(RUN, Run.partName(RUN, 1), 1))
+          .isEqualTo(Map.of(Run.partName(RUN, 2), 2L));
+    }
+  }
+
   private BackupDirectory open(String path, Map<String, String> environment) throws IOException {
     return new BackupDirectory(
         Target.open(address(path), environment), BackupClock.SYSTEM, sentence -> {});

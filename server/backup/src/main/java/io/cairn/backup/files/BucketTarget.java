@@ -10,14 +10,23 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.NoSuchFileException;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.core.ResponseBytes;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.CommonPrefix;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.InvalidObjectStateException;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
 import software.amazon.awssdk.services.s3.model.PutObjectRequest;
 import software.amazon.awssdk.services.s3.model.S3Exception;
@@ -147,6 +156,50 @@ final class BucketTarget implements Target {
       }
     } catch (SdkException failed) {
       throw failure("", "listed", failed);
+    }
+    return sizes;
+  }
+
+  @Override
+  public Set<String> runs() throws IOException {
+    Set<String> runs = new HashSet<>();
+    try {
+      for (ListObjectsV2Response page :
+          s3.listObjectsV2Paginator(list -> list.bucket(bucket).prefix(prefix).delimiter("/"))) {
+        // A service that ignores the delimiter lists the objects themselves.
+        Stream.concat(
+                page.commonPrefixes().stream().map(CommonPrefix::prefix),
+                page.contents().stream().map(S3Object::key))
+            .map(key -> key.substring(prefix.length()).split("/", 2)[0])
+            .filter(Run::isName)
+            .forEach(runs::add);
+      }
+    } catch (SdkException failed) {
+      throw failure("", "listed", failed);
+    }
+    return runs;
+  }
+
+  @Override
+  public NavigableMap<String, Long> list(String run, String after, int limit) throws IOException {
+    NavigableMap<String, Long> sizes = new TreeMap<>();
+    ListObjectsV2Request request =
+        ListObjectsV2Request.builder()
+            .bucket(bucket)
+            .prefix(prefix + run + "/")
+            .startAfter(after.isEmpty() ? null : prefix + after)
+            .build();
+    try {
+      Iterator<S3Object> objects = s3.listObjectsV2Paginator(request).contents().iterator();
+      while (sizes.size() < limit && objects.hasNext()) {
+        S3Object object = objects.next();
+        String name = object.key().substring(prefix.length());
+        if (name.compareTo(after) > 0) {
+          sizes.put(name, object.size());
+        }
+      }
+    } catch (SdkException failed) {
+      throw failure(run, "listed", failed);
     }
     return sizes;
   }

@@ -17,7 +17,11 @@ import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
 
 /** Backups in a directory. Only their owner may read the files, because they hold all data. */
 public final class DirectoryTarget implements Target {
@@ -132,32 +136,46 @@ public final class DirectoryTarget implements Target {
   @Override
   public Map<String, Long> list() throws IOException {
     Map<String, Long> sizes = new HashMap<>();
-    if (Files.notExists(directory)) {
-      return sizes;
-    }
-    try (DirectoryStream<Path> folders = Files.newDirectoryStream(directory)) {
-      for (Path folder : folders) {
-        if (Run.isName(folder.toFile().getName()) && Files.isDirectory(folder)) {
-          list(folder, sizes);
-        }
-      }
+    for (String run : runs()) {
+      sizes.putAll(list(run, "", Integer.MAX_VALUE));
     }
     return sizes;
   }
 
-  private static void list(Path folder, Map<String, Long> sizes) throws IOException {
-    try (DirectoryStream<Path> files = Files.newDirectoryStream(folder)) {
-      for (Path file : files) {
-        if (Files.isRegularFile(file)) {
-          sizes.put(folder.getFileName() + "/" + file.getFileName(), file.toFile().length());
+  @Override
+  public Set<String> runs() throws IOException {
+    Set<String> runs = new HashSet<>();
+    if (Files.notExists(directory)) {
+      return runs;
+    }
+    try (DirectoryStream<Path> folders = Files.newDirectoryStream(directory)) {
+      for (Path folder : folders) {
+        String name = folder.toFile().getName();
+        if (Run.isName(name) && Files.isDirectory(folder)) {
+          runs.add(name);
         }
       }
+    }
+    return runs;
+  }
+
+  @Override
+  public NavigableMap<String, Long> list(String run, String after, int limit) throws IOException {
+    NavigableMap<String, Path> paths = new TreeMap<>();
+    NavigableMap<String, Long> sizes = new TreeMap<>();
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory.resolve(run))) {
+      files.forEach(file -> paths.put(run + "/" + file.getFileName(), file));
     } catch (NoSuchFileException deletedMeanwhile) {
       // Another process has deleted the run because of its age.
     } catch (AccessDeniedException ofAnotherUser) {
       // Backups continue. Every run has a first part, and whoever reads it reports the denial.
-      sizes.put(Run.partName(folder.toFile().getName(), 1), 0L);
+      sizes.put(Run.partName(run, 1), 0L);
     }
+    paths.tailMap(after, false).entrySet().stream()
+        .filter(file -> Files.isRegularFile(file.getValue()))
+        .limit(limit)
+        .forEach(file -> sizes.put(file.getKey(), file.getValue().toFile().length()));
+    return sizes;
   }
 
   @Override

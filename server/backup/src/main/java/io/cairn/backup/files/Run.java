@@ -13,6 +13,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -42,7 +43,7 @@ public final class Run {
 
   /** The file of a cut, which needs the parts up to {@code lastPart}. */
   public record CutFile(Run run, int lastPart, long timeMillis) {
-    String name() {
+    public String name() {
       return cutName(run.name, lastPart, timeMillis);
     }
   }
@@ -54,22 +55,38 @@ public final class Run {
   private final List<Integer> parts = new ArrayList<>();
   private final Map<String, Long> holds = new TreeMap<>();
 
-  private Run(String name) {
+  Run(String name) {
     this.name = name;
   }
 
   /** Returns the runs of a target, the oldest first. Ignores files with other names. */
   public static List<Run> list(Target target) throws IOException {
+    return of(target.list());
+  }
+
+  /** Lists one run. Returns nothing if it has no file. */
+  public static Optional<Run> list(Target target, String name) throws IOException {
+    return of(target.list(name, "", Integer.MAX_VALUE)).stream().findAny();
+  }
+
+  /**
+   * True if a run has a cut after this file. Lists none of the earlier files.
+   *
+   * @param after empty to ask for any cut
+   */
+  public static boolean hasCutAfter(Target target, String name, String after) throws IOException {
+    return !cutsOf(of(target.list(name, after, Integer.MAX_VALUE))).isEmpty();
+  }
+
+  private static List<Run> of(Map<String, Long> files) {
     Map<String, Run> runs = new TreeMap<>();
-    target
-        .list()
-        .forEach(
-            (file, bytes) -> {
-              String[] names = file.split("/", 2);
-              if (names.length == 2 && isName(names[0])) {
-                runs.computeIfAbsent(names[0], Run::new).add(names[1], bytes);
-              }
-            });
+    files.forEach(
+        (file, bytes) -> {
+          String[] names = file.split("/", 2);
+          if (names.length == 2 && isName(names[0])) {
+            runs.computeIfAbsent(names[0], Run::new).add(names[1], bytes);
+          }
+        });
     for (Run run : runs.values()) {
       run.cuts.sort(Comparator.comparingInt(CutFile::lastPart));
       run.parts.sort(null);

@@ -4,12 +4,14 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.FileAlreadyExistsException;
-import java.util.HashMap;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,16 +33,20 @@ public final class RunWriter {
   /** A small file counts as this size, which limits the number of requests. */
   private static final long LEAST_FILE_BYTES = 64 << 10;
 
+  /** Each check lists so many files: a whole run of the default schedule, in four requests. */
+  private static final int CHECK_FILES = 4000;
+
   private final Target target;
   private final String name;
   private final BlockOutput compressed = new BlockOutput();
-  private final Map<String, Long> partSizes = new HashMap<>();
+  private final NavigableMap<String, Long> partSizes = new TreeMap<>();
   private SortBuffer filling = new SortBuffer();
   private SortBuffer draining = new SortBuffer();
   private long changesInPart;
   private int lastPart;
   private int lastCrc;
   private int lastCheckedPart;
+  private String lastListed = "";
   private long storedBytes;
 
   /**
@@ -130,18 +136,46 @@ public final class RunWriter {
     if (listed == null) {
       throw new BadFileException(target.place(name), "is missing");
     }
-    RunReader reader = new RunReader(target, listed);
-    reader.checkPresent(lastPart);
-    for (Map.Entry<String, Long> part : partSizes.entrySet()) {
-      if (listed.bytesOf(part.getKey()) != part.getValue()) {
-        throw new BadFileException(target.place(part.getKey()), "has changed its size");
+    new RunReader(target, listed).checkPresent(lastPart);
+    checkSizes(partSizes, listed::bytesOf);
+    readNextParts();
+  }
+
+  /**
+   * Like {@link #check}, but lists only the next stretch of the run, so that the cost does not grow
+   * with the run. Call it after {@link #flush}.
+   */
+  public void checkInTurn() throws IOException {
+    NavigableMap<String, Long> listed = target.list(name, lastListed, CHECK_FILES);
+    boolean hasMore = listed.size() == CHECK_FILES;
+    NavigableMap<String, Long> expected = partSizes.tailMap(lastListed, false);
+    lastListed = hasMore ? listed.lastKey() : "";
+    checkSizes(
+        hasMore ? expected.headMap(lastListed, true) : expected,
+        file -> listed.getOrDefault(file, -1L));
+    readNextParts();
+  }
+
+  /**
+   * @param listedBytes negative for a file that is missing
+   */
+  private void checkSizes(Map<String, Long> expected, ToLongFunction<String> listedBytes)
+      throws BadFileException {
+    for (Map.Entry<String, Long> part : expected.entrySet()) {
+      long bytes = listedBytes.applyAsLong(part.getKey());
+      if (bytes != part.getValue()) {
+        throw new BadFileException(
+            target.place(part.getKey()), bytes < 0 ? "is missing" : "has changed its size");
       }
     }
+  }
+
+  private void readNextParts() throws IOException {
+    RunReader reader = new RunReader(target, new Run(name));
     long readBytes = 0;
     for (int i = 0; i < lastPart && readBytes < CHECK_BYTES; i++) {
       lastCheckedPart = lastCheckedPart % lastPart + 1;
-      reader.part(lastCheckedPart);
-      readBytes += Math.max(LEAST_FILE_BYTES, listed.bytesOf(Run.partName(name, lastCheckedPart)));
+      readBytes += Math.max(LEAST_FILE_BYTES, reader.part(lastCheckedPart).file().length);
     }
   }
 

@@ -2,6 +2,7 @@ package io.cairn.backup.files;
 
 import java.io.IOException;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
 
@@ -30,6 +31,11 @@ public record StoppableTarget(Target target, BooleanSupplier isStopped) implemen
   @Override
   public Map<String, Long> list() throws IOException {
     return open().list();
+  }
+
+  @Override
+  public NavigableMap<String, Long> list(String run, String after, int limit) throws IOException {
+    return open().list(run, after, limit);
   }
 
   @Override

@@ -5,6 +5,10 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /**
  * The directory or bucket that holds backups. A file's name is {@code RUN/FILE}. Files appear
@@ -51,6 +55,29 @@ public interface Target extends Closeable {
 
   /** Returns the size of each file by its name. May leave out files that are in no run. */
   Map<String, Long> list() throws IOException;
+
+  /** Returns the names of the runs. A run whose files are gone may be among them. */
+  default Set<String> runs() throws IOException {
+    return list().keySet().stream()
+        .map(file -> file.split("/", 2)[0])
+        .filter(Run::isName)
+        .collect(Collectors.toSet());
+  }
+
+  /**
+   * Returns the sizes of the first files of a run whose names sort after a name.
+   *
+   * @param after empty to begin with the run's first file
+   */
+  default NavigableMap<String, Long> list(String run, String after, int limit) throws IOException {
+    NavigableMap<String, Long> sizes = new TreeMap<>();
+    new TreeMap<>(list())
+        .tailMap(after, false).entrySet().stream()
+            .filter(file -> file.getKey().startsWith(run + "/"))
+            .limit(limit)
+            .forEach(file -> sizes.put(file.getKey(), file.getValue()));
+    return sizes;
+  }
 
   /** Deletes a file, if it exists. */
   void delete(String name) throws IOException;

@@ -16,8 +16,14 @@ import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateFactory;
+import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import software.amazon.awssdk.utils.Md5Utils;
@@ -47,7 +53,8 @@ public final class FakeBucket implements AutoCloseable {
 
   private final HttpServer server;
   private final Conditions conditions;
-  private final Map<String, byte[]> objects = new ConcurrentSkipListMap<>();
+  private final AtomicInteger requests = new AtomicInteger();
+  private final NavigableMap<String, byte[]> objects = new ConcurrentSkipListMap<>();
   private final Map<String, String> refusals = new ConcurrentSkipListMap<>();
   private volatile String lastSignature = "";
 
@@ -95,12 +102,18 @@ public final class FakeBucket implements AutoCloseable {
     refusals.put(key, code);
   }
 
+  /** Returns the number of requests since the last call. */
+  public int takeRequests() {
+    return requests.getAndSet(0);
+  }
+
   String lastSignature() {
     return lastSignature;
   }
 
   private void serve(HttpExchange call) throws IOException {
     try (call) {
+      requests.incrementAndGet();
       lastSignature = String.valueOf(call.getRequestHeaders().getFirst("Authorization"));
       String key = call.getRequestURI().getPath().replaceFirst("^/(backups/?)?", "");
       Answer answer =
@@ -121,17 +134,38 @@ public final class FakeBucket implements AutoCloseable {
     }
   }
 
+  /** Answers in pages of 1,000 entries, as S3 does. */
   private Answer list(String query) {
-    String prefix = query.replaceFirst(".*prefix=?([^&]*).*", "$1");
-    StringBuilder list = new StringBuilder("<ListBucketResult>");
-    objects.forEach(
-        (key, content) -> {
-          if (key.startsWith(prefix)) {
-            list.append(
-                "<Contents><Key>" + key + "</Key><Size>" + content.length + "</Size></Contents>");
-          }
-        });
-    return new Answer(200, (list + "</ListBucketResult>").getBytes(UTF_8));
+    String prefix = parameter(query, "prefix");
+    String token = parameter(query, "continuation-token");
+    String after = token.isEmpty() ? parameter(query, "start-after") : token;
+    boolean hasDelimiter = !parameter(query, "delimiter").isEmpty();
+    Set<String> entries = new LinkedHashSet<>();
+    for (Map.Entry<String, byte[]> object : objects.tailMap(after, false).entrySet()) {
+      String key = object.getKey();
+      if (!key.startsWith(prefix)) {
+        continue;
+      }
+      if (entries.size() == 1000) {
+        entries.add("<IsTruncated>true</IsTruncated>");
+        entries.add("<NextContinuationToken>" + after + "</NextContinuationToken>");
+        break;
+      }
+      int end = hasDelimiter ? key.indexOf('/', prefix.length()) + 1 : 0;
+      int size = object.getValue().length;
+      entries.add(
+          end > 0
+              ? "<CommonPrefixes><Prefix>" + key.substring(0, end) + "</Prefix></CommonPrefixes>"
+              : "<Contents><Key>" + key + "</Key><Size>" + size + "</Size></Contents>");
+      after = key;
+    }
+    String list = "<ListBucketResult>" + String.join("", entries) + "</ListBucketResult>";
+    return new Answer(200, list.getBytes(UTF_8));
+  }
+
+  private static String parameter(String query, String name) {
+    Matcher value = Pattern.compile("(?:^|&)" + name + "=([^&]*)").matcher(query);
+    return value.find() ? value.group(1) : "";
   }
 
   private Answer get(String key) {
