@@ -33,13 +33,12 @@ final class FirstLines {
             + (callable == null ? new Address("localhost", ports.client()) : callable));
   }
 
-  /** Returns the id that the status shows, or the name while a new member does not know that id. */
+  /** Returns the id in the node's responses. A new member does not know the random id yet. */
   static String cluster(NodeIdentity identity) {
-    if (!identity.randomId().isEmpty()) {
-      return identity.randomId();
+    if (identity.clusterName().isEmpty()) {
+      return identity.clusterId();
     }
-    return identity.clusterName().isEmpty()
-        ? identity.clusterId()
-        : "'" + identity.clusterName() + "'";
+    String random = identity.randomId().isEmpty() ? "" : ", random id " + identity.randomId();
+    return identity.clusterId() + " ('" + identity.clusterName() + "'" + random + ")";
   }
 }

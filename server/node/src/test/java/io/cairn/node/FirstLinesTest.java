@@ -8,9 +8,11 @@ import org.junit.jupiter.api.Test;
 class FirstLinesTest {
 
   @Test
-  void theClusterHasNoOtherIdThanInTheStatus() {
+  void theClusterHasTheIdOfTheHeadersAndItsRandomIdIsCalledSo() {
     assertThat(FirstLines.cluster(new NodeIdentity("aa", "", 1, "s", 1))).isEqualTo("aa");
-    assertThat(FirstLines.cluster(new NodeIdentity("aa", "shop", 1, "s", 1))).isEqualTo("'shop'");
-    assertThat(FirstLines.cluster(new NodeIdentity("aa", "shop", 1, "s", 1, "bb"))).isEqualTo("bb");
+    assertThat(FirstLines.cluster(new NodeIdentity("aa", "shop", 1, "s", 1)))
+        .isEqualTo("aa ('shop')");
+    assertThat(FirstLines.cluster(new NodeIdentity("aa", "shop", 1, "s", 1, "bb")))
+        .isEqualTo("aa ('shop', random id bb)");
   }
 }

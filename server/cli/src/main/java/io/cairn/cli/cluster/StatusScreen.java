@@ -52,10 +52,9 @@ final class StatusScreen {
     out.println(
         String.format(
             Locale.ROOT,
-            "Cluster %s: %s with %s, metadata version %d, feature level %d.",
-            agreed.getRandomId().isEmpty()
-                ? agreed.getHeader().getClusterId()
-                : agreed.getRandomId(),
+            "Cluster %s%s: %s with %s, metadata version %d, feature level %d.",
+            agreed.getHeader().getClusterId(),
+            agreed.getRandomId().isEmpty() ? "" : " (random id " + agreed.getRandomId() + ")",
             Units.count(agreed.getShardsCount(), "shard"),
             Units.bytes(agreed.getShardsList().stream().mapToLong(view::bytes).sum()),
             agreed.getVersion(),

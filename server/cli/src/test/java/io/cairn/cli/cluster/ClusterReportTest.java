@@ -68,6 +68,16 @@ class ClusterReportTest {
   }
 
   @Test
+  void theStatusHasTheIdOfTheHeadersAndCallsTheRandomIdSo() {
+    Cluster cluster = new Cluster();
+    cluster.agreed.getHeaderBuilder().setClusterId("aa");
+    assertThat(cluster.status(false)).contains("Cluster aa: 3 shards");
+
+    cluster.agreed.setRandomId("bb");
+    assertThat(cluster.status(false)).contains("Cluster aa (random id bb): 3 shards");
+  }
+
+  @Test
   void aShardWhoseLeaderIsGoneKeepsItsSize() {
     Report report = after(cluster -> cluster.kill(3));
 
