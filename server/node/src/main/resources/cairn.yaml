@@ -210,6 +210,10 @@
 # 0ms to 1h
 #slow-call: 1s
 
+# How many bytes of its key the log shows for a slow call. 0: no keys, neither there nor in the audit log.
+# 0 to 1024
+#shown-key-bytes: 32
+
 # Time allowed for a graceful shutdown: handing over leaderships, finishing calls and closing the stores. After that, the node exits anyway.
 # 0ms to 10m
 #drain-timeout: 5s

@@ -60,7 +60,7 @@ public final class Access {
     file = path == null ? null : watch(path, hasClientAuthority);
     this.tls = tls;
     hasSecurePeers = network.tls() != null && network.tls().peerCa() != null;
-    log = new CallLog(path != null, network.slowCallMillis(), shardOf, onRefusal);
+    log = new CallLog(network, shardOf, onRefusal);
     if (file != null) {
       log.uses(file.value());
     }
@@ -135,9 +135,6 @@ public final class Access {
       // Ending this stream would leave the outcome of its writes unknown. It refuses operations.
       return Contexts.interceptCall(
           Context.current().withValue(Origin.CURRENT, origin), call, headers, service);
-    }
-    if (file == null) {
-      return Principals.start(origin.principal(), call, headers, service);
     }
     GuardedStream<Q, R> guarded = new GuardedStream<>(call, origin, rule, log);
     return guarded.guard(Principals.start(origin.principal(), guarded, headers, service), streams);

@@ -10,6 +10,7 @@ import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
 import io.cairn.api.Printable;
 import io.cairn.api.TxnKeys;
+import io.cairn.node.config.NodeConfig;
 import io.cairn.v1.BackupsRequest;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.ClearRequest;
@@ -27,6 +28,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToIntFunction;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -43,7 +45,10 @@ final class CallLog {
   /** Limits the lines of a request that has not succeeded, and so may exceed the node's limits. */
   private static final int MAX_UNCHECKED_LINES = 1_000;
 
-  private final boolean audits;
+  /** A key as {@link KeyRights#quoted} writes it. */
+  private static final Pattern QUOTED_KEY = Pattern.compile("\"(?:[^\"\\\\]|\\\\.)*\"(?:\\.{3})?");
+
+  private final boolean showsKeys;
   private final long slowNanos;
   private final ToIntFunction<byte[]> shardOf;
   private final Runnable onRefusal;
@@ -53,11 +58,9 @@ final class CallLog {
   private final Map<String, Throttle> refusals = new ConcurrentHashMap<>();
   private @Nullable Set<String> names; // of the access file in use; guarded by this
 
-  /**
-   * @param slowMillis 0 to log no slow calls
-   */
-  CallLog(boolean audits, long slowMillis, ToIntFunction<byte[]> shardOf, Runnable onRefusal) {
-    this.audits = audits;
+  CallLog(NodeConfig.Network network, ToIntFunction<byte[]> shardOf, Runnable onRefusal) {
+    showsKeys = network.shownKeyBytes() > 0;
+    long slowMillis = network.slowCallMillis();
     this.slowNanos = slowMillis == 0 ? Long.MAX_VALUE : TimeUnit.MILLISECONDS.toNanos(slowMillis);
     this.shardOf = shardOf;
     this.onRefusal = onRefusal;
@@ -95,7 +98,7 @@ final class CallLog {
     String more =
         refusals.computeIfAbsent(user.name(), name -> new Throttle()).passOrNull(System.nanoTime());
     if (more != null) {
-      AUDIT.info("{} at {} may not {}{}", user.name(), origin.address(), denied, more);
+      AUDIT.info("{} at {} may not {}{}", user.name(), origin.address(), shown(denied), more);
     }
   }
 
@@ -140,12 +143,13 @@ final class CallLog {
    * backup.
    */
   private List<String> deeds(Object request, int maxLines) {
-    if (!audits) {
-      return List.of();
-    }
     Object bare = unwrapped(request);
     if (bare instanceof ChangeRequest change) {
-      String text = TextFormat.printer().printToString(change).replaceAll("\n *", " ").strip();
+      ChangeRequest.Builder shown = change.toBuilder();
+      if (!showsKeys && change.hasSplitShard()) {
+        shown.getSplitShardBuilder().clearAt();
+      }
+      String text = TextFormat.printer().printToString(shown).replaceAll("\n *", " ").strip();
       return numbered("change the cluster, ", LINES.splitToList(Printable.line(text)), maxLines);
     } else if (bare instanceof BackupsRequest note) {
       return switch (note.getChangeCase()) {
@@ -156,10 +160,8 @@ final class CallLog {
                     + " of the backup "
                     + KeyRights.quoted(note.getStoredCut().getRunBytes()));
         case DISMISS_CUT -> List.of("forget the last backup");
-        case BEGIN_RESTORE ->
-            List.of("restore " + KeyRights.describe(note.getBeginRestore().getKeys()));
-        case END_RESTORE ->
-            List.of("end the restore of " + KeyRights.describe(note.getEndRestore()));
+        case BEGIN_RESTORE -> List.of("restore " + describe(note.getBeginRestore().getKeys()));
+        case END_RESTORE -> List.of("end the restore of " + describe(note.getEndRestore()));
         case CHANGE_NOT_SET -> List.of();
       };
     } else if (bare instanceof WatchRequest watch
@@ -167,7 +169,7 @@ final class CallLog {
             || watch.getRangesList().contains(KeyRange.getDefaultInstance()))) {
       return List.of(watch.getSnapshot() ? "copy and watch all keys" : "watch all keys");
     } else if (bare instanceof ClearRequest clear) {
-      return List.of("clear " + KeyRights.describe(clear.getRange()));
+      return List.of("clear " + describe(clear.getRange()));
     } else if (bare instanceof TxnRequest txn
         && txn.getWritesCount() > 0
         && txn.getWrites(0).hasClear()) { // a valid transaction lists its ranges first
@@ -177,10 +179,18 @@ final class CallLog {
               .map(TxnWrite::getClear)
               .distinct()
               .toList();
-      return numbered(
-          "clear in a transaction ", Lists.transform(ranges, KeyRights::describe), maxLines);
+      return numbered("clear in a transaction ", Lists.transform(ranges, this::describe), maxLines);
     }
     return List.of();
+  }
+
+  private String describe(KeyRange range) {
+    return shown(KeyRights.describe(range));
+  }
+
+  /** Takes the keys out of a text, if the operator has switched them off. */
+  private String shown(String text) {
+    return showsKeys ? text : QUOTED_KEY.matcher(text).replaceAll("(hidden)");
   }
 
   private static List<String> numbered(String deed, List<String> parts, int maxLines) {

@@ -33,7 +33,8 @@ final class ConfigReader {
             flag(Settings.INSECURE),
             tlsOrNull(),
             pathOrNull(Settings.ACCESS_FILE),
-            number(Settings.SLOW_CALL));
+            number(Settings.SLOW_CALL),
+            integer(Settings.SHOWN_KEY_BYTES));
     NodeConfig.Limits limits =
         new NodeConfig.Limits(
             integer(Settings.MAX_KEY),

@@ -40,6 +40,7 @@ public record NodeConfig(
    * @param tls null for none
    * @param accessFile null if every caller may do everything
    * @param slowCallMillis 0 to log no slow calls
+   * @param shownKeyBytes 0 to log no keys
    */
   public record Network(
       Address listen,
@@ -48,7 +49,8 @@ public record NodeConfig(
       boolean insecure,
       @Nullable Tls tls,
       @Nullable Path accessFile,
-      long slowCallMillis) {}
+      long slowCallMillis,
+      int shownKeyBytes) {}
 
   /**
    * @param clientCa null when any client may call

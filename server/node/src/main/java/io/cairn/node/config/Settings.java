@@ -405,6 +405,14 @@ public final class Settings {
           0,
           3_600_000,
           "Calls that take at least this long are logged, at most one per second. 0s: disabled.");
+  public static final Setting SHOWN_KEY_BYTES =
+      number(
+          "shown-key-bytes",
+          32,
+          0,
+          1_024,
+          "How many bytes of its key the log shows for a slow call. 0: no keys, neither there"
+              + " nor in the audit log.");
   public static final Setting DRAIN_TIMEOUT =
       duration(
           "drain-timeout",

@@ -149,7 +149,7 @@ class AccessRulesTest {
                 .formatted(Tokens.hash("secret")));
     Access access =
         new Access(
-            new NodeConfig.Network(new Address("::1", 0), null, null, false, null, file, 1_000),
+            new NodeConfig.Network(new Address("::1", 0), null, null, false, null, file, 1_000, 32),
             null,
             key -> 0,
             () -> {});
