@@ -11,6 +11,7 @@
     <file><source>src/main/dist/README.txt</source><filtered>true</filtered></file>
     <file><source>src/main/dist/conf/cairn.service</source><outputDirectory>conf</outputDirectory></file>
     <file><source>src/main/dist/conf/cairn-backup.service</source><outputDirectory>conf</outputDirectory></file>
+    <file><source>src/main/dist/conf/logback-json.xml</source><outputDirectory>conf</outputDirectory></file>
     <file><source>../deploy/Dockerfile</source><outputDirectory>deploy</outputDirectory></file>
     <file><source>../deploy/dockerignore</source><destName>.dockerignore</destName></file>
     <file><source>../deploy/restart-pods</source><outputDirectory>deploy</outputDirectory><fileMode>0755</fileMode></file>
