@@ -126,7 +126,7 @@
 # 64KiB to 1GiB
 #limits.max-pipelined: 8MiB
 
-# Number of shards that get their own histograms, about 110 time series each. The remaining shards share one set, labelled shard=other.
+# Number of shards that get their own histograms, about 130 time series each. The remaining shards share one set, labelled shard=other.
 # 0 to 100000
 #limits.max-shard-histograms: 32
 
@@ -206,7 +206,7 @@
 # 1 to 256
 #storage.read-threads: 8
 
-# Calls that take at least this long are logged, at most one per second. 0s: disabled.
+# Calls that take at least this long are logged with the stages that took the time, at most one per second for each stage. 0s: disabled.
 # 0ms to 1h
 #slow-call: 1s
 

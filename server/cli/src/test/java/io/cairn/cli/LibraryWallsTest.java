@@ -106,7 +106,8 @@ class LibraryWallsTest {
   @Test
   void threadsLieBelowTheShardsAndChoresAboveThem() {
     ofTheNodeUsesOnly("thread");
-    ofTheNodeUsesOnly("shard", "thread", "metrics", "data", "config");
+    ofTheNodeUsesOnly("trace");
+    ofTheNodeUsesOnly("shard", "thread", "trace", "metrics", "data", "config");
     ofTheNodeUsesOnly("upkeep", "shard", "thread", "data", "config");
   }
 

@@ -1,5 +1,6 @@
 package io.cairn.node;
 
+import io.cairn.node.access.SlowCalls;
 import io.cairn.node.admin.ClusterService;
 import io.cairn.node.admin.NodeView;
 import io.cairn.node.cluster.ClusterNode;
@@ -16,9 +17,12 @@ import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.request.Admission;
 import io.cairn.node.request.Answers;
 import io.cairn.node.request.Surroundings;
+import io.cairn.node.shard.Rest;
 import io.cairn.node.shard.Shards;
 import io.cairn.node.thread.FailStop;
+import io.cairn.node.thread.NodeThread;
 import io.cairn.node.tls.TlsFiles;
+import io.cairn.node.trace.JvmPauses;
 import io.cairn.node.upkeep.Upkeep;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.grpc.BindableService;
@@ -36,6 +40,7 @@ import org.slf4j.LoggerFactory;
 final class NodeServices {
   private static final Logger LOG = LoggerFactory.getLogger(NodeServices.class);
   private static final long LAST_ANSWERS_MILLIS = 500;
+  private static final int PAUSE_PERIODS_AT_REST = 80;
 
   /** The services that the rest of the start needs. */
   record Started(Commits commits, ClusterService admin) {}
@@ -92,7 +97,9 @@ final class NodeServices {
                 admission,
                 cluster::clientAddressOrNull,
                 shards.damage()::othersServe));
-    Commits commits = Commits.start(around, pool, config, cluster.commitLinks());
+    SlowCalls slowCalls = security.access().slowCalls();
+    parts.add(watch(slowCalls.pauses(), shards.rest())::close);
+    Commits commits = Commits.start(around, pool, config, cluster.commitLinks(), slowCalls);
     parts.add(commits::close);
     KvService kv =
         new KvService(around, pool, metrics, config, commits, cluster.backupNotes()::holdsLease);
@@ -145,6 +152,17 @@ final class NodeServices {
         security,
         metrics.limits());
     return new Started(commits, service);
+  }
+
+  /** Starts the timer by which pauses of the process are found. No other work may delay it. */
+  private NodeThread watch(JvmPauses pauses, Rest rest) {
+    NodeThread thread = new NodeThread("cairn-pauses", failStop);
+    rest.every(
+        thread,
+        JvmPauses.PERIOD_MILLIS,
+        PAUSE_PERIODS_AT_REST,
+        slept -> pauses.onTimer(System.nanoTime(), rest.isResting() ? PAUSE_PERIODS_AT_REST : 1));
+    return thread;
   }
 
   @SuppressWarnings("deprecation") // Many tools know only the older version of reflection.

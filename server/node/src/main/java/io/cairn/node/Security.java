@@ -1,6 +1,7 @@
 package io.cairn.node;
 
 import io.cairn.node.access.Access;
+import io.cairn.node.access.SlowCalls;
 import io.cairn.node.config.ConfigException;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.NodeStartException;
@@ -36,7 +37,7 @@ final class Security implements AutoCloseable {
     Counter denied = metrics.counter("cairn.denied", "Calls rejected for lack of permission");
     try {
       tls = network.tls() == null ? null : new TlsFiles(config);
-      access = new Access(network, tls, shardOf, denied::increment);
+      access = new Access(network, tls, new SlowCalls(config, shardOf, metrics), denied::increment);
     } catch (ConfigException unusable) {
       throw new NodeStartException(String.valueOf(unusable.getMessage()), unusable);
     }

@@ -60,6 +60,7 @@ class MetricsDocsTest extends OwnNodeTest {
             | Question | Metric or query | How to read it |
             |---|---|---|
             | Is the node healthy? | `cairn_problems` | If it is above 0, `cairn status` explains each problem. |
+            | Why are calls slow? | `sum by (instance, stage, peer) (rate(cairn_slow_seconds_total[5m]))` | The time of the reads and writes that took 100 ms or more, by [stage](../run/monitoring.md#slow-calls). |
             | Is the disk slow? | `cairn_stage_seconds_bucket{stage="fsync"}` | Every write waits for an fsync, so this histogram sets the floor for write latency. |
             | Are requests rejected? | `rate(cairn_refused_total[5m])` | The label `reason` names the [error](errors.md). Look for OVERLOADED and DISK_FULL. |
             | Which limit rejects or delays them? | `rate(cairn_limit_refusals_total[5m])`, `rate(cairn_limit_delays_total[5m])` | The label `limit` names the [limit](../run/troubleshooting.md#overload). |
@@ -67,14 +68,15 @@ class MetricsDocsTest extends OwnNodeTest {
             | Is the store keeping up? | `cairn_log_end_offset - cairn_applied_offset` | The operations that are logged, but not yet applied. |
             | How much would a crash replay? | `cairn_log_end_offset - cairn_flushed_offset` | The operations that are not yet in table files. |
 
-            To find out where writes spend their time, group `cairn_stage_seconds` by the label `stage`. Writes travel in batches
-            (group commit), and each stage is timed once per batch:
+            To find out where ordinary writes spend their time, group `cairn_stage_seconds` by the label `stage`. Writes travel in
+            batches (group commit), and each stage is timed once per batch:
 
             | Stage | Time spent |
             |---|---|
             | `queue` | waiting for the replica to take the batch |
             | `append` | appending to the write-ahead log in memory |
             | `fsync` | making the log durable |
+            | `follower` | waiting for the in-sync followers after that; timed for one batch at a time, if they finish last |
             | `apply` | writing to the store |
             | `reply` | handing the responses to the network |
 
@@ -115,7 +117,7 @@ class MetricsDocsTest extends OwnNodeTest {
 
         ## Cardinality
 
-        Each shard adds about 35 time series, plus 110 for its histograms (`cairn_stage_*`, `cairn_group_*`). To bound the
+        Each shard adds about 35 time series, plus 130 for its histograms (`cairn_stage_*`, `cairn_group_*`). To bound the
         total, only `limits.max-shard-histograms` shards per node get their own histograms. The remaining shards share one set,
         labelled `shard="other"`.
 

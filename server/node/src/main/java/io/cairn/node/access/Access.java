@@ -7,6 +7,7 @@ import io.cairn.node.config.NodeConfig;
 import io.cairn.node.config.Settings;
 import io.cairn.node.config.WatchedFiles;
 import io.cairn.node.tls.TlsFiles;
+import io.cairn.node.trace.Trace;
 import io.cairn.v1.KvGrpc;
 import io.grpc.Attributes;
 import io.grpc.Context;
@@ -25,7 +26,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,6 +42,7 @@ public final class Access {
   private final @Nullable WatchedFiles<Users> file;
   private final @Nullable TlsFiles tls;
   private final CallLog log;
+  private final SlowCalls slowCalls;
   private final boolean hasSecurePeers;
   private final Map<Integer, Origin> peers = new ConcurrentHashMap<>();
   private final Set<GuardedStream<?, ?>> streams = ConcurrentHashMap.newKeySet();
@@ -51,16 +52,14 @@ public final class Access {
    * @throws ConfigException if the access file cannot be used
    */
   public Access(
-      NodeConfig.Network network,
-      @Nullable TlsFiles tls,
-      ToIntFunction<byte[]> shardOf,
-      Runnable onRefusal) {
+      NodeConfig.Network network, @Nullable TlsFiles tls, SlowCalls slowCalls, Runnable onRefusal) {
     Path path = network.accessFile();
     boolean hasClientAuthority = network.tls() != null && network.tls().clientCa() != null;
     file = path == null ? null : watch(path, hasClientAuthority);
     this.tls = tls;
     hasSecurePeers = network.tls() != null && network.tls().peerCa() != null;
-    log = new CallLog(network, shardOf, onRefusal);
+    log = new CallLog(network, onRefusal);
+    this.slowCalls = slowCalls;
     if (file != null) {
       log.uses(file.value());
     }
@@ -128,7 +127,7 @@ public final class Access {
       return new ServerCall.Listener<>() {};
     }
     if (call.getMethodDescriptor().getType() == MethodDescriptor.MethodType.UNARY) {
-      GuardedCall<Q, R> guarded = new GuardedCall<>(call, origin, rule, log);
+      GuardedCall<Q, R> guarded = new GuardedCall<>(call, origin, rule, log, slowCalls);
       return guarded.guard(Principals.start(origin.principal(), guarded, headers, service));
     }
     if (GuardedCall.name(call).equals(KvGrpc.getPipelineMethod().getFullMethodName())) {
@@ -185,6 +184,15 @@ public final class Access {
   /** True if the access file has a user with this common name. */
   public boolean hasCertificate(String commonName) {
     return file != null && file.value().byCertificate().containsKey(commonName);
+  }
+
+  /** Returns the trace of the single call whose service method runs on this thread. */
+  public static Trace currentTrace() {
+    return GuardedCall.STARTING.get();
+  }
+
+  public SlowCalls slowCalls() {
+    return slowCalls;
   }
 
   CallLog log() {

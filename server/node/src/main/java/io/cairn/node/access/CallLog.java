@@ -4,12 +4,8 @@ import com.google.common.base.Splitter;
 import com.google.common.cache.CacheBuilder;
 import com.google.common.collect.Lists;
 import com.google.common.collect.Sets;
-import com.google.protobuf.ByteString;
-import com.google.protobuf.Descriptors.FieldDescriptor;
-import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
 import io.cairn.api.Printable;
-import io.cairn.api.TxnKeys;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.v1.BackupsRequest;
 import io.cairn.v1.ChangeRequest;
@@ -26,18 +22,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
-import java.util.function.ToIntFunction;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The audit log and the log of slow calls. Neither gets a value or a token. Any thread. */
+/** The audit log. It never gets a value or a token. Any thread. */
 final class CallLog {
   private static final Logger AUDIT = LoggerFactory.getLogger("io.cairn.audit");
-  private static final Logger SLOW = LoggerFactory.getLogger("io.cairn.slow");
 
   /** Collectors of logs cut long lines, so a long text continues on further lines. */
   private static final Splitter LINES = Splitter.fixedLength(1_000);
@@ -49,20 +42,14 @@ final class CallLog {
   private static final Pattern QUOTED_KEY = Pattern.compile("\"(?:[^\"\\\\]|\\\\.)*\"(?:\\.{3})?");
 
   private final boolean showsKeys;
-  private final long slowNanos;
-  private final ToIntFunction<byte[]> shardOf;
   private final Runnable onRefusal;
-  private final Throttle slow = new Throttle();
   private final Map<String, Throttle> anonymousHosts =
       CacheBuilder.newBuilder().maximumSize(1_000).<String, Throttle>build().asMap();
   private final Map<String, Throttle> refusals = new ConcurrentHashMap<>();
   private @Nullable Set<String> names; // of the access file in use; guarded by this
 
-  CallLog(NodeConfig.Network network, ToIntFunction<byte[]> shardOf, Runnable onRefusal) {
+  CallLog(NodeConfig.Network network, Runnable onRefusal) {
     showsKeys = network.shownKeyBytes() > 0;
-    long slowMillis = network.slowCallMillis();
-    this.slowNanos = slowMillis == 0 ? Long.MAX_VALUE : TimeUnit.MILLISECONDS.toNanos(slowMillis);
-    this.shardOf = shardOf;
     this.onRefusal = onRefusal;
   }
 
@@ -110,12 +97,7 @@ final class CallLog {
     }
   }
 
-  boolean isSlow(long nanos) {
-    return nanos >= slowNanos;
-  }
-
-  void ended(
-      Origin origin, Object request, @Nullable Object response, Status.Code code, long nanos) {
+  void ended(Origin origin, Object request, @Nullable Object response, Status.Code code) {
     List<String> deeds =
         deeds(request, code == Status.Code.OK ? Integer.MAX_VALUE : MAX_UNCHECKED_LINES);
     if (!deeds.isEmpty()) {
@@ -124,17 +106,6 @@ final class CallLog {
       for (String deed : deeds) {
         AUDIT.info("{} asked to {}: {}", origin, deed, isNotMet ? "NOT_MET" : code);
       }
-    }
-    String more = isSlow(nanos) ? slow.passOrNull(System.nanoTime()) : null;
-    if (more != null) {
-      SLOW.info(
-          "Slow call: {}{} by {} took {} ms: {}{}",
-          unwrapped(request).getClass().getSimpleName().replace("Request", ""),
-          place(unwrapped(request)),
-          origin,
-          TimeUnit.NANOSECONDS.toMillis(nanos),
-          code,
-          more);
     }
   }
 
@@ -201,7 +172,7 @@ final class CallLog {
         .toList();
   }
 
-  private static Object unwrapped(Object request) {
+  static Object unwrapped(Object request) {
     if (!(request instanceof PipelineOperation operation)) {
       return request;
     }
@@ -217,17 +188,5 @@ final class CallLog {
       case TXN -> operation.getTxn();
       case REQUEST_NOT_SET -> operation;
     };
-  }
-
-  /** Names the shard of a request's key, or the one that decides a transaction. */
-  private String place(Object request) {
-    ByteString key = null;
-    if (request instanceof TxnRequest txn) {
-      key = TxnKeys.deciding(txn);
-    } else if (request instanceof Message message) {
-      FieldDescriptor field = message.getDescriptorForType().findFieldByName("key");
-      key = field == null ? null : (ByteString) message.getField(field);
-    }
-    return key == null ? "" : " on shard " + shardOf.applyAsInt(key.toByteArray());
   }
 }

@@ -1,6 +1,8 @@
 package io.cairn.node.access;
 
+import com.google.protobuf.Message;
 import io.cairn.api.FailureStatus;
+import io.cairn.node.trace.Trace;
 import io.cairn.v1.DescribeResponse;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
@@ -13,19 +15,27 @@ import org.jspecify.annotations.Nullable;
 
 /** A call with one answer. Its service gets the request only if the user has the rights. */
 final class GuardedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
+  /** Hands the trace to the service. gRPC's Context would cost several objects for each call. */
+  static final ThreadLocal<Trace> STARTING = ThreadLocal.withInitial(() -> Trace.NONE);
+
   private final Origin origin;
   private final Rules.Rule<Q> rule;
   private final CallLog log;
+  private final SlowCalls slowCalls;
+  private final Trace trace = new Trace();
   private final long arrivedNanos = System.nanoTime();
   private @Nullable Q request;
   private @Nullable R response;
   private boolean isClosed;
+  private boolean isExplained; // guarded by trace
 
-  GuardedCall(ServerCall<Q, R> call, Origin origin, Rules.Rule<Q> rule, CallLog log) {
+  GuardedCall(
+      ServerCall<Q, R> call, Origin origin, Rules.Rule<Q> rule, CallLog log, SlowCalls slowCalls) {
     super(call);
     this.origin = origin;
     this.rule = rule;
     this.log = log;
+    this.slowCalls = slowCalls;
   }
 
   static String name(ServerCall<?, ?> call) {
@@ -58,8 +68,22 @@ final class GuardedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
       @Override
       public void onHalfClose() {
         if (!isClosed) {
-          super.onHalfClose();
+          STARTING.set(trace);
+          try {
+            super.onHalfClose();
+          } finally {
+            STARTING.set(Trace.NONE);
+          }
         }
+      }
+
+      /** A read whose client has given up is never closed, and a write may be closed much later. */
+      @Override
+      public void onCancel() {
+        if (!isClosed && slowCalls.isLogged(System.nanoTime() - arrivedNanos)) {
+          explain(Status.Code.CANCELLED);
+        }
+        super.onCancel();
       }
     };
   }
@@ -78,8 +102,20 @@ final class GuardedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
   public void close(Status status, Metadata trailers) {
     isClosed = true;
     if (request != null) {
-      log.ended(origin, request, response, status.getCode(), System.nanoTime() - arrivedNanos);
+      log.ended(origin, request, response, status.getCode());
+    }
+    if (slowCalls.isSlow(System.nanoTime() - arrivedNanos)) {
+      explain(status.getCode());
     }
     super.close(status, trailers);
+  }
+
+  private void explain(Status.Code code) {
+    synchronized (trace) {
+      if (!isExplained && request instanceof Message asked) {
+        isExplained = true;
+        slowCalls.onEnd(origin, asked, (Message) response, code, arrivedNanos, trace);
+      }
+    }
   }
 }

@@ -149,7 +149,18 @@ final class KeyRights {
   }
 
   static String quoted(ByteString key) {
-    ByteString shown = key.substring(0, Math.min(key.size(), QUOTED_BYTES));
+    return quoted(key, QUOTED_BYTES);
+  }
+
+  /** Returns the start of a key as one line of text. */
+  static String quoted(ByteString key, int maxBytes) {
+    int end = Math.min(key.size(), maxBytes);
+    if (key.isValidUtf8()) {
+      while (end < key.size() && (key.byteAt(end) & 0xc0) == 0x80) {
+        end--; // half a character would turn the whole text into escapes
+      }
+    }
+    ByteString shown = key.substring(0, end);
     String text =
         shown.isValidUtf8()
             ? Printable.line(TextFormat.escapeDoubleQuotesAndBackslashes(shown.toStringUtf8()))

@@ -1,7 +1,9 @@
 package io.cairn.node.access;
 
+import com.google.protobuf.Message;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.node.trace.Trace;
 import io.cairn.v1.PipelineAnswer;
 import io.cairn.v1.PipelineOperation;
 import io.grpc.Context;
@@ -149,10 +151,21 @@ public final class Origin {
   }
 
   /** Called when the answer to an operation of a pipelined stream is sent. */
-  public void onAnswer(PipelineOperation operation, PipelineAnswer answer, long nanos) {
-    if (operation.hasClear() || operation.hasTxn() || access.log().isSlow(nanos)) {
+  public void onAnswer(
+      PipelineOperation operation,
+      PipelineAnswer answer,
+      long arrivedNanos,
+      long nowNanos,
+      Trace trace) {
+    boolean isSlow = access.slowCalls().isSlow(nowNanos - arrivedNanos);
+    if (operation.hasClear() || operation.hasTxn() || isSlow) {
+      Origin caller = onBehalfOf(operation.getPrincipal());
       Status.Code code = Status.fromCodeValue(answer.getFailure().getCode()).getCode();
-      access.log().ended(onBehalfOf(operation.getPrincipal()), operation, answer, code, nanos);
+      access.log().ended(caller, operation, answer, code);
+      if (isSlow) {
+        Message request = (Message) CallLog.unwrapped(operation);
+        access.slowCalls().onEnd(caller, request, answer, code, arrivedNanos, trace);
+      }
     }
   }
 

@@ -263,7 +263,7 @@ public final class Settings {
           32,
           0,
           100_000,
-          "Number of shards that get their own histograms, about 110 time series each. The"
+          "Number of shards that get their own histograms, about 130 time series each. The"
               + " remaining shards share one set, labelled shard=other.");
 
   public static final Setting MAX_SUBSCRIPTIONS =
@@ -404,7 +404,8 @@ public final class Settings {
           1_000,
           0,
           3_600_000,
-          "Calls that take at least this long are logged, at most one per second. 0s: disabled.");
+          "Calls that take at least this long are logged with the stages that took the time, at"
+              + " most one per second for each stage. 0s: disabled.");
   public static final Setting SHOWN_KEY_BYTES =
       number(
           "shown-key-bytes",

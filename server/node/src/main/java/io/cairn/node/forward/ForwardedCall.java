@@ -1,5 +1,7 @@
 package io.cairn.node.forward;
 
+import com.google.common.primitives.Ints;
+import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
@@ -7,7 +9,12 @@ import io.cairn.client.Relay;
 import io.cairn.node.request.Call;
 import io.cairn.node.request.Caller;
 import io.cairn.node.request.Share;
+import io.cairn.node.trace.Breakdown;
+import io.cairn.node.trace.Span;
+import io.cairn.node.trace.Stage;
+import io.cairn.node.trace.Trace;
 import io.cairn.v1.ClearRequest;
+import io.cairn.v1.ResponseHeader;
 import io.cairn.v1.WriteId;
 import io.cairn.v1.WriteOutcome;
 import io.grpc.Context;
@@ -127,13 +134,48 @@ final class ForwardedCall<Q, R> implements Caller<R>, Runnable {
       refuse(forwarder.around().answers().notAdmitted(Failure.SHUTTING_DOWN), maybeApplied);
       return;
     }
+    Relayed relayed = trace().add(new Relayed());
     CompletableFuture<R> sent = passage.sender().send(relay, next, leftNanos());
     whenEnded(
         () -> {
           sent.cancel(true);
           share.end();
         });
-    sent.whenComplete((answer, failure) -> onRelayed(answer, failure, share, maybeApplied));
+    sent.whenComplete(
+        (answer, failure) -> {
+          relayed.answer = (Message) answer;
+          relayed.end(System.nanoTime());
+          onRelayed(answer, failure, share, maybeApplied);
+        });
+  }
+
+  /** The wait for the relay. */
+  private final class Relayed extends Span {
+    @Nullable Message answer;
+
+    Relayed() {
+      super(Stage.FORWARD, System.nanoTime());
+    }
+
+    /** Returns the node that has answered, or else the leader that a write was meant for. */
+    @Override
+    protected int peer() {
+      Message known = answer;
+      if (known != null) {
+        Object header = known.getField(known.getDescriptorForType().findFieldByName("header"));
+        Integer nodeId = Ints.tryParse(((ResponseHeader) header).getNodeId());
+        return nodeId == null ? Breakdown.NO_PEER : nodeId;
+      }
+      Passage.Ids<Q> ids = passage.ids();
+      return ids == null
+          ? Breakdown.NO_PEER
+          : forwarder
+              .around()
+              .shards()
+              .of(ids.key().apply(request).toByteArray())
+              .status()
+              .leader();
+    }
   }
 
   private long leftNanos() {
@@ -206,6 +248,11 @@ final class ForwardedCall<Q, R> implements Caller<R>, Runnable {
   @Override
   public void answer(R response) {
     caller.answer(response);
+  }
+
+  @Override
+  public Trace trace() {
+    return caller.trace();
   }
 
   @Override

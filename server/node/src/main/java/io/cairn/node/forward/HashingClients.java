@@ -10,6 +10,7 @@ import io.cairn.node.request.Call;
 import io.cairn.node.request.Caller;
 import io.cairn.node.request.Surroundings;
 import io.cairn.node.shard.Shard;
+import io.cairn.node.trace.Trace;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ShardKeys;
 import io.cairn.replication.core.metadata.ShardMetadata;
@@ -125,6 +126,11 @@ final class HashingClients {
     @Override
     public void answer(R response) {
       caller.answer(response);
+    }
+
+    @Override
+    public Trace trace() {
+      return caller.trace();
     }
 
     @Override

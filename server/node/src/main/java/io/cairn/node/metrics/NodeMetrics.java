@@ -177,6 +177,15 @@ public final class NodeMetrics implements AutoCloseable {
     return Arrays.stream(sums).boxed().toList();
   }
 
+  /** Registers the time that slow calls spend in a stage. The peer is empty if there is none. */
+  public Counter slowSeconds(String stage, String peer) {
+    return Counter.builder("cairn.slow")
+        .description("Time that slow reads and writes have spent in a stage")
+        .baseUnit("seconds")
+        .tags("stage", stage, "peer", peer)
+        .register(registry);
+  }
+
   /** Registers a histogram of durations. */
   public Timer timer(String name, String meaning) {
     return Timer.builder(name)

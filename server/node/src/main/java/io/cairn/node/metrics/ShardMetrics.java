@@ -11,8 +11,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The metrics of one shard. Each stage of a write (queue, append, sync, apply, reply) is timed once
- * per group of operations, so the cost does not grow with their number.
+ * The metrics of one shard. Each stage of a write (queue, append, fsync, follower, apply, reply) is
+ * timed once per group of operations, so the cost does not grow with their number.
  */
 public final class ShardMetrics {
   private static final Duration[] LATENCIES = {
@@ -37,6 +37,7 @@ public final class ShardMetrics {
   private final Timer queue;
   private final Timer append;
   private final Timer sync;
+  private final Timer follower;
   private final Timer apply;
   private final Timer reply;
   private final DistributionSummary groupOperations;
@@ -64,6 +65,7 @@ public final class ShardMetrics {
     queue = stage(registry, histograms, "queue");
     append = stage(registry, histograms, "append");
     sync = stage(registry, histograms, "fsync");
+    follower = stage(registry, histograms, "follower");
     apply = stage(registry, histograms, "apply");
     reply = stage(registry, histograms, "reply");
     cutOff =
@@ -159,6 +161,11 @@ public final class ShardMetrics {
 
   public void synced(long nanos) {
     sync.record(nanos, TimeUnit.NANOSECONDS);
+  }
+
+  /** Records how long a group that was durable on the leader still waited for the followers. */
+  public void replicated(long nanos) {
+    follower.record(nanos, TimeUnit.NANOSECONDS);
   }
 
   public void applied(long nanos) {

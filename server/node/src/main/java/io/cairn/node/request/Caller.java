@@ -1,5 +1,7 @@
 package io.cairn.node.request;
 
+import io.cairn.node.trace.Trace;
+
 /**
  * Receives the answer to one request, which came as a single call or on a pipelined stream. It
  * takes one answer; later ones are dropped. Any thread.
@@ -18,6 +20,9 @@ public interface Caller<R> extends Refusable {
   default long deadlineNanos() {
     return Long.MAX_VALUE;
   }
+
+  /** Collects what the request waits for, in case it turns out slow. */
+  Trace trace();
 
   /** Names the caller to other nodes; see {@link io.cairn.node.access.Principals}. */
   String principal();

@@ -2,6 +2,7 @@ package io.cairn.node.request;
 
 import io.cairn.api.FailureStatus;
 import io.cairn.node.access.Principals;
+import io.cairn.node.trace.Trace;
 import io.grpc.Attributes;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -114,6 +115,11 @@ final class LocalCall<Q, R> extends ClientCall<Q, R> implements Caller<R> {
       told.onMessage(response);
     }
     told.onClose(status, trailers);
+  }
+
+  @Override
+  public Trace trace() {
+    return Trace.NONE;
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.cairn.node.request;
 
 import io.cairn.api.FailureStatus;
 import io.cairn.node.access.Origin;
+import io.cairn.node.trace.Trace;
 import io.cairn.v1.PipelineAnswer;
 import io.cairn.v1.PipelineOperation;
 import io.micrometer.core.instrument.Timer;
@@ -12,7 +13,7 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** The caller of one operation in a {@link PipelineStream}. Lives until its answer is sent. */
-final class PipelinedCaller<R> implements Caller<R> {
+final class PipelinedCaller<R> extends Trace implements Caller<R> {
   private final PipelineStream stream;
   private final PipelineOperation operation;
   private final long bytes;
@@ -67,6 +68,11 @@ final class PipelinedCaller<R> implements Caller<R> {
   private void leave(PipelineAnswer made) {
     answer = made;
     stream.answered(this);
+  }
+
+  @Override
+  public Trace trace() {
+    return this;
   }
 
   @Override
@@ -129,7 +135,7 @@ final class PipelinedCaller<R> implements Caller<R> {
       timer.record(nowNanos - arrivedNanos, TimeUnit.NANOSECONDS);
     }
     if (origin != null) {
-      origin.onAnswer(operation, sent, nowNanos - arrivedNanos);
+      origin.onAnswer(operation, sent, arrivedNanos, nowNanos, this);
     }
   }
 

@@ -1,7 +1,9 @@
 package io.cairn.node.request;
 
 import io.cairn.api.FailureStatus;
+import io.cairn.node.access.Access;
 import io.cairn.node.access.Principals;
+import io.cairn.node.trace.Trace;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -14,6 +16,7 @@ public final class UnaryCaller<R> implements Caller<R> {
   private final ServerCallStreamObserver<R> observer;
   private final Timer timer;
   private final String principal = Principals.current();
+  private final Trace trace = Access.currentTrace();
   private final long arrivedNanos = System.nanoTime();
   private final long deadlineNanos;
 
@@ -37,6 +40,11 @@ public final class UnaryCaller<R> implements Caller<R> {
   @Override
   public void fail(FailureStatus status) {
     observer.onError(status.toException());
+  }
+
+  @Override
+  public Trace trace() {
+    return trace;
   }
 
   @Override

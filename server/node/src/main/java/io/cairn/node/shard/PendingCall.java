@@ -1,15 +1,40 @@
 package io.cairn.node.shard;
 
+import io.cairn.node.trace.Breakdown;
+import io.cairn.node.trace.Stage;
+import io.cairn.node.trace.Wait;
+import org.jspecify.annotations.Nullable;
+
 /**
  * A call that waits for the replica: the context of a proposal or of a read barrier. It is answered
  * once, on its {@link ReplyLane}.
  */
-public abstract sealed class PendingCall permits PendingWrite, PendingRead {
+public abstract sealed class PendingCall extends Wait permits PendingWrite, PendingRead {
   private final ReplyLane lane;
   private final long beganNanos;
 
   /** The era in which a {@link HoldRule} released it; 0 if none did. */
   long era;
+
+  // Its way through the replica, noted by the thread that runs that
+
+  /** Null until the replica takes the call. */
+  private @Nullable ReplicaStalls stalls;
+
+  /** How far it needs the log. For a write, the log's end when it was accepted stands in. */
+  private long neededOffset;
+
+  /** What kept the call from even beginning that wait, if anything did. */
+  private @Nullable Stage blockedBy;
+
+  /** What came last of the things that the call waited for. */
+  private Stage endedBy = Stage.OTHER;
+
+  private int endedByPeer = Breakdown.NO_PEER;
+  private long takenNanos;
+  private long resumedNanos;
+  private long settledNanos;
+  private long releasedNanos;
 
   /**
    * @param beganNanos time at which the request arrived, by {@link System#nanoTime}
@@ -31,6 +56,60 @@ public abstract sealed class PendingCall permits PendingWrite, PendingRead {
    * calls of the same batch. Must not throw.
    */
   protected void flush() {}
+
+  final void onTaken(ReplicaStalls ofReplica, long offset, long nowNanos) {
+    neededOffset = offset;
+    takenNanos = nowNanos;
+    stalls = ofReplica;
+  }
+
+  final void onBlocked(Stage stage) {
+    blockedBy = stage;
+  }
+
+  final void onResumed(long offset, long nowNanos) {
+    neededOffset = offset;
+    resumedNanos = nowNanos;
+  }
+
+  final void endsBy(Stage stage, int peer) {
+    endedBy = stage;
+    endedByPeer = peer;
+  }
+
+  final void onSettled(long nowNanos) {
+    settledNanos = nowNanos;
+  }
+
+  /** Called when the answer may leave, which {@link Pacing} may have put off. */
+  final void onReleased(long nowNanos) {
+    releasedNanos = nowNanos;
+  }
+
+  /**
+   * Disk and followers work at the same time. Their stalls claim first, and the rest of the wait
+   * goes to whichever finished last.
+   */
+  @Override
+  protected final void explain(Breakdown time) {
+    ReplicaStalls known = stalls;
+    if (known == null) {
+      time.claim(Stage.ADMISSION, Breakdown.NO_PEER, takenNanos, takenNanos);
+      return;
+    }
+    if (blockedBy != null) {
+      long untilNanos = resumedNanos == 0 ? settledNanos : resumedNanos;
+      time.claim(blockedBy, Breakdown.NO_PEER, takenNanos, untilNanos);
+    }
+    known.disk.explain(time, takenNanos, settledNanos, neededOffset);
+    if (endedBy != Stage.FSYNC) { // otherwise the followers were done, or were not needed
+      // A read needs a heartbeat round of every follower, however much of the log that has.
+      long offset = this instanceof PendingRead ? Long.MAX_VALUE : neededOffset;
+      known.followers.explain(time, takenNanos, settledNanos, offset);
+    }
+    time.claim(endedBy, endedByPeer, takenNanos, settledNanos);
+    time.claim(Stage.BACKPRESSURE, Breakdown.NO_PEER, settledNanos, releasedNanos);
+  }
 
   public final ReplyLane lane() {
     return lane;

@@ -4,9 +4,12 @@ import io.cairn.node.metrics.Limit;
 import io.cairn.node.metrics.ShardMetrics;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.Worker;
+import io.cairn.node.trace.Breakdown;
+import io.cairn.node.trace.Stage;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.replica.Effect;
 import io.cairn.replication.core.replica.Input;
+import io.cairn.replication.core.replica.PeerMessage;
 import io.cairn.replication.core.replica.Proposal;
 import io.cairn.replication.core.replica.ReadBarrier;
 import io.cairn.replication.core.replica.Replica;
@@ -18,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,13 +36,15 @@ import org.slf4j.LoggerFactory;
  * <p>The queue needs no limit of its own. Calls hold a share of the node's bytes in flight, and
  * log, store and flush have at most one report each under way.
  */
-final class ReplicaThread extends Worker<Object> implements Effect.Handler {
+final class ReplicaThread extends Worker<Object> implements Effect.Handler, WriteDelay.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaThread.class);
   private static final Object TICK = new Object();
   private static final long PROMPT_NANOS = Shards.TICK_MILLIS * 1_000_000L;
 
   /** One object, so that a round wakes the replica once. */
   final Runnable wakeUp = this::wake;
+
+  final ReplicaStalls stalls;
 
   private final int shard;
   private final Replica replica;
@@ -72,6 +78,9 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
   /** When this replica last confirmed a write. */
   private long confirmedNanos = System.nanoTime() - PROMPT_NANOS;
 
+  /** The item that is being handled, which is the cause of the answers that it brings. */
+  private @Nullable Object current;
+
   private long turnNanos;
   private boolean hasConfirmed;
   private volatile boolean answersPromptly;
@@ -103,7 +112,8 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
     commits = around.commits();
     onServing = around.onServing();
     ReplicaStatus status = replica.status();
-    status.countDelays(this::countDelay);
+    status.observeDelays(this);
+    stalls = new ReplicaStalls(status, metrics);
     pacing =
         new Pacing(
             around.config().replication().lagTimeoutMillis(),
@@ -122,13 +132,14 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
     turnNanos = began;
     for (int i = 0; i < items.size(); i++) {
       Object item = items.get(i);
+      current = item;
       if (item != TICK) {
         rest.onInput(item);
       }
       if (item instanceof Proposal proposal) {
         admit(proposal);
       } else if (item instanceof ReadBarrier barrier) {
-        reads.add(barrier);
+        admit(barrier);
       } else if (item instanceof Runnable task) {
         task.run();
       } else if (item instanceof Input.LogDurable durable) {
@@ -142,6 +153,7 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
         replica.step((Input) item, effects);
       }
     }
+    current = null;
     if (!reads.isEmpty()) {
       replica.step(new Input.Read(reads), effects);
       reads = new ArrayList<>();
@@ -154,6 +166,7 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
     }
     pacing.release(applier.backlog(), began);
     notePromptness(began);
+    stalls.onTurn(began);
     carryOn();
     if (replica.status().role() != lastRole) {
       onRoleChange();
@@ -164,6 +177,7 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
 
   private void admit(Proposal proposal) {
     PendingWrite write = (PendingWrite) proposal.context();
+    write.onTaken(stalls, replica.status().logEndOffset(), turnNanos);
     Limit limit =
         queue.enterOrRefuse(write, proposal.consistency(), proposal.recordBytes(), turnNanos);
     if (limit == null) {
@@ -171,8 +185,18 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
     } else {
       metrics.limits().onRefusal(limit);
       write.settle(new WriteResult.Refused(WriteResult.Refusal.OVERLOADED));
-      answerLater(write);
+      answerUnpaced(write);
     }
+  }
+
+  private void admit(ReadBarrier barrier) {
+    PendingCall read = (PendingCall) barrier.context();
+    boolean hasRead = barrier.kind() == ReadBarrier.Kind.COMMITTED;
+    read.onTaken(stalls, hasRead ? barrier.offset() : replica.status().logEndOffset(), turnNanos);
+    if (barrier.keys() != null) { // a get names its keys only if a transaction has locked them
+      read.onBlocked(Stage.KEY_LOCK);
+    }
+    reads.add(barrier);
   }
 
   /** See {@link Pacing#limitExpiring}. */
@@ -202,6 +226,7 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
   private void onTick() {
     tickIsDue.set(false);
     replica.step(new Input.Tick(System.nanoTime()), effects);
+    stalls.onTick(turnNanos);
     if (replica.pendingTail().takeWasCopied()) {
       applyRule.onRead();
     }
@@ -354,6 +379,7 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
   public void onCompleteWrite(Effect.CompleteWrite complete) {
     PendingWrite write = (PendingWrite) complete.proposal().context();
     write.settle(complete.result());
+    noteSettled(write);
     hasConfirmed |= complete.result() instanceof WriteResult.Confirmed;
     if (complete.result() instanceof WriteResult.Refused refused) {
       countRefusal(refused.reason(), complete.proposal());
@@ -361,14 +387,30 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
     pacing.onComplete(complete, write);
   }
 
-  private void countDelay(WriteDelay delay) {
+  @Override
+  public void onDelayed(Proposal proposal, WriteDelay delay) {
+    PendingCall write = (PendingCall) proposal.context();
     Limit limit =
         switch (delay) {
-          case PAUSE -> Limit.WRITE_PAUSE;
-          case LOCK -> Limit.KEY_LOCK;
-          case STORE -> Limit.MAX_UNAPPLIED;
+          case PAUSE -> {
+            write.onBlocked(Stage.WRITE_PAUSE);
+            yield Limit.WRITE_PAUSE;
+          }
+          case LOCK -> {
+            write.onBlocked(Stage.KEY_LOCK);
+            yield Limit.KEY_LOCK;
+          }
+          case STORE -> {
+            write.endsBy(Stage.BACKPRESSURE, Breakdown.NO_PEER);
+            yield Limit.MAX_UNAPPLIED;
+          }
         };
     metrics.limits().onDelay(limit);
+  }
+
+  @Override
+  public void onResumed(Proposal proposal) {
+    ((PendingCall) proposal.context()).onResumed(replica.status().logEndOffset(), turnNanos);
   }
 
   private void countRefusal(WriteResult.Refusal reason, Proposal proposal) {
@@ -388,14 +430,14 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
 
   @Override
   public void onCompleteRead(Effect.CompleteRead complete) {
-    answerLater((PendingRead) complete.barrier().context());
+    answerUnpaced((PendingRead) complete.barrier().context());
   }
 
   @Override
   public void onPaused(Effect.Paused paused) {
     PendingPause pause = (PendingPause) paused.barrier().context();
     pause.settle(paused.bound());
-    answerLater(pause);
+    answerUnpaced(pause);
   }
 
   @Override
@@ -405,7 +447,7 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
       metrics.limits().onRefusal(Limit.MAX_WAITING_READS);
     }
     read.refuse(fail.reason());
-    answerLater(read);
+    answerUnpaced(read);
   }
 
   @Override
@@ -413,7 +455,26 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler {
     failStop.fail("Shard " + shard + " halted", new IllegalStateException(halt.reason()));
   }
 
+  private void noteSettled(PendingCall call) {
+    call.onSettled(turnNanos);
+    if (current instanceof Input.LogDurable) {
+      call.endsBy(Stage.FSYNC, Breakdown.NO_PEER);
+    } else if (current instanceof Input.Applied) {
+      call.endsBy(Stage.BACKPRESSURE, Breakdown.NO_PEER);
+    } else if (current instanceof Input.Received received
+        && received.message() instanceof PeerMessage.Ack) {
+      call.endsBy(Stage.FOLLOWER, received.from().nodeId());
+    }
+  }
+
+  /** Answers a call that {@link Pacing} does not hold back. */
+  private void answerUnpaced(PendingCall call) {
+    noteSettled(call);
+    answerLater(call);
+  }
+
   private void answerLater(PendingCall call) {
+    call.onReleased(turnNanos);
     int at = 0;
     while (at < answers.size() && answers.get(at).lane() != call.lane()) {
       at++;

@@ -1,5 +1,6 @@
 package io.cairn.node.shard;
 
+import io.cairn.node.trace.Breakdown;
 import io.cairn.replication.core.feed.FeedSource;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ProcessId;
@@ -282,6 +283,15 @@ public final class Shard {
    */
   public void whenApplied(KeySelection keys, PendingRead call) {
     call.lane().submit(this, ReadBarrier.applied(keys, call));
+  }
+
+  /** Claims the stalls of this shard's disk and followers between two times. */
+  public void explainStalls(Breakdown time, long fromNanos, long toNanos) {
+    ReplicaThread replica = replicaThreadOrNull();
+    if (replica != null) {
+      replica.stalls.disk.explain(time, fromNanos, toNanos, Long.MAX_VALUE);
+      replica.stalls.followers.explain(time, fromNanos, toNanos, Long.MAX_VALUE);
+    }
   }
 
   /** Begins a cut; see {@link ReadBarrier.Kind#PAUSE}. */

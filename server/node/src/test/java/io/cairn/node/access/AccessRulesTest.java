@@ -6,8 +6,11 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.sun.management.ThreadMXBean;
 import io.cairn.api.Tokens;
+import io.cairn.node.TestNodes;
 import io.cairn.node.config.Address;
 import io.cairn.node.config.NodeConfig;
+import io.cairn.node.metrics.NodeMetrics;
+import io.cairn.node.trace.Trace;
 import io.cairn.v1.BackupsRequest;
 import io.cairn.v1.ChangeFeedGrpc;
 import io.cairn.v1.ClusterGrpc;
@@ -32,6 +35,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -139,6 +143,8 @@ class AccessRulesTest {
         : Rules.of(method).keys().apply(user, (Q) request) == null;
   }
 
+  @AutoClose private final NodeMetrics metrics = new NodeMetrics();
+
   /** Counts bytes from the first run on, so the result does not depend on the compiler. */
   @Test
   void aCheckAllocatesNothing(@TempDir Path folder) throws IOException {
@@ -151,7 +157,7 @@ class AccessRulesTest {
         new Access(
             new NodeConfig.Network(new Address("::1", 0), null, null, false, null, file, 1_000, 32),
             null,
-            key -> 0,
+            new SlowCalls(TestNodes.load(Map.of()), key -> 0, metrics),
             () -> {});
     Origin origin = new Origin(access, new Connection("here", false, null), "Bearer secret");
     ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
@@ -177,7 +183,7 @@ class AccessRulesTest {
     if (request instanceof PipelineRequest many) {
       PipelineOperation operation = many.getOperations(0);
       return () -> {
-        origin.onAnswer(operation, PipelineAnswer.getDefaultInstance(), 1);
+        origin.onAnswer(operation, PipelineAnswer.getDefaultInstance(), 1, 2, Trace.NONE);
         return origin.admitOrRefuse(operation);
       };
     }

@@ -118,11 +118,13 @@ final class LeaderWrites {
       int accepted = gathered.count();
       propose(proposal, blocked.untilTick(), effects);
       if (blocked.memoryBytes() > blockedBytes) {
-        status.onDelay(isBlocked(proposal) ? WriteDelay.LOCK : WriteDelay.PAUSE);
+        status
+            .delays()
+            .onDelayed(proposal, isBlocked(proposal) ? WriteDelay.LOCK : WriteDelay.PAUSE);
       } else if (storeLags
           && gathered.count() > accepted
           && proposal.consistency() == Consistency.STRONG) {
-        status.onDelay(WriteDelay.STORE);
+        status.delays().onDelayed(proposal, WriteDelay.STORE);
       }
     }
     maybeAppend(effects);
@@ -268,7 +270,11 @@ final class LeaderWrites {
   /** Retries the blocked writes, after keys were released or a pause has ended. */
   void onReleased(Consumer<Effect> effects) {
     for (BlockedWrites.Blocked each : blocked.takeAll()) {
+      long blockedBytes = blocked.memoryBytes();
       propose(each.proposal(), each.untilTick(), effects);
+      if (blocked.memoryBytes() == blockedBytes) {
+        status.delays().onResumed(each.proposal());
+      }
     }
     maybeAppend(effects);
   }

@@ -5,7 +5,6 @@ import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ShardKeys;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -123,17 +122,17 @@ public final class ReplicaStatus {
   /** The highest {@link ShardKeys#mergedEpoch} that was passed to {@link #onKeys}. */
   private final AtomicLong mergedEpoch = new AtomicLong();
 
-  private Consumer<WriteDelay> delays = delay -> {};
+  private WriteDelay.Listener delays = (write, delay) -> {};
 
   ReplicaStatus() {}
 
-  /** Sets who counts the writes that have to wait. Call it before the replica's first step. */
-  public void countDelays(Consumer<WriteDelay> counter) {
-    delays = counter;
+  /** Sets who hears of the writes that have to wait. Call it before the replica's first step. */
+  public void observeDelays(WriteDelay.Listener listener) {
+    delays = listener;
   }
 
-  void onDelay(WriteDelay delay) {
-    delays.accept(delay);
+  WriteDelay.Listener delays() {
+    return delays;
   }
 
   public Role role() {

@@ -24,7 +24,7 @@ class WriteDelayTest {
     NodeBudget budget = new NodeBudget(new NodeBudget.Limits(LIMIT, 2 * LIMIT, LIMIT, LIMIT));
     Replica leader = new Replica(ONE, 0, ReplicaOptions.defaults(), Start.empty(), budget.open());
     List<WriteDelay> delays = new ArrayList<>();
-    leader.status().countDelays(delays::add);
+    leader.status().observeDelays((write, delay) -> delays.add(delay));
     List<ProcessId> both = List.of(ONE, TWO);
     leader.step(new Input.MetadataChanged(TestMetadata.of(1, 1, 1, both, both), 0, 0), e -> {});
 

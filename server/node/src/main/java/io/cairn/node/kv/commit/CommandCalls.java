@@ -1,6 +1,7 @@
 package io.cairn.node.kv.commit;
 
 import static io.cairn.node.kv.commit.CommandCodec.key;
+import static io.cairn.node.trace.Stage.KEY_LOCK;
 
 import io.cairn.api.Capability;
 import io.cairn.api.Failure;
@@ -15,6 +16,7 @@ import io.cairn.node.request.Caller;
 import io.cairn.node.request.Share;
 import io.cairn.node.request.Surroundings;
 import io.cairn.node.shard.Shard;
+import io.cairn.node.trace.Span;
 import io.cairn.replication.core.command.Command;
 import io.cairn.replication.core.command.Command.Write;
 import io.cairn.replication.core.command.CommandRun;
@@ -107,10 +109,14 @@ public final class CommandCalls {
     if (request.getAwaitDeleteMillis() == 0) {
       new Call<>(command, bytes, caller, respond).run(request.getWriteId());
     } else {
+      Span held = caller.trace().add(new Span(KEY_LOCK, System.nanoTime()));
       successors.hold(
           request.getKey(),
           Integer.toUnsignedLong(request.getAwaitDeleteMillis()),
-          () -> new Call<>(command, bytes, caller, respond).runHeld(request.getWriteId()));
+          () -> {
+            held.end(System.nanoTime());
+            new Call<>(command, bytes, caller, respond).runHeld(request.getWriteId());
+          });
     }
   }
 
@@ -226,7 +232,7 @@ public final class CommandCalls {
           command,
           layout,
           CommandCodec.writeId(request.getWriteId()),
-          caller.principal(),
+          caller,
           reply -> {
             call.onReply(reply);
             commits.run(call::flush); // with the other answers of this round
@@ -261,7 +267,12 @@ public final class CommandCalls {
     private long heldValueBytes;
 
     Call(Command command, long bytes, Caller<R> caller, BiConsumer<Call<R>, Answer> respond) {
-      super(decidingShard(command), around.shards(), diskReads, around.lanes().current());
+      super(
+          decidingShard(command),
+          around.shards(),
+          diskReads,
+          around.lanes().current(),
+          caller.trace());
       this.command = command;
       share = new Share(around.admission(), bytes);
       this.caller = caller;

@@ -1,11 +1,16 @@
 package io.cairn.node.kv.commit;
 
+import static io.cairn.node.trace.Stage.FORWARD;
+import static io.cairn.node.trace.Stage.OTHER;
+
 import com.google.protobuf.ByteString;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.node.access.SlowCalls;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.kv.read.DiskReads;
 import io.cairn.node.kv.read.ReadPool;
+import io.cairn.node.request.Caller;
 import io.cairn.node.request.Checks;
 import io.cairn.node.request.Surroundings;
 import io.cairn.node.shard.ReplyLane;
@@ -14,6 +19,10 @@ import io.cairn.node.shard.ShardTable;
 import io.cairn.node.thread.Inbox;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.node.thread.Round;
+import io.cairn.node.trace.Breakdown;
+import io.cairn.node.trace.Span;
+import io.cairn.node.trace.Trace;
+import io.cairn.node.trace.Wait;
 import io.cairn.peer.v1.Commit;
 import io.cairn.peer.v1.CommitAnswer;
 import io.cairn.peer.v1.CommitRequest;
@@ -21,6 +30,7 @@ import io.cairn.replication.core.command.Command;
 import io.cairn.replication.core.command.CommandRun;
 import io.cairn.replication.core.command.CommandRun.Limits;
 import io.cairn.replication.core.command.Layout;
+import io.cairn.replication.core.command.Parts;
 import io.cairn.replication.core.command.Reply;
 import io.cairn.replication.core.command.Reply.Problem;
 import io.cairn.replication.core.command.Stage;
@@ -32,7 +42,10 @@ import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.replica.WriteResult.Refusal;
 import io.cairn.replication.core.transaction.TransactionId;
 import io.cairn.v1.ResponseHeader;
+import io.grpc.Status.Code;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Consumer;
@@ -55,6 +68,7 @@ public final class Commits implements AutoCloseable {
   private final DiskReads diskReads;
   private final CommitLinks links;
   private final CommitCalls calls;
+  private final SlowCalls slowCalls;
   private final Checks checks;
   private final int maxTransactionBytes;
   private final Limits limits;
@@ -67,9 +81,15 @@ public final class Commits implements AutoCloseable {
 
   private volatile @Nullable KnownLayout known;
 
-  private Commits(Surroundings around, ReadPool pool, NodeConfig config, CommitLinks links) {
+  private Commits(
+      Surroundings around,
+      ReadPool pool,
+      NodeConfig config,
+      CommitLinks links,
+      SlowCalls slowCalls) {
     this.around = around;
     this.links = links;
+    this.slowCalls = slowCalls;
     diskReads = pool.diskReads();
     checks = new Checks(config.limits());
     maxTransactionBytes = config.maxTransactionBytes();
@@ -85,8 +105,12 @@ public final class Commits implements AutoCloseable {
   }
 
   public static Commits start(
-      Surroundings around, ReadPool pool, NodeConfig config, CommitLinks links) {
-    Commits commits = new Commits(around, pool, config, links);
+      Surroundings around,
+      ReadPool pool,
+      NodeConfig config,
+      CommitLinks links,
+      SlowCalls slowCalls) {
+    Commits commits = new Commits(around, pool, config, links, slowCalls);
     around
         .shards()
         .whenHeld(
@@ -152,39 +176,81 @@ public final class Commits implements AutoCloseable {
       Command command,
       Layout layout,
       WriteId id,
-      String principal,
-      Consumer<Reply> caller) {
+      Caller<?> caller,
+      Consumer<Reply> then) {
+    String principal = caller.principal();
+    WholeCommit whole = caller.trace().add(new WholeCommit(command, layout));
+    Consumer<Reply> answer =
+        reply -> {
+          whole.endedNanos = System.nanoTime();
+          then.accept(reply);
+        };
     run(
         () -> {
+          whole.beganNanos = System.nanoTime();
           ShardCommit own = shards.get(deciding.number());
           if (own == null || layout.shardOf(command.decidingKey()) != deciding.number()) {
-            caller.accept(Reply.Unconfirmed.refused(Refusal.NOT_LEADER));
+            answer.accept(Reply.Unconfirmed.refused(Refusal.NOT_LEADER));
           } else {
             new DistributedCommand(
-                    new CallerHost(own.shard, principal),
+                    new CallerHost(own.shard, principal, caller.trace()),
                     own.coordinator,
                     command,
                     layout,
                     id,
                     limits,
-                    caller)
+                    answer)
                 .begin();
           }
         });
   }
 
+  /**
+   * The wait for a whole transaction. It explains what the waits of the parts leave over, which is
+   * mainly the second phase, in which the shards end their parts.
+   */
+  private final class WholeCommit extends Wait {
+    private final Command command;
+    private final Layout layout;
+    long beganNanos;
+    long endedNanos;
+
+    WholeCommit(Command command, Layout layout) {
+      this.command = command;
+      this.layout = layout;
+    }
+
+    @Override
+    protected void explain(Breakdown time) {
+      Set<Integer> peers = new HashSet<>();
+      for (int number : new Parts(command, layout).others().keySet()) {
+        int leader = links.leaderOf(number);
+        ShardCommit own = shards.get(number);
+        if (leader != nodeId) {
+          peers.add(leader);
+        } else if (own != null) {
+          own.shard.explainStalls(time, beganNanos, endedNanos);
+        }
+      }
+      int peer = peers.size() == 1 ? peers.iterator().next() : Breakdown.NO_PEER;
+      time.claim(peers.isEmpty() ? OTHER : FORWARD, peer, beganNanos, endedNanos);
+    }
+  }
+
   /** The deciding shard of one transaction, which names its caller to the other shards. */
   private final class CallerHost extends ShardHost implements DistributedCommand.Host {
     private final String principal;
+    private final Trace trace;
 
-    CallerHost(Shard shard, String principal) {
-      super(shard, around.shards(), diskReads, lane);
+    CallerHost(Shard shard, String principal, Trace trace) {
+      super(shard, around.shards(), diskReads, lane, trace);
       this.principal = principal;
+      this.trace = trace;
     }
 
     @Override
     public void prepare(int other, TransactionId id, Command part, Consumer<Reply> reply) {
-      Commits.this.prepare(other, id, part, principal, reply);
+      Commits.this.prepare(other, id, part, this, reply);
     }
 
     @Override
@@ -196,15 +262,23 @@ public final class Commits implements AutoCloseable {
   // Requests to the leaders of other shards. Answers arrive on the commit thread.
 
   private void prepare(
-      int shard, TransactionId id, Command part, String principal, Consumer<Reply> answer) {
+      int shard, TransactionId id, Command part, CallerHost caller, Consumer<Reply> then) {
     int leader = links.leaderOf(shard);
     if (leader == nodeId || leader == NodeMetadata.NONE) {
-      prepareHere(shard, id, part, reply -> run(() -> answer.accept(reply)));
+      prepareHere(shard, id, part, caller.trace, reply -> run(() -> then.accept(reply)));
       return;
     }
+    Span vote = caller.trace.add(new Span(FORWARD, leader, System.nanoTime()));
+    Consumer<Reply> answer =
+        reply -> {
+          vote.end(System.nanoTime());
+          then.accept(reply);
+        };
     calls.ask(
         leader,
-        request(shard, id).setPrincipal(principal).setPrepare(CommandCodec.toWire(part, shard)),
+        request(shard, id)
+            .setPrincipal(caller.principal)
+            .setPrepare(CommandCodec.toWire(part, shard)),
         voted ->
             answer.accept(
                 voted.hasPrepared()
@@ -213,13 +287,15 @@ public final class Commits implements AutoCloseable {
         () -> answer.accept(Problem.ofPart(shard, Refusal.NOT_SERVING)));
   }
 
-  private void prepareHere(int shard, TransactionId id, Command part, Consumer<Reply> answer) {
+  private void prepareHere(
+      int shard, TransactionId id, Command part, Trace trace, Consumer<Reply> answer) {
     ShardCommit own = shards.get(shard);
     if (own == null) {
       answer.accept(Problem.ofPart(shard, Refusal.NOT_LEADER));
     } else {
       Consumer<Reply> vote = reply -> answer.accept(unlessHandedOver(reply, own.shard));
-      new CommandRun(own, part, new Stage.Prepare(id), limits, vote).begin();
+      ShardHost host = new ShardHost(own.shard, around.shards(), diskReads, lane, trace);
+      new CommandRun(host, part, new Stage.Prepare(id), limits, vote).begin();
     }
   }
 
@@ -358,15 +434,23 @@ public final class Commits implements AutoCloseable {
     } else if (refused != null) {
       refuse(from, request, around.answers().notAdmitted(refused));
     } else {
+      long arrivedNanos = System.nanoTime();
+      Trace trace = new Trace();
       run(
           () ->
               prepareHere(
                   request.getShard(),
                   fromWire(request.getTransaction()),
                   CommandCodec.command(request.getPrepare(), layout()),
+                  trace,
                   reply -> {
                     around.admission().leave(bytes);
                     vote(from, request, reply);
+                    if (slowCalls.isSlow(System.nanoTime() - arrivedNanos)) {
+                      Code code = reply instanceof Reply.Answer ? Code.OK : Code.ABORTED;
+                      slowCalls.onEnd(
+                          "node " + from, request.getPrepare(), null, code, arrivedNanos, trace);
+                    }
                   }));
     }
   }

@@ -4,6 +4,7 @@ import io.cairn.node.kv.read.DiskReads;
 import io.cairn.node.shard.ReplyLane;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
+import io.cairn.node.trace.Trace;
 import io.cairn.replication.core.command.Written;
 import io.cairn.replication.core.commit.CommitNode;
 import io.cairn.replication.core.commit.Coordinator;
@@ -23,7 +24,7 @@ final class ShardCommit extends ShardHost implements CommitNode {
   private final Commits commits;
 
   ShardCommit(Shard shard, Shards shards, DiskReads diskReads, ReplyLane lane, Commits commits) {
-    super(shard, shards, diskReads, lane);
+    super(shard, shards, diskReads, lane, Trace.NONE);
     this.commits = commits;
     coordinator = new Coordinator(shard.number(), this);
     participant = new Participant(shard.number(), this);

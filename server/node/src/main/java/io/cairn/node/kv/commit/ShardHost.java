@@ -8,6 +8,7 @@ import io.cairn.node.shard.PendingRead;
 import io.cairn.node.shard.ReplyLane;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
+import io.cairn.node.trace.Trace;
 import io.cairn.replication.core.command.CommandHost;
 import io.cairn.replication.core.command.WriteId;
 import io.cairn.replication.core.log.ReplicaLog;
@@ -29,12 +30,14 @@ class ShardHost implements CommandHost {
   private final Shards shards;
   private final DiskReads diskReads;
   private final ReplyLane lane;
+  private final Trace trace;
 
-  ShardHost(Shard shard, Shards shards, DiskReads diskReads, ReplyLane lane) {
+  ShardHost(Shard shard, Shards shards, DiskReads diskReads, ReplyLane lane, Trace trace) {
     this.shard = shard;
     this.shards = shards;
     this.diskReads = diskReads;
     this.lane = lane;
+    this.trace = trace;
   }
 
   /** Returns when the request arrived, by {@link System#nanoTime}. */
@@ -121,6 +124,11 @@ class ShardHost implements CommandHost {
             }
 
             @Override
+            public Trace trace() {
+              return trace;
+            }
+
+            @Override
             public void shed(Limit limit) {
               ShardHost.this.shed(limit);
             }
@@ -133,16 +141,13 @@ class ShardHost implements CommandHost {
 
   @Override
   public void propose(Guard guard, WriteId id, Consumer<WriteResult> result) {
-    shard.propose(
-        id.proposal(guard, new OwnWrite(lane, beganNanos(), deadlineNanos(), result, this::flush)),
-        lane);
+    OwnWrite write = new OwnWrite(lane, beganNanos(), deadlineNanos(), result, this::flush);
+    shard.propose(id.proposal(guard, trace.add(write)), lane);
   }
 
   @Override
   public void whenCommitted(long epoch, long offset, Consumer<WriteResult.@Nullable Refusal> then) {
-    shard.whenCommitted(
-        epoch,
-        offset,
+    PendingRead read =
         new PendingRead(lane, beganNanos()) {
           @Override
           protected void onReadable() {
@@ -158,6 +163,7 @@ class ShardHost implements CommandHost {
           protected void flush() {
             ShardHost.this.flush();
           }
-        });
+        };
+    shard.whenCommitted(epoch, offset, trace.add(read));
   }
 }

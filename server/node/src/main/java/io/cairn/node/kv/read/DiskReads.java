@@ -3,6 +3,9 @@ package io.cairn.node.kv.read;
 import io.cairn.api.StandingQueue;
 import io.cairn.node.metrics.Limit;
 import io.cairn.node.thread.Round;
+import io.cairn.node.trace.Span;
+import io.cairn.node.trace.Stage;
+import io.cairn.node.trace.Trace;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,6 +41,10 @@ public final class DiskReads implements Executor {
       return Long.MAX_VALUE;
     }
 
+    default Trace trace() {
+      return Trace.NONE;
+    }
+
     /** Refuses the call. Runs instead of {@link #read}, on any thread. */
     default void shed(Limit limit) {}
 
@@ -47,7 +54,16 @@ public final class DiskReads implements Executor {
     }
   }
 
-  private record Waiting(DiskRead read, long sinceNanos, long ticket) {
+  private static final class Waiting extends Span {
+    final DiskRead read;
+    final long ticket;
+
+    Waiting(DiskRead read, long sinceNanos, long ticket) {
+      super(Stage.DISK_READ, sinceNanos);
+      this.read = read;
+      this.ticket = ticket;
+    }
+
     boolean isLate(long nowNanos) {
       return read.deadlineNanos() != Long.MAX_VALUE && read.deadlineNanos() - nowNanos <= 0;
     }
@@ -119,7 +135,7 @@ public final class DiskReads implements Executor {
           deadlineNanos != Long.MAX_VALUE && rule.refuses(1, deadlineNanos - nowNanos, nowNanos);
       if (!isRefused) {
         maybeSweep();
-        waiting.add(new Waiting(read, nowNanos, rule.enter(1)));
+        waiting.add(read.trace().add(new Waiting(read, nowNanos, rule.enter(1))));
         needsReader = atWork < maxReaders;
         atWork += needsReader ? 1 : 0;
       }
@@ -150,13 +166,14 @@ public final class DiskReads implements Executor {
       }
       for (Waiting next = nextOrNull(nowNanos); next != null; next = nextOrNull(nowNanos)) {
         began.lazySet(slot, nowNanos | 1);
-        long patienceNanos = (nowNanos - next.sinceNanos) / HELD_PARTS;
+        long patienceNanos = (nowNanos - next.beganNanos()) / HELD_PARTS;
         if (next.isLate(nowNanos)) {
           next.read.shed(Limit.DEADLINE);
         } else {
           next.read.read();
         }
         nowNanos = nanoTime.getAsLong();
+        next.end(nowNanos);
         if (hold(next.read, nowNanos, patienceNanos)) {
           finishHeld();
           nowNanos = nanoTime.getAsLong();
@@ -196,7 +213,7 @@ public final class DiskReads implements Executor {
     if (next.isLate(nowNanos) || next.read.isAbandoned()) {
       rule.onDropped(1);
     } else {
-      rule.onServed(1, next.ticket, Math.max(0, nowNanos - next.sinceNanos), nowNanos);
+      rule.onServed(1, next.ticket, Math.max(0, nowNanos - next.beganNanos()), nowNanos);
     }
     return next;
   }

@@ -13,6 +13,7 @@ import io.cairn.node.shard.ReplyLane;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.ShardTable;
 import io.cairn.node.shard.Shards;
+import io.cairn.node.trace.Trace;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.KeySelection.Range;
@@ -154,7 +155,8 @@ public final class MultiGetCall {
     }
     if (!keys.isEmpty()) {
       locked.incrementAndGet();
-      shard.whenApplied(KeySelection.of(keys), new Committed(shard, () -> mayRead(readers)));
+      shard.whenApplied(
+          KeySelection.of(keys), caller.trace().add(new Committed(shard, () -> mayRead(readers))));
     }
   }
 
@@ -185,6 +187,11 @@ public final class MultiGetCall {
     @Override
     public long deadlineNanos() {
       return caller.deadlineNanos();
+    }
+
+    @Override
+    public Trace trace() {
+      return caller.trace();
     }
 
     @Override
@@ -351,7 +358,9 @@ public final class MultiGetCall {
         if (!certain) {
           waitingShards.incrementAndGet();
           part.shard.whenCommitted(
-              part.epoch, part.newestSeen, new Committed(part.shard, this::countDown));
+              part.epoch,
+              part.newestSeen,
+              caller.trace().add(new Committed(part.shard, this::countDown)));
         }
       }
     }

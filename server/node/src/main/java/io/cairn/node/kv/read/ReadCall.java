@@ -11,6 +11,7 @@ import io.cairn.node.request.Surroundings;
 import io.cairn.node.shard.PendingRead;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
+import io.cairn.node.trace.Trace;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection.Range;
 import io.cairn.replication.core.replica.Consistency;
@@ -192,7 +193,7 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
     }
     if (mustWait()) {
       waited = true;
-      shard.whenApplied(Lookup.only(key), new Unlocked());
+      shard.whenApplied(Lookup.only(key), trace().add(new Unlocked()));
       return;
     }
     try {
@@ -266,7 +267,7 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
   @Override
   public void finish() {
     if (isUnconfirmed) {
-      shard.whenCommitted(epoch, ReadBarrier.NOTHING_PENDING, this);
+      shard.whenCommitted(epoch, ReadBarrier.NOTHING_PENDING, trace().add(this));
     } else {
       caller.flush();
     }
@@ -275,6 +276,11 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
   @Override
   public long deadlineNanos() {
     return caller.deadlineNanos();
+  }
+
+  @Override
+  public Trace trace() {
+    return caller.trace();
   }
 
   @Override
@@ -340,7 +346,7 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
     } else if (isOnReader) {
       isUnconfirmed = true;
     } else {
-      shard.whenCommitted(epoch, pendingOffset, this);
+      shard.whenCommitted(epoch, pendingOffset, trace().add(this));
     }
   }
 

@@ -90,7 +90,13 @@ public final class ClearCall {
     part.shard()
         .propose(
             new Proposal(
-                operation, level, Operation.NO_CLIENT, 0, 0, true, new Part(lane, part.shard())),
+                operation,
+                level,
+                Operation.NO_CLIENT,
+                0,
+                0,
+                true,
+                caller.trace().add(new Part(lane, part.shard()))),
             lane);
   }
 

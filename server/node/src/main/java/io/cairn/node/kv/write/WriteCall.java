@@ -107,7 +107,7 @@ public abstract class WriteCall<R> extends PendingWrite {
             id.getSequence(),
             id.getSeenOffset(),
             Integer.compareUnsigned(id.getAttempt(), 1) <= 0,
-            this),
+            caller.trace().add(this)),
         lane());
   }
 

@@ -1,0 +1,156 @@
+package io.cairn.node.access;
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.stream.Collectors.joining;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import io.cairn.api.TxnKeys;
+import io.cairn.node.config.NodeConfig;
+import io.cairn.node.metrics.NodeMetrics;
+import io.cairn.node.trace.Breakdown;
+import io.cairn.node.trace.Breakdown.Cause;
+import io.cairn.node.trace.Breakdown.Part;
+import io.cairn.node.trace.JvmPauses;
+import io.cairn.node.trace.Stage;
+import io.cairn.node.trace.Trace;
+import io.cairn.v1.ClearRequest;
+import io.cairn.v1.KeyRange;
+import io.cairn.v1.MultiGetRequest;
+import io.cairn.v1.TxnRequest;
+import io.grpc.Status;
+import io.micrometer.core.instrument.Counter;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.ToIntFunction;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Explains slow calls, in the log and in the metrics. Never logs a value. Any thread. */
+public final class SlowCalls {
+  private static final Logger LOG = LoggerFactory.getLogger("io.cairn.slow");
+
+  /** The metrics also count calls that are too fast for the log, from this time on. */
+  private static final long COUNTED_NANOS = MILLISECONDS.toNanos(100);
+
+  private final long loggedNanos;
+  private final int shownKeyBytes;
+  private final ToIntFunction<byte[]> shardOf;
+  private final NodeMetrics metrics;
+  private final JvmPauses pauses = new JvmPauses();
+  private final Map<Cause, Counter> seconds = new ConcurrentHashMap<>();
+
+  /** One for each longest stage, so that clients who wait for a lock do not hide a slow disk. */
+  private final Map<Stage, Throttle> throttles = new ConcurrentHashMap<>();
+
+  /**
+   * @param shardOf finds the shard of a key; called only once the node serves calls
+   */
+  public SlowCalls(NodeConfig config, ToIntFunction<byte[]> shardOf, NodeMetrics metrics) {
+    long millis = config.network().slowCallMillis();
+    loggedNanos = millis == 0 ? Long.MAX_VALUE : MILLISECONDS.toNanos(millis);
+    shownKeyBytes = config.network().shownKeyBytes();
+    this.shardOf = shardOf;
+    this.metrics = metrics;
+    // Prometheus would miss the first incident of a series that does not begin at zero.
+    for (Stage stage : Stage.values()) {
+      secondsOf(new Cause(stage, Breakdown.NO_PEER));
+    }
+    if (config.cluster() != null) {
+      for (NodeConfig.Member member : config.cluster().members()) {
+        secondsOf(new Cause(Stage.FOLLOWER, member.nodeId()));
+        secondsOf(new Cause(Stage.FORWARD, member.nodeId()));
+      }
+    }
+  }
+
+  public JvmPauses pauses() {
+    return pauses;
+  }
+
+  /** True if a call that took so long must be passed to {@link #onEnd}. */
+  public boolean isSlow(long nanos) {
+    return nanos >= COUNTED_NANOS || isLogged(nanos);
+  }
+
+  boolean isLogged(long nanos) {
+    return nanos >= loggedNanos;
+  }
+
+  /**
+   * Counts a slow call that ends now, and logs it if it is slow enough.
+   *
+   * @param caller its text is made only if a line is written
+   */
+  public void onEnd(
+      Object caller,
+      Message request,
+      @Nullable Message response,
+      Status.Code code,
+      long arrivedNanos,
+      Trace trace) {
+    long nowNanos = System.nanoTime();
+    List<Part> parts = trace.explain(arrivedNanos, nowNanos, pauses).parts();
+    ByteString key = keyOrNull(request);
+    if (key != null) { // an operator's command may take long, and is not traced
+      parts.forEach(part -> secondsOf(part.cause()).increment(part.nanos() / 1e9));
+    }
+    if (!isLogged(nowNanos - arrivedNanos)) {
+      return;
+    }
+    Stage longest = parts.get(0).cause().stage();
+    String more = throttles.computeIfAbsent(longest, stage -> new Throttle()).passOrNull(nowNanos);
+    if (more != null) {
+      LOG.info(
+          "Slow call: {}{} by {} took {} ms: {}{}{}",
+          request.getClass().getSimpleName().replace("Request", ""),
+          key == null ? "" : " on shard " + shardOf.applyAsInt(key.toByteArray()),
+          caller,
+          NANOSECONDS.toMillis(nowNanos - arrivedNanos),
+          code,
+          key == null ? "" : details(parts, request, response, key),
+          more);
+    }
+  }
+
+  private String details(
+      List<Part> parts, Message request, @Nullable Message response, ByteString key) {
+    long leastNanos = Math.min(MILLISECONDS.toNanos(1), parts.get(0).nanos());
+    return parts.stream()
+            .filter(part -> part.nanos() >= leastNanos)
+            .map(part -> part.cause() + " " + NANOSECONDS.toMillis(part.nanos()) + " ms")
+            .collect(joining(", ", "; ", "; "))
+        + request.getSerializedSize()
+        + " bytes in, "
+        + (response == null ? 0 : response.getSerializedSize())
+        + " out"
+        + (shownKeyBytes == 0 ? "" : "; key " + KeyRights.quoted(key, shownKeyBytes));
+  }
+
+  private Counter secondsOf(Cause cause) {
+    return seconds.computeIfAbsent(
+        cause,
+        unused ->
+            metrics.slowSeconds(
+                cause.stage().label(),
+                cause.peer() == Breakdown.NO_PEER ? "" : Integer.toString(cause.peer())));
+  }
+
+  /** Returns the first key of a read or write, and null for any other request. */
+  private static @Nullable ByteString keyOrNull(Message request) {
+    if (request instanceof TxnRequest txn) {
+      return TxnKeys.deciding(txn);
+    } else if (request instanceof MultiGetRequest many) {
+      return many.getKeysCount() == 0 ? ByteString.EMPTY : many.getKeys(0);
+    } else if (request instanceof ClearRequest clear) {
+      KeyRange range = clear.getRange();
+      return range.getPrefix().isEmpty() ? range.getStart() : range.getPrefix();
+    }
+    FieldDescriptor field = request.getDescriptorForType().findFieldByName("key");
+    return field == null ? null : (ByteString) request.getField(field);
+  }
+}
