@@ -1,7 +1,6 @@
-# The image of Cairn. Its context is the application folder:
+# The image of Cairn. Build it in the unpacked archive, or in server/cli/target/cairn after a build from source:
 #
-#   ./mvnw -q -DskipTests package
-#   docker build -f server/deploy/Dockerfile -t cairn server/cli/target/cairn
+#   docker build -f deploy/Dockerfile -t cairn .
 ARG BASE=debian:12-slim
 
 FROM ${BASE} AS application
