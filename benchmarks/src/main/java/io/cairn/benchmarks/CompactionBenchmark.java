@@ -52,7 +52,7 @@ public class CompactionBenchmark {
     resources = StoreResources.open(OPTIONS);
     store = RocksDbStore.open(directory.resolve("store"), OPTIONS, resources);
     write(KEYS, index -> index);
-    store.tidy(Long.MAX_VALUE);
+    store.adapt(Long.MAX_VALUE);
   }
 
   @TearDown

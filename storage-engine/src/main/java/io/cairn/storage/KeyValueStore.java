@@ -209,14 +209,21 @@ public interface KeyValueStore extends AutoCloseable {
 
   /**
    * Takes a step in removing the garbage that {@link #deletedBytes} does not know: the deadlines of
-   * renewed keys, and values that were replaced by smaller ones. Also adapts the store's
-   * compactions to its size, and to its load since the last step. One thread at a time.
+   * renewed keys, and values that were replaced by smaller ones. One thread at a time.
    *
    * @param roomBytes as for {@link #reclaim}
    */
   default Tidiness tidy(long roomBytes) {
     return Tidiness.DONE;
   }
+
+  /**
+   * Adapts the store's compactions to its size, and to its load since the last call. The calls must
+   * be several seconds apart, because a store that was not written between two counts as idle.
+   *
+   * @param roomBytes as for {@link #reclaim}
+   */
+  default void adapt(long roomBytes) {}
 
   /** Waits for running calls, flushes and closes. Closing twice is allowed. */
   @Override

@@ -402,10 +402,21 @@ public final class RocksDbStore implements KeyValueStore {
   public Tidiness tidy(long roomBytes) {
     handles.enter();
     try {
-      handles.shape.adapt(handles, roomBytes);
       return tidying.step(appliedOffset, roomBytes);
     } catch (RocksDBException e) {
       throw handles.errors.of("removing garbage", e);
+    } finally {
+      handles.exit();
+    }
+  }
+
+  @Override
+  public void adapt(long roomBytes) {
+    handles.enter();
+    try {
+      handles.shape.adapt(handles, roomBytes);
+    } catch (RocksDBException e) {
+      throw handles.errors.of("adapting the compactions", e);
     } finally {
       handles.exit();
     }

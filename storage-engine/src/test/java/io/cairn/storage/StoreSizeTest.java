@@ -165,7 +165,7 @@ class StoreSizeTest {
     store.flush();
     assertThat(store.handles().db.getPropertiesOfAllTables().values())
         .allMatch(table -> table.getIndexPartitions() == 0);
-    tidy();
+    store.adapt(Long.MAX_VALUE);
     put(0, 1_000, 100);
     store.flush();
     assertThat(store.handles().db.getPropertiesOfAllTables().values())

@@ -59,8 +59,18 @@ class TreeShapeTest {
     mostFilesInLevel0(6);
     read("scan", 2);
     read("get", 100);
-    store.tidy(ROOM);
+    store.adapt(ROOM);
     assertThat(mostFilesInLevel0(1)).isEqualTo(7);
+  }
+
+  /** The steps of a search follow each other at once, so no write comes between them. */
+  @Test
+  void nothingChangesInASearchForGarbage() throws RocksDBException {
+    load(LARGE_KEYS, ROOM);
+    mostFilesInLevel0(6);
+    store.tidy(ROOM);
+    store.tidy(ROOM);
+    assertThat(settledFilesInLevel0()).isEqualTo(6);
   }
 
   @ParameterizedTest
@@ -70,9 +80,9 @@ class TreeShapeTest {
     load(LARGE_KEYS, ROOM);
     mostFilesInLevel0(6);
     read(kind, kind.equals("get") ? 1_000 : 20);
-    store.tidy(ROOM);
+    store.adapt(ROOM);
     if (kind.equals("nothing")) {
-      store.tidy(ROOM);
+      store.adapt(ROOM);
     }
     assertThat(settledFilesInLevel0()).isZero();
   }
@@ -90,7 +100,7 @@ class TreeShapeTest {
     keys = count;
     write(count, false);
     store.handles().db.compactRange(store.handles().data);
-    store.tidy(roomBytes);
+    store.adapt(roomBytes);
   }
 
   /** Overwrites random keys, and returns the most files that level 0 kept meanwhile. */

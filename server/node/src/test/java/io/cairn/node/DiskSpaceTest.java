@@ -8,10 +8,12 @@ import io.cairn.replication.core.log.LogSpace;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.ShardStatus;
 import io.cairn.v1.SplitShard;
+import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A full disk passes, and the status shows the present state of the disk. */
@@ -34,6 +36,14 @@ class DiskSpaceTest extends OwnNodeTest {
 
     await().until(() -> client.status().getShards(0).getStoreBytes() < full / 4);
     assertThat(store.keys()).containsExactly("key/0");
+  }
+
+  @Test
+  @Tag("slow")
+  @Tag("soak")
+  void theStoresLearnHowMuchRoomTheirCompactionsHave() {
+    startFailing(Map.of());
+    await().atMost(Duration.ofMinutes(1)).until(engines::hasAdapted);
   }
 
   @Test

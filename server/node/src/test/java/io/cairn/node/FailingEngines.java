@@ -45,6 +45,7 @@ final class FailingEngines implements Engines {
   private volatile boolean isShort;
   private final AtomicInteger snapshotsToFail = new AtomicInteger();
   private volatile boolean noInodes;
+  private volatile boolean hasAdapted;
   private final Set<String> estimators = ConcurrentHashMap.newKeySet();
   private final Set<Object> openCursors = ConcurrentHashMap.newKeySet();
   private final AtomicInteger openStores = new AtomicInteger();
@@ -99,6 +100,10 @@ final class FailingEngines implements Engines {
   /** Blocks the next copy of a store until the latch is open. */
   void holdNextCopy(CountDownLatch until) {
     nextCopyWaits.set(until);
+  }
+
+  boolean hasAdapted() {
+    return hasAdapted;
   }
 
   boolean hasBegunHeldCopy() {
@@ -302,6 +307,7 @@ final class FailingEngines implements Engines {
       }
       case "get", "multiGet" -> readWaits.await();
       case "estimateKeys" -> estimators.add(Thread.currentThread().getName());
+      case "adapt" -> hasAdapted = true;
       case "deadlines" -> onDeadlines.run();
       case "checkpoint" -> {
         CountDownLatch until = nextCopyWaits.getAndSet(null);

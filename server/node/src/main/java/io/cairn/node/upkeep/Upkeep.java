@@ -9,6 +9,8 @@ import io.cairn.node.thread.NodeThread;
 import io.cairn.node.thread.Ticker;
 import io.cairn.replication.core.cluster.Usage;
 import io.cairn.storage.KeyValueStore;
+import io.cairn.storage.StoreClosedException;
+import io.cairn.storage.StoreException;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -17,6 +19,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The chores that a node does regularly for its shards and its disk, and their latest findings. Any
@@ -46,6 +50,7 @@ public final class Upkeep {
    */
   private record Chore(On thread, long pauseMillis, int pausesAtRest, Runnable task) {}
 
+  private static final Logger LOG = LoggerFactory.getLogger(Upkeep.class);
   private static final int TICKS_AT_REST = 4;
   private static final long LATE_EXPIRY_MILLIS = 30_000;
 
@@ -94,6 +99,7 @@ public final class Upkeep {
         new Chore(On.UPKEEP, 5_000, 1, disk::checkInodes),
         new Chore(On.UPKEEP, 5_000, 1, directory.setAside()::look),
         new Chore(On.UPKEEP, 5_000, 1, () -> files.check(stores())),
+        new Chore(On.UPKEEP, 15_000, 1, this::adaptStores),
         new Chore(On.RECLAIM, 1_000, 5, this::reclaim),
         new Chore(On.PROBE, DiskWatch.PROBE_MILLIS, 1, probe::run),
         new Chore(On.SCRUB, scrubMillis, 5, scrub::scrubDue));
@@ -102,6 +108,17 @@ public final class Upkeep {
   private void measure() {
     meter.measure(shards.held(), shards.table().metadata());
     stayAwakeIf(!usage().copied().isEmpty());
+  }
+
+  /** Not in a store's turn with the {@link Reclaimer}, which can be hours away. */
+  private void adaptStores() {
+    for (KeyValueStore store : stores()) {
+      try {
+        store.adapt(freeBytes() / 2);
+      } catch (StoreClosedException | StoreException failed) {
+        LOG.debug("A store keeps its options for now: {}", failed.getMessage());
+      }
+    }
   }
 
   private void reclaim() {
