@@ -86,9 +86,11 @@ final class DeletedData implements AutoCloseable {
       entries += file.numEntries();
     }
     long ofKeys = deletions * Math.max(1, bytes / Math.max(1, entries - deletions));
-    synchronized (this) {
-      return ofKeys + (ranges == null ? 0 : Math.max(1, ranges.bytes));
-    }
+    return ofKeys + inRanges();
+  }
+
+  synchronized long inRanges() {
+    return ranges == null ? 0 : Math.max(1, ranges.bytes);
   }
 
   /** Returns the number of "entries" or "deletes" in the write buffers. */

@@ -189,6 +189,11 @@ public interface KeyValueStore extends AutoCloseable {
     return 0;
   }
 
+  /** Returns the part of {@link #deletedBytes} that was deleted by ranges, as after a split. */
+  default long clearedBytes() {
+    return 0;
+  }
+
   /**
    * Frees disk space that deleted keys take, and waits until that is done. Some may be left for the
    * next call. Reads and writes continue, and {@link #close} cuts the work short.

@@ -387,6 +387,11 @@ public final class RocksDbStore implements KeyValueStore {
   }
 
   @Override
+  public long clearedBytes() {
+    return handles.deleted.inRanges();
+  }
+
+  @Override
   public void reclaim(long roomBytes) {
     handles.enter();
     try {

@@ -87,8 +87,10 @@ class StoreSizeTest {
     deleteRange(0, 500);
     put(7, 8, 4_000);
     assertThat(store.deletedBytes()).isCloseTo(full / 2, withinPercentage(20));
+    assertThat(store.clearedBytes()).isEqualTo(store.deletedBytes());
     store.reclaim(1 << 20);
     assertThat(store.statistics().diskBytes()).isCloseTo(full / 2, withinPercentage(20));
+    assertThat(store.clearedBytes()).isZero();
 
     delete(500, 1_000, 2);
     store.close();

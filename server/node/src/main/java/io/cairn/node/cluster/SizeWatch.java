@@ -10,6 +10,7 @@ import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.metadata.SplitChange;
 import io.cairn.replication.core.placement.SizeSplits;
 import io.cairn.replication.core.record.Key;
+import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.StoreClosedException;
 import io.cairn.storage.StoreException;
 import java.util.concurrent.TimeUnit;
@@ -53,10 +54,22 @@ final class SizeWatch {
     ClusterMetadata metadata = shards.table().metadata();
     ShardMetadata large =
         new SizeSplits(metadata, nodeId, usage.disk())
-            .nextOrNull(agreed -> usage.shard(agreed.shard()).bytes());
+            .nextOrNull(agreed -> usage.shard(agreed.shard()).bytes(), owedBytes(usage));
     if (large != null) {
       divide(metadata, large, usage.shard(large.shard()).bytes());
     }
+  }
+
+  /** A store that still has the files of a split's other part may have to rewrite its own keys. */
+  private long owedBytes(Usage usage) {
+    long bytes = 0;
+    for (Shard shard : shards.held()) {
+      KeyValueStore store = shard.storeOrNull();
+      if (store != null) {
+        bytes += Math.min(usage.shard(shard.number()).bytes(), store.clearedBytes());
+      }
+    }
+    return bytes;
   }
 
   private void divide(ClusterMetadata metadata, ShardMetadata agreed, long bytes) {

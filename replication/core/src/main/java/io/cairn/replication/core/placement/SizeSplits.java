@@ -47,8 +47,11 @@ public final class SizeSplits {
    * Returns the largest shard that is due, or null. Shards are split one at a time.
    *
    * @param bytes the size of a shard in this node's store
+   * @param owedBytes the space that the parts of earlier splits have yet to take for their own
+   *     files. It delays the series of splits for a new node. A shard that {@link #mayGrow} does
+   *     not wait, because it could grow too large for a split meanwhile.
    */
-  public @Nullable ShardMetadata nextOrNull(ToLongFunction<ShardMetadata> bytes) {
+  public @Nullable ShardMetadata nextOrNull(ToLongFunction<ShardMetadata> bytes, long owedBytes) {
     List<ShardMetadata> watched =
         metadata.shards().values().stream().filter(this::isWatched).toList();
     if (watched.stream().anyMatch(shard -> shard.keys().splitAt() != null)) {
@@ -56,7 +59,7 @@ public final class SizeSplits {
     }
     return watched.stream()
         .filter(shard -> shard.pending() == null && bytes.applyAsLong(shard) > limitBytes(shard))
-        .filter(shard -> hasRoom(bytes.applyAsLong(shard)))
+        .filter(shard -> hasRoom(bytes.applyAsLong(shard), mayGrow(shard) ? 0 : owedBytes))
         .max(Comparator.comparingLong(bytes))
         .orElse(null);
   }
@@ -102,9 +105,10 @@ public final class SizeSplits {
    * size, and the room for their running compactions. It must not fill the last twentieth of the
    * disk, unless the shard is tiny.
    */
-  private boolean hasRoom(long bytes) {
+  private boolean hasRoom(long bytes, long owedBytes) {
     long rewrittenBytes = bytes / 2 + Math.min(bytes, 2 * COMPACTION_BYTES);
     return disk.totalBytes() == 0
-        || disk.freeBytes() > Math.min(2 * bytes, rewrittenBytes + disk.totalBytes() / 20);
+        || disk.freeBytes() - owedBytes
+            > Math.min(2 * bytes, rewrittenBytes + disk.totalBytes() / 20);
   }
 }

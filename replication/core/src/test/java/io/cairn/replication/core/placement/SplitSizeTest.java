@@ -19,6 +19,7 @@ class SplitSizeTest {
   private static final long GIB = 1L << 30;
 
   private MetadataFixture cluster = MetadataFixture.ofNodesWithShard(3);
+  private long owed;
 
   @Test
   void aShardOnAllNodesGrowsTo32GibOrHalfOfTheFreeSpace() {
@@ -101,9 +102,21 @@ class SplitSizeTest {
     assertThat(splits(1, 9, 4000, 17)).isFalse();
   }
 
+  @Test
+  void aSeriesOfSplitsDoesNotCountTheSameFreeSpaceTwice() {
+    owed = 3;
+    assertThat(splits(1, 4, 20, 7)).as("while it may grow").isTrue();
+    cluster = MetadataFixture.ofNodesWithShard(4);
+    assertThat(splits(1, 4, 20, 7)).isFalse();
+    assertThat(splits(1, 4, 20, 10)).isTrue();
+    owed = 0;
+    assertThat(splits(1, 4, 20, 7)).isTrue();
+  }
+
   private boolean splits(int nodeId, double size, double total, double free) {
     Placement.Disk disk = new Placement.Disk((long) (total * GIB), (long) (free * GIB));
-    return new SizeSplits(cluster.metadata, nodeId, disk).nextOrNull(shard -> (long) (size * GIB))
+    return new SizeSplits(cluster.metadata, nodeId, disk)
+            .nextOrNull(shard -> (long) (size * GIB), owed * GIB)
         != null;
   }
 

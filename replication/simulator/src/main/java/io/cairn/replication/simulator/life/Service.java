@@ -150,7 +150,8 @@ final class Service extends Environment {
   /** Returns the split of a shard that has outgrown its limit, or null. */
   SplitChange.@Nullable PlanSplit splitOrNull() {
     for (int nodeId : metadata.nodes().keySet()) {
-      ShardMetadata large = new SizeSplits(metadata, nodeId, disk(nodeId)).nextOrNull(this::bytes);
+      ShardMetadata large =
+          new SizeSplits(metadata, nodeId, disk(nodeId)).nextOrNull(this::bytes, 0);
       if (large != null) {
         return new SplitChange.PlanSplit(large.shard(), share(large).middle);
       }
