@@ -24,6 +24,10 @@ public final class Forwarding {
   public static final Metadata.Key<String> LAST_HOP =
       Metadata.Key.of("cairn-last-hop", Metadata.ASCII_STRING_MARSHALLER);
 
+  /** Marks every call that a node passes on, so that only the first node counts it in a sample. */
+  public static final Metadata.Key<String> RELAYED =
+      Metadata.Key.of("cairn-relayed", Metadata.ASCII_STRING_MARSHALLER);
+
   private Forwarding() {}
 
   /** Returns new headers for a call with {@link #LAST_HOP}. */

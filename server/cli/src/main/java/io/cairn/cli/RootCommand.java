@@ -29,6 +29,7 @@ import io.cairn.cli.node.TokenCommand;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.HelpedCommand;
 import io.cairn.cli.shell.Shell;
+import io.cairn.cli.top.TopCommand;
 import io.cairn.cli.ui.UiCommand;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -83,6 +84,7 @@ final class RootCommand extends HelpedCommand {
     COMMANDS.put("restore", RestoreCommand.class);
     COMMANDS.put("status", StatusCommand.class);
     COMMANDS.put("cluster", ClusterCommand.class);
+    COMMANDS.put("top", TopCommand.class);
     COMMANDS.put("ui", UiCommand.class);
     COMMANDS.put("config", ConfigCommand.class);
     COMMANDS.put("token", TokenCommand.class);

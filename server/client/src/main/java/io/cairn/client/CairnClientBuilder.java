@@ -31,7 +31,7 @@ public final class CairnClientBuilder {
   private ClientOptions options = ClientOptions.DEFAULTS;
   private boolean onlyEndpoints;
   private boolean ownThread;
-  private int windowBytes;
+  private boolean isOfRelay;
   private @Nullable CallListener listener;
 
   CairnClientBuilder() {}
@@ -313,9 +313,9 @@ public final class CairnClientBuilder {
     return state;
   }
 
-  /** See {@link Network#setWindowBytes}. */
-  CairnClientBuilder windowBytes(int bytes) {
-    windowBytes = bytes;
+  /** See {@link Network#setOfRelay}. */
+  CairnClientBuilder ofRelay() {
+    isOfRelay = true;
     return this;
   }
 
@@ -331,7 +331,7 @@ public final class CairnClientBuilder {
     List<Endpoints.Endpoint> parsed = here == null ? Endpoints.parse(endpoints) : List.of();
     ChannelCredentials shown = token == null ? credentials : token.apply(credentials);
     Network network = ownThread ? Network.withOwnThread() : Network.shared();
-    network.setWindowBytes(windowBytes);
+    network.setOfRelay(isOfRelay);
     try {
       List<Node> seeds =
           here == null

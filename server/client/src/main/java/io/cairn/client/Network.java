@@ -1,13 +1,16 @@
 package io.cairn.client;
 
+import io.cairn.api.Forwarding;
 import io.cairn.api.GrpcProviders;
 import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.nio.NioEventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
 import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
+import io.grpc.stub.MetadataUtils;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -25,7 +28,7 @@ final class Network implements AutoCloseable {
 
   private final @Nullable EventLoopGroup ownThread;
   private @Nullable SharedLoop shared; // guarded by this
-  private int windowBytes; // guarded by this
+  private boolean isOfRelay; // guarded by this
   private boolean isClosed; // guarded by this
 
   private Network(@Nullable EventLoopGroup ownThread) {
@@ -43,9 +46,9 @@ final class Network implements AutoCloseable {
     return new Network(new NioEventLoopGroup(1, new DefaultThreadFactory("cairn-client", true)));
   }
 
-  /** Fixes the flow-control window of later channels. With 0, gRPC adapts it to the link. */
-  synchronized void setWindowBytes(int bytes) {
-    windowBytes = bytes;
+  /** Makes later channels those of a {@link Relay}, with a fixed window and marked calls. */
+  synchronized void setOfRelay(boolean ofRelay) {
+    isOfRelay = ofRelay;
   }
 
   synchronized ManagedChannel open(Endpoints.Endpoint endpoint, ChannelCredentials credentials) {
@@ -61,8 +64,12 @@ final class Network implements AutoCloseable {
         // Detects within 15 s that a node has vanished while a call waits for it.
         .keepAliveTime(10, TimeUnit.SECONDS)
         .keepAliveTimeout(5, TimeUnit.SECONDS);
-    if (windowBytes > 0) {
-      builder.flowControlWindow(windowBytes);
+    if (isOfRelay) {
+      Metadata mark = new Metadata();
+      mark.put(Forwarding.RELAYED, Forwarding.ON);
+      builder
+          .flowControlWindow(Relay.WINDOW_BYTES)
+          .intercept(MetadataUtils.newAttachHeadersInterceptor(mark));
     }
     if (ownThread != null) {
       builder.eventLoopGroup(ownThread).channelType(NioSocketChannel.class);

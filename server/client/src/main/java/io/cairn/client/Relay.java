@@ -95,7 +95,7 @@ public final class Relay implements AutoCloseable {
             .embedded(node)
             .listener(CallListener.NONE)
             .maxOutstanding(Integer.MAX_VALUE)
-            .windowBytes(WINDOW_BYTES)
+            .ofRelay()
             .buildState();
   }
 

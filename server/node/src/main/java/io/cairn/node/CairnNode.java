@@ -1,6 +1,7 @@
 package io.cairn.node;
 
 import io.cairn.api.FailureStatus;
+import io.cairn.node.access.Sampler;
 import io.cairn.node.admin.ClusterService;
 import io.cairn.node.admin.NodeProblems;
 import io.cairn.node.admin.NodeView;
@@ -267,6 +268,10 @@ public final class CairnNode implements NodeView, AutoCloseable {
   /** Returns the credentials with which this node calls others. They follow each renewal. */
   ChannelCredentials credentials() {
     return TlsFiles.ofCalls(tlsOrNull());
+  }
+
+  Sampler sampler() {
+    return Objects.requireNonNull(security, "not started").access().sampler();
   }
 
   @Nullable TlsFiles tlsOrNull() {

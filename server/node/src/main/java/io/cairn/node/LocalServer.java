@@ -23,15 +23,22 @@ final class LocalServer {
   private final String name = "cairn-" + UUID.randomUUID();
   private final List<BindableService> services;
   private final ClientInterceptor shortcut;
+  private final ClientInterceptor sampling;
   private final int maxMessageBytes;
   private @Nullable Server server; // guarded by this
 
   /**
    * @param shortcut intercepts the calls that can bypass gRPC
+   * @param sampling counts the program's calls for {@code cairn top}
    */
-  LocalServer(List<BindableService> services, ClientInterceptor shortcut, int maxMessageBytes) {
+  LocalServer(
+      List<BindableService> services,
+      ClientInterceptor shortcut,
+      ClientInterceptor sampling,
+      int maxMessageBytes) {
     this.services = services;
     this.shortcut = shortcut;
+    this.sampling = sampling;
     this.maxMessageBytes = maxMessageBytes;
   }
 
@@ -39,7 +46,16 @@ final class LocalServer {
    * Opens a channel to this server. Its callbacks run on the thread that sends the answer, so they
    * must not block.
    */
-  synchronized ManagedChannel newChannel() {
+  ManagedChannel newChannel() {
+    return channelBuilder().intercept(sampling).build();
+  }
+
+  /** Like {@link #newChannel}, for forwarded calls, which have been counted at the client port. */
+  ManagedChannel newRelayChannel() {
+    return channelBuilder().build();
+  }
+
+  private synchronized InProcessChannelBuilder channelBuilder() {
     if (server == null) {
       GrpcProviders.complete();
       server = start();
@@ -47,8 +63,7 @@ final class LocalServer {
     return InProcessChannelBuilder.forName(name)
         .directExecutor()
         .maxInboundMessageSize(Integer.MAX_VALUE)
-        .intercept(shortcut)
-        .build();
+        .intercept(shortcut);
   }
 
   private Server start() {

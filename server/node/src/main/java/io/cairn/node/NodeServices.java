@@ -1,5 +1,6 @@
 package io.cairn.node;
 
+import io.cairn.node.access.OwnCalls;
 import io.cairn.node.access.SlowCalls;
 import io.cairn.node.admin.ClusterService;
 import io.cairn.node.admin.NodeView;
@@ -106,14 +107,16 @@ final class NodeServices {
     ChangeFeedService feed =
         new ChangeFeedService(around, directory.identity(), config, metrics, failStop);
     parts.add(Expiry.start(shards, metrics)::close);
-    ClusterService service = new ClusterService(node, shards, upkeep, transport.lanes(), metrics);
+    ClusterService service =
+        new ClusterService(
+            node, shards, upkeep, transport.lanes(), metrics, security.access().sampler());
     parts.add(service::close);
     upkeep.startScrub();
     parts.add(upkeep::stopScrub);
     Forwarder.Self self =
         new Forwarder.Self(
             directory.identity().nodeId(),
-            this::newChannel,
+            () -> localServer().newRelayChannel(),
             TlsFiles.ofCalls(security.tlsOrNull()));
     Forwarder forwarder = new Forwarder(around, self, metrics, failStop);
     shards.onTick(
@@ -138,6 +141,7 @@ final class NodeServices {
         new LocalServer(
             services(kv, moments, feed, service),
             kv.localCalls(),
+            new OwnCalls(security.access(), self.nodeId()),
             config.limits().maxMessageBytes());
     parts.add(this::stopCalls);
     parts.add(forwarder::close);
@@ -179,7 +183,11 @@ final class NodeServices {
   }
 
   ManagedChannel newChannel() {
-    return Objects.requireNonNull(localServer, "not started").newChannel();
+    return localServer().newChannel();
+  }
+
+  private LocalServer localServer() {
+    return Objects.requireNonNull(localServer, "not started");
   }
 
   void awaitAnswers(long timeoutMillis) {

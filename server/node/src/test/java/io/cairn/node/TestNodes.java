@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import io.cairn.api.FailureStatus;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnClientBuilder;
+import io.cairn.node.access.Sampler;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.config.NodeConfigLoader;
 import io.cairn.node.data.DataDirectory;
@@ -36,6 +37,15 @@ public final class TestNodes {
 
   public static TlsFiles tls(CairnNode node) {
     return Objects.requireNonNull(node.tlsOrNull());
+  }
+
+  public static Sampler sampler(CairnNode node) {
+    return node.sampler();
+  }
+
+  /** Opens the channel that a program has to the node that it embeds. */
+  public static ManagedChannel ownChannel(CairnNode node) {
+    return node.newChannel();
   }
 
   /** Settings that keep files small; {@code others} override them. */

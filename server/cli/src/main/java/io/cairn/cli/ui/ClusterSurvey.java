@@ -47,7 +47,7 @@ final class ClusterSurvey implements AutoCloseable {
    * Returns the newest description of some nodes that answered last time. So the page outlives the
    * nodes that its user has named, and one node that is cut off does not mislead it.
    */
-  private DescribeResponse describe() {
+  synchronized DescribeResponse describe() {
     List<CompletableFuture<DescribeResponse>> answers =
         nodes.values().stream().limit(DESCRIBERS).map(node -> node.async().describe()).toList();
     return answers.stream()

@@ -4,9 +4,12 @@ import com.google.common.net.InetAddresses;
 import io.cairn.api.Failure;
 import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.Json;
+import io.cairn.cli.top.ClusterSample;
+import io.cairn.cli.top.TopReport;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnException;
 import io.cairn.node.metrics.HttpPort;
+import io.grpc.ManagedChannel;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
@@ -14,6 +17,7 @@ import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.Map;
@@ -32,6 +36,8 @@ import org.jspecify.annotations.Nullable;
 public final class PageServer implements AutoCloseable {
   private static final String HOST = "127.0.0.1";
   private static final int SECRET_BYTES = 16;
+  private static final Duration SAMPLE_TIME = Duration.ofSeconds(3);
+  private static final Duration SAMPLE_PATIENCE = Duration.ofSeconds(5);
 
   /** Any port, because a tunnel may have another one. */
   private static final Pattern LOOPBACK =
@@ -62,11 +68,15 @@ public final class PageServer implements AutoCloseable {
   private final HttpPort server;
   private final ClusterSurvey cluster;
   private final KeyBrowser keys;
+  private final Function<String, ManagedChannel> channels;
   private final String root;
 
-  private PageServer(int port, ClusterSurvey cluster, KeyBrowser keys) throws IOException {
+  private PageServer(
+      int port, ClusterSurvey cluster, KeyBrowser keys, Function<String, ManagedChannel> channels)
+      throws IOException {
     this.cluster = cluster;
     this.keys = keys;
+    this.channels = channels;
     byte[] secret = new byte[SECRET_BYTES];
     new SecureRandom().nextBytes(secret);
     root = "/" + HexFormat.of().formatHex(secret) + "/";
@@ -79,12 +89,16 @@ public final class PageServer implements AutoCloseable {
    *
    * @param port 0 for any free one
    * @param connect returns a client that asks only the node with this address, and only once
+   * @param channels opens a channel to the node with this address
    */
   public static PageServer start(
-      int port, CairnClient client, Function<String, CairnClient> connect) {
+      int port,
+      CairnClient client,
+      Function<String, CairnClient> connect,
+      Function<String, ManagedChannel> channels) {
     ClusterSurvey cluster = new ClusterSurvey(client, connect);
     try {
-      PageServer page = new PageServer(port, cluster, new KeyBrowser(client));
+      PageServer page = new PageServer(port, cluster, new KeyBrowser(client), channels);
       page.server.start();
       return page;
     } catch (IOException e) {
@@ -124,6 +138,7 @@ public final class PageServer implements AutoCloseable {
         case "cluster" -> Answer.json(cluster.report());
         case "keys" -> Answer.json(keys.list(query));
         case "value" -> Answer.json(keys.value(query));
+        case "top" -> Answer.json(top());
         default -> file(name.isEmpty() ? "index.html" : name);
       };
     } catch (CairnException failed) {
@@ -134,9 +149,17 @@ public final class PageServer implements AutoCloseable {
           Json.object(
               json ->
                   json.name("error").value(failed.getMessage()).name("isDenied").value(isDenied)));
+    } catch (CliException failed) {
+      return Answer.error(502, failed.sentence());
     } catch (IllegalArgumentException malformed) {
       return Answer.error(400, malformed.getMessage());
     }
+  }
+
+  private String top() {
+    return new TopReport(
+            ClusterSample.take(cluster.describe(), SAMPLE_TIME, SAMPLE_PATIENCE, channels))
+        .json();
   }
 
   private boolean hasSecret(String path) {

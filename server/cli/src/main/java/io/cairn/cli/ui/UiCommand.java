@@ -12,7 +12,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "ui",
     description = {
-      "Serve a web UI with a cluster's problems, nodes, shards, load and keys.",
+      "Serve a web UI with a cluster's problems, nodes, shards, load, keys and callers.",
       "Prints a URL, and serves it on this machine only, until Ctrl-C. The UI is"
           + " read-only. Anyone who can open the URL can read everything that you can."
     },
@@ -40,7 +40,7 @@ public final class UiCommand extends ClientCommand {
   @Override
   protected int run(CairnClient client) throws InterruptedException {
     client.describe(); // a wrong address or certificate is reported in the terminal
-    try (PageServer server = PageServer.start(port, client, this::connectOnce)) {
+    try (PageServer server = PageServer.start(port, client, this::connectOnce, this::channelTo)) {
       shell().out().println(server.address());
       shell().out().flush();
       shell().err().println("Open this address in a browser. Ctrl-C ends the page.");

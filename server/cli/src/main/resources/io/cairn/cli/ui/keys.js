@@ -63,7 +63,7 @@ function row(entry) {
 }
 
 /** Colours the escapes. In a block, an escaped line feed also ends the line. */
-function text(tag, escaped, isCut) {
+export function text(tag, escaped, isCut) {
   const element = el(tag);
   escaped.split(/((?:\\x..|\\[^n])+|\\n)/).forEach((part, i) => {
     element.append(i % 2 === 0 ? part : el('span.escape', part, tag === 'pre' && part === '\\n' && el('br')));

@@ -5,6 +5,7 @@ import {changes, measure} from './history.js';
 import {showKeys} from './keys.js';
 import {showLinks} from './links.js';
 import {showShards} from './shards.js';
+import './top.js';
 import {about, bytes, clock, count, duration, short, sum} from './units.js';
 
 const PAUSE_MILLIS = 1000;

@@ -11,6 +11,7 @@ import io.cairn.test.TestNode;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
@@ -70,6 +71,7 @@ class PageIT {
         keysStayText(page);
         writesAreDrawn(page, cluster);
         theNextLeaderIsNamed(page, cluster);
+        theBusiestKeyIsShownWithoutTheDeadNode(page, cluster);
         aSplitIsDrawn(page, cluster);
         page.resize(380);
         await(() -> assertThat(page.width("#keys td:nth-child(2)")).isBetween(150, 380));
@@ -137,6 +139,22 @@ class PageIT {
           assertThat(page.texts(".remedy")).anyMatch(text -> text.contains("Start the node."));
           assertThat(shell(cluster).run("cluster", "status").out())
               .startsWith(String.join(" ", page.texts("#verdict > *")) + "\n");
+        });
+  }
+
+  private static void theBusiestKeyIsShownWithoutTheDeadNode(Browser page, CairnCluster cluster) {
+    await(
+        () -> {
+          cluster.store().put(KEY, VALUE);
+          List<String> shown = page.texts("#busiest code");
+          if (shown.isEmpty()) {
+            page.click("#sample"); // does nothing while it samples
+          }
+          assertThat(shown).contains(KEY);
+          assertThat(page.texts("#top-note"))
+              .singleElement()
+              .asString()
+              .contains("was not sampled");
         });
   }
 

@@ -39,7 +39,12 @@ class PageServerTest {
   void start(@TempDir Path folder) {
     node = TestNode.start(folder, Map.of("split-keys", "paged/25"));
     client = CairnClient.connect(TestNodes.address(node));
-    server = PageServer.start(0, client, address -> CairnClient.connect(TestNodes.address(node)));
+    server =
+        PageServer.start(
+            0,
+            client,
+            address -> CairnClient.connect(TestNodes.address(node)),
+            address -> TestNodes.channel(node));
     page = URI.create(server.address());
   }
 

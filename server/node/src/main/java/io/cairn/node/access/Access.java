@@ -1,6 +1,7 @@
 package io.cairn.node.access;
 
 import io.cairn.api.FailureStatus;
+import io.cairn.api.Forwarding;
 import io.cairn.api.Tokens;
 import io.cairn.node.config.ConfigException;
 import io.cairn.node.config.NodeConfig;
@@ -43,6 +44,7 @@ public final class Access {
   private final @Nullable TlsFiles tls;
   private final CallLog log;
   private final SlowCalls slowCalls;
+  private final Sampler sampler = new Sampler();
   private final boolean hasSecurePeers;
   private final Map<Integer, Origin> peers = new ConcurrentHashMap<>();
   private final Set<GuardedStream<?, ?>> streams = ConcurrentHashMap.newKeySet();
@@ -118,7 +120,8 @@ public final class Access {
       Metadata headers,
       Rules.Rule<Q> usual,
       ServerCallHandler<Q, R> service) {
-    Origin origin = originOf(call, headers);
+    Origin caller = originOf(call, headers);
+    Origin origin = headers.containsKey(Forwarding.RELAYED) ? caller.asRelayed() : caller;
     Rules.Rule<Q> rule =
         origin.isForwarded() ? Rules.ofForwarded(call.getMethodDescriptor()) : usual;
     FailureStatus refusal = origin.refusalOrNull(GuardedCall.name(call), rule, null);
@@ -193,6 +196,10 @@ public final class Access {
 
   public SlowCalls slowCalls() {
     return slowCalls;
+  }
+
+  public Sampler sampler() {
+    return sampler;
   }
 
   CallLog log() {

@@ -7,7 +7,7 @@ enum Duty {
   MONITOR("the role monitor, operator, backup or admin"),
   OPERATE("the role operator or admin"),
   BACK_UP("the role backup or admin"),
-  /** Make calls that have no rule. */
+  /** Sample the calls of all users, and make calls that have no rule. */
   ADMINISTER("the role admin");
 
   /** Those who have it, for a refusal. */

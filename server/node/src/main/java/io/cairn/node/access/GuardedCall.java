@@ -100,6 +100,7 @@ final class GuardedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
 
   @Override
   public void close(Status status, Metadata trailers) {
+    origin.count(request, response);
     isClosed = true;
     if (request != null) {
       log.ended(origin, request, response, status.getCode());

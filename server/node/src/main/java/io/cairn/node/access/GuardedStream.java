@@ -43,6 +43,7 @@ final class GuardedStream<Q, R> extends SimpleForwardingServerCall<Q, R> {
         request = message;
         check();
         if (!isRefused) {
+          origin.count(message, null);
           log.began(origin, message);
           super.onMessage(message);
         }
@@ -94,6 +95,7 @@ final class GuardedStream<Q, R> extends SimpleForwardingServerCall<Q, R> {
   @Override
   @SuppressWarnings("unchecked") // R is WatchResponse
   public synchronized void sendMessage(R message) {
+    origin.count(request, message);
     R clipped =
         message instanceof WatchResponse changes
             ? (R) KeyRights.clipRangeDeletes(origin.user(), changes)

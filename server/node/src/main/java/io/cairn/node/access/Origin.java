@@ -30,10 +30,14 @@ public final class Origin {
   private final String principal;
   private final boolean isForwarded;
 
+  /** True if another node has counted the calls for its samples. */
+  private final boolean isRelayed;
+
   /** The callers for whom a node has called. Keeping them saves hashing a token for each call. */
   private final Map<String, Origin> callers = new ConcurrentHashMap<>();
 
   private volatile @Nullable Found found;
+  private volatile @Nullable Origin relayed;
 
   /**
    * @param header the call's authorization; null for none
@@ -48,6 +52,17 @@ public final class Origin {
       @Nullable String header,
       String principal,
       boolean isForwarded) {
+    this(access, connection, header, principal, isForwarded, false);
+  }
+
+  private Origin(
+      Access access,
+      Connection connection,
+      @Nullable String header,
+      String principal,
+      boolean isForwarded,
+      boolean isRelayed) {
+    this.isRelayed = isRelayed;
     this.access = access;
     this.connection = connection;
     this.header = header;
@@ -85,6 +100,22 @@ public final class Origin {
       callers.put(claimed, known);
     }
     return known;
+  }
+
+  /**
+   * Returns the origin of a call that says that a node has passed it on. If callers have rights,
+   * only a node is believed, so that no user can hide from a sample.
+   */
+  Origin asRelayed() {
+    if (!connection.isNode() && access.usersOrNull() != null) {
+      return this;
+    }
+    Origin twin = relayed;
+    if (twin == null) {
+      twin = new Origin(access, connection, header, principal, isForwarded, true);
+      relayed = twin;
+    }
+    return twin;
   }
 
   private boolean isNode() {
@@ -157,6 +188,9 @@ public final class Origin {
       long arrivedNanos,
       long nowNanos,
       Trace trace) {
+    if (isSampled()) {
+      onBehalfOf(operation.getPrincipal()).count(operation, answer);
+    }
     boolean isSlow = access.slowCalls().isSlow(nowNanos - arrivedNanos);
     if (operation.hasClear() || operation.hasTxn() || isSlow) {
       Origin caller = onBehalfOf(operation.getPrincipal());
@@ -167,6 +201,23 @@ public final class Origin {
         access.slowCalls().onEnd(caller, request, answer, code, arrivedNanos, trace);
       }
     }
+  }
+
+  /**
+   * Shows a call to the {@link Sampler}, which is nearly free while that is off. A call with one
+   * answer is counted when it ends. A scan is counted when it begins, and again with each response.
+   *
+   * @param request null if none has been admitted
+   * @param response null if there is none
+   */
+  void count(@Nullable Object request, @Nullable Object response) {
+    if (isSampled() && request != null) {
+      access.sampler().count(this, request, response);
+    }
+  }
+
+  private boolean isSampled() {
+    return access.sampler().isOn() && !isRelayed;
   }
 
   private FailureStatus refuse(User user, String denied) {

@@ -45,6 +45,7 @@ final class Rules {
     duty(ClusterGrpc.getStatusMethod(), Duty.MONITOR);
     duty(ClusterGrpc.getChangeMethod(), Duty.OPERATE);
     duty(ClusterGrpc.getDigestMethod(), Duty.OPERATE);
+    duty(ClusterGrpc.getSampleMethod(), Duty.ADMINISTER); // it shows the keys of all users
     duty(ClusterGrpc.getCutMethod(), Duty.BACK_UP);
     duty(MomentsGrpc.getHoldMethod(), Duty.BACK_UP); // its caller decides how long writes pause
   }

@@ -3,6 +3,7 @@ package io.cairn.node.admin;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.node.access.Principals;
+import io.cairn.node.access.Sampler;
 import io.cairn.node.config.CairnVersion;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.metrics.NodeMetrics;
@@ -31,6 +32,8 @@ import io.cairn.v1.DiskStatus;
 import io.cairn.v1.FollowerStatus;
 import io.cairn.v1.Limits;
 import io.cairn.v1.ResponseHeader;
+import io.cairn.v1.SampleRequest;
+import io.cairn.v1.SampleResponse;
 import io.cairn.v1.ShardStatus;
 import io.cairn.v1.StatusRequest;
 import io.cairn.v1.StatusResponse;
@@ -62,12 +65,18 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   private final NodeMetrics metrics;
   private final ExecutorService statusThread;
   private final Digests digests;
+  private final Samples samples;
   private final Lanes lanes;
   private final AtomicLong cuts = new AtomicLong();
   private final Timer cutPauses;
 
   public ClusterService(
-      NodeView node, Shards shards, Upkeep upkeep, Lanes lanes, NodeMetrics metrics) {
+      NodeView node,
+      Shards shards,
+      Upkeep upkeep,
+      Lanes lanes,
+      NodeMetrics metrics,
+      Sampler sampler) {
     this.node = node;
     this.shards = shards;
     this.upkeep = upkeep;
@@ -78,6 +87,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
             "Duration of the write pauses that backups request for restore points");
     this.metrics = metrics;
     digests = new Digests(shards, node);
+    samples = new Samples(sampler, shards.failStop());
     statusThread =
         new ThreadPoolExecutor(
             1,
@@ -91,6 +101,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   public void close() {
     NodeThread.end(statusThread, 1);
     digests.close();
+    samples.close();
   }
 
   @Override
@@ -186,6 +197,11 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   @Override
   public void digest(DigestRequest request, StreamObserver<DigestResponse> observer) {
     digests.begin(request, (ServerCallStreamObserver<DigestResponse>) observer);
+  }
+
+  @Override
+  public void sample(SampleRequest request, StreamObserver<SampleResponse> observer) {
+    samples.begin(request, header(), (ServerCallStreamObserver<SampleResponse>) observer);
   }
 
   @Override

@@ -94,6 +94,8 @@ class AccessRulesTest {
                 Duty.BACK_UP,
                 "cairn.v1.Moments/Hold",
                 Duty.BACK_UP,
+                "cairn.v1.Cluster/Sample",
+                Duty.ADMINISTER,
                 "cairn.v1.Cluster/Digest",
                 Duty.OPERATE));
   }

@@ -11,6 +11,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import com.google.protobuf.ByteString;
 import io.cairn.api.Failure;
+import io.cairn.api.Forwarding;
 import io.cairn.api.Tokens;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnException;
@@ -25,9 +26,13 @@ import io.cairn.v1.ChangeFeedGrpc;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.ClusterGrpc;
 import io.cairn.v1.FeedCursor;
+import io.cairn.v1.GetRequest;
 import io.cairn.v1.KeyRange;
 import io.cairn.v1.KvGrpc;
 import io.cairn.v1.RemoveNode;
+import io.cairn.v1.SampleRequest;
+import io.cairn.v1.SampleResponse;
+import io.cairn.v1.SampledCall;
 import io.cairn.v1.ScanRequest;
 import io.cairn.v1.ScanResponse;
 import io.cairn.v1.TxnRequest;
@@ -37,10 +42,12 @@ import io.grpc.ChannelCredentials;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status.Code;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthGrpc;
+import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,6 +59,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -347,6 +355,65 @@ class RightsTest {
               });
     }
     orders.delete(bytes("orders/slow"));
+  }
+
+  @Test
+  void anAdministratorMaySampleForUpToAMinute() throws Exception {
+    for (int millis : List.of(0, -1, 60_001)) {
+      assertThat(sample("root", millis).end().getCode()).isEqualTo(Code.INVALID_ARGUMENT);
+    }
+    assertThat(sample("root", 1).end().getCode()).isEqualTo(Code.OK);
+    assertThat(TestNodes.sampler(node).isOn()).isFalse();
+  }
+
+  @Test
+  void aFewOperatorsSampleAtOnceAndSamplingEndsWithTheirConnection() throws Exception {
+    ManagedChannel operators = channel("root");
+    SampleRequest request = SampleRequest.newBuilder().setMillis(60_000).build();
+    for (int i = 0; i < 4; i++) {
+      new RawCall<>(operators, ClusterGrpc.getSampleMethod(), request, 1).next();
+    }
+    assertThat(sample("root", 1).end().getDescription()).contains("Too many samples");
+
+    operators.shutdownNow();
+
+    Awaitility.await().atMost(PATIENCE.dividedBy(2)).until(() -> !TestNodes.sampler(node).isOn());
+  }
+
+  @Test
+  void aSampleNamesAUserWhoClaimsToBeANodeAndTheEmbeddingProgram() throws Throwable {
+    Metadata claim = new Metadata();
+    claim.put(Forwarding.RELAYED, Forwarding.ON);
+    ManagedChannel own = TestNodes.ownChannel(node);
+    toClose.add(own::shutdownNow);
+    GetRequest get = GetRequest.newBuilder().setKey(ByteString.copyFromUtf8("orders/-")).build();
+    ScanRequest scan = ScanRequest.newBuilder().setRange(prefix("users/bert")).build();
+
+    List<SampledCall> calls =
+        SampledCalls.during(
+            List.of(node),
+            () -> {
+              KvGrpc.newBlockingStub(channel("orders"))
+                  .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(claim))
+                  .get(get);
+              KvGrpc.newBlockingStub(own).get(get);
+              KvGrpc.newBlockingStub(own).scan(scan).forEachRemaining(chunk -> {});
+            });
+
+    assertThat(calls)
+        .map(SampledCalls::text)
+        .containsExactly(
+            "read orders/- 1 8",
+            "read orders/- 1 8",
+            "read users/bert 1 0",
+            "read users/bert 0 29");
+    assertThat(calls.get(0).getUser()).isEqualTo("orders");
+    assertThat(calls.get(1).getAddress()).startsWith("the process of node");
+  }
+
+  private RawCall<SampleRequest, SampleResponse> sample(String user, int millis) {
+    SampleRequest request = SampleRequest.newBuilder().setMillis(millis).build();
+    return new RawCall<>(channel(user), ClusterGrpc.getSampleMethod(), request, 1);
   }
 
   @Test

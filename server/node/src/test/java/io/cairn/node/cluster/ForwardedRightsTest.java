@@ -8,6 +8,7 @@ import com.google.protobuf.TextFormat;
 import io.cairn.api.Forwarding;
 import io.cairn.api.Tokens;
 import io.cairn.node.access.RawCall;
+import io.cairn.node.access.SampledCalls;
 import io.cairn.node.tls.TestCertificate;
 import io.cairn.replication.core.metadata.ChangeSetting;
 import io.cairn.replication.core.metadata.ClusterSetting;
@@ -122,7 +123,7 @@ class ForwardedRightsTest {
   }
 
   @Test
-  void aCallKeepsItsCallerOnADetourOverASecondNode() throws Exception {
+  void aCallKeepsItsCallerOnADetourOverASecondNode() throws Throwable {
     Firewall firewall = new Firewall(() -> cluster.node(1).ports().client());
     try {
       start(firewall.address());
@@ -137,6 +138,18 @@ class ForwardedRightsTest {
       assertEnds(billing, request, "users/", Code.PERMISSION_DENIED);
     }
     assertEnds(withToken(3, "removed"), PUT, "m/", Code.UNAUTHENTICATED); // by node 1 alone
+
+    // Of the three nodes that a call passes, only the first counts it.
+    Channel alsoBilling = withToken(2, "secret");
+    assertThat(
+            SampledCalls.during(
+                List.of(cluster.node(1), cluster.node(2), cluster.node(3)),
+                () -> {
+                  assertEnds(billing, PIPELINED, "m/", Code.OK);
+                  assertEnds(alsoBilling, PUT, "m/", Code.OK);
+                }))
+        .map(call -> call.getUser() + " " + SampledCalls.text(call))
+        .containsExactly("billing write m/ 1 2", " write m/ 1 2");
 
     // A call that has been forwarded before takes no detour.
     Channel lastHop =

@@ -17,6 +17,7 @@ import io.cairn.client.DistributedKVStore;
 import io.cairn.client.WatchOptions;
 import io.cairn.node.CairnNode;
 import io.cairn.node.TestNodes;
+import io.cairn.node.access.SampledCalls;
 import io.cairn.replication.core.metadata.ChangeSetting;
 import io.cairn.replication.core.metadata.ClusterSetting;
 import io.cairn.v1.Change;
@@ -40,6 +41,7 @@ import io.cairn.v1.PipelineRequest;
 import io.cairn.v1.PipelineResponse;
 import io.cairn.v1.PutRequest;
 import io.cairn.v1.PutResponse;
+import io.cairn.v1.SampledCall;
 import io.cairn.v1.ScanRequest;
 import io.cairn.v1.ScanResponse;
 import io.cairn.v1.Seen;
@@ -187,6 +189,43 @@ class ForwardingTest {
           .isEqualTo(4);
       assertThat(keys(kv.scan(ScanRequest.getDefaultInstance()))).containsExactly("a", "z");
       kv.clear(ClearRequest.getDefaultInstance());
+    }
+  }
+
+  @Test
+  @Order(1)
+  void aSampleCountsEachCallOnceUnderItsCaller() throws Throwable {
+    List<CairnNode> nodes = channels.keySet().stream().map(cluster::node).toList();
+    TxnRequest.Builder txn = TxnRequest.newBuilder().addGets(bytes("a"));
+    txn.addChecksBuilder().setKey(bytes("b")).getConditionBuilder().setAbsent(true);
+    txn.addWritesBuilder().getPutBuilder().setKey(bytes("p")).setValue(bytes("123"));
+    txn.addWritesBuilder().setDelete(bytes("z"));
+    for (int node : List.of(1, EMPTY)) {
+      KvGrpc.KvBlockingStub kv = kv(node);
+      List<SampledCall> calls =
+          SampledCalls.during(
+              nodes,
+              () -> {
+                kv.put(put("a", "1").build());
+                kv.put(put("h", "v".repeat(100_000)).build()); // too large for a pipelined stream
+                kv.increment(increment("i"));
+                kv.txn(txn.build());
+                kv.get(GetRequest.newBuilder().setKey(bytes("p")).build());
+                kv.multiGet(multiGet(List.of("a", "h", "z")));
+                keys(kv.scan(ScanRequest.newBuilder().setRange(range("A", "zz")).build()));
+                pipelined(
+                    1, PipelineOperation.newBuilder().setId(1).setMultiGet(multiGet(List.of("a"))));
+                kv.clear(ClearRequest.newBuilder().setRange(range("A", "zz")).build());
+              });
+
+      assertThat(calls)
+          .map(SampledCalls::text)
+          .map(text -> text.replace("write ", "w ").replace("read ", ""))
+          .containsExactlyInAnyOrder(
+              ("w a 1 2,w h 1 100001,w i 1 1,b 1 1,a 1 2,w p 1 4,w z 1 1,p 1 4,a 1 2,h 1 100001,z 1 1,"
+                      + "A 1 0,a 0 2,h 0 100001,i 0 2,p 0 4,a 1 2,w A 1 1")
+                  .split(",", -1));
+      assertThat(calls.stream().map(SampledCall::getAddress).distinct()).hasSize(node == 1 ? 1 : 2);
     }
   }
 

@@ -1,0 +1,4 @@
+@NullMarked
+package io.cairn.cli.top;
+
+import org.jspecify.annotations.NullMarked;
