@@ -175,12 +175,15 @@ public final class Restore implements AutoCloseable {
    *
    * @param time as in a {@link Request}
    */
-  public static void prepare(BackupDirectory directory, @Nullable Instant time, Path dataDirectory)
+  public static void prepare(
+      BackupDirectory directory, @Nullable Instant time, Path dataDirectory, int nodeId)
       throws IOException {
     try {
       List<Span> spans = directory.choose(time, ALL_KEYS).cut().bounds().spans();
       Migration.createEmpty(
-          dataDirectory, spans.stream().mapToLong(span -> span.bound().offset()).max().orElse(0));
+          dataDirectory,
+          nodeId,
+          spans.stream().mapToLong(span -> span.bound().offset()).max().orElse(0));
     } catch (BadFileException bad) {
       throw refusal(bad);
     }

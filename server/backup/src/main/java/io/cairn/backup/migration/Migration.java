@@ -122,16 +122,16 @@ public final class Migration {
   }
 
   /**
-   * Makes the directory of a standalone node 1 that has no keys, for a restore. Its versions begin
+   * Makes the directory of a standalone node that has no keys, for a restore. Its versions begin
    * above all that a lost cluster can have given out since it reached this offset.
    *
    * @param to absent or empty
    */
-  public static void createEmpty(Path to, long reachedOffset) throws IOException {
+  public static void createEmpty(Path to, int nodeId, long reachedOffset) throws IOException {
     Migration migration = new Migration(SILENT);
     migration.startOffset = reachedOffset + LOST_VERSIONS;
     try (NewDirectory target = new NewDirectory(to)) {
-      migration.fill(target, 1);
+      migration.fill(target, nodeId);
       target.finish();
     } catch (StoreException | ReplicaLog.LogFailedException | ReplicaLog.LogFullException failed) {
       throw new IOException(to + " cannot be prepared: " + failed.getMessage(), failed);

@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -82,27 +83,34 @@ public final class RestoreCommand extends ClientCommand {
   @Nullable Path prepared;
 
   @Option(
-      names = "--into",
+      names = "--node-id",
       order = 9,
+      paramLabel = "N",
+      description = "With --prepare: the node that will use the directory. Default: 1.")
+  @Nullable Integer nodeId;
+
+  @Option(
+      names = "--into",
+      order = 10,
       paramLabel = "PREFIX",
       description = "Restore the keys under this prefix, which replaces --prefix in each key.")
   @Nullable String into;
 
   @Option(
       names = "--dry-run",
-      order = 10,
+      order = 11,
       description = "Check and print the plan, but change nothing.")
   boolean dryRun;
 
   @Option(
       names = "--yes",
-      order = 11,
+      order = 12,
       description = "Do not ask for confirmation. Implied without a terminal.")
   boolean yes;
 
   @Option(
       names = "--scratch",
-      order = 12,
+      order = 13,
       paramLabel = "DIR",
       description =
           "Directory for sorting the changes of up to four shards. Default: the temporary"
@@ -138,6 +146,9 @@ public final class RestoreCommand extends ClientCommand {
     if (prepared != null && (restores || !range.isEverything())) {
       throw CliException.usage("--prepare restores nothing: give these options to the restore.");
     }
+    if (nodeId != null && (prepared == null || nodeId < 1 || nodeId > 65_535)) {
+      throw CliException.usage("--node-id needs --prepare, and a number from 1 to 65535.");
+    }
     if (scratch != null && !Files.isDirectory(scratch)) {
       throw CliException.usage("--scratch " + scratch + " is not a directory.");
     }
@@ -159,11 +170,14 @@ public final class RestoreCommand extends ClientCommand {
     long beganNanos = System.nanoTime();
     try (BackupDirectory backups = directory.open(shell())) {
       if (prepared != null) {
-        Restore.prepare(backups, time, prepared);
+        int node = Objects.requireNonNullElse(nodeId, 1);
+        Restore.prepare(backups, time, prepared, node);
         say(
             prepared
-                + " is ready. Start node 1 on it, alone or as the first node of a cluster with a new"
-                + " name. Then restore into that.");
+                + " is ready. Start node "
+                + node
+                + " on it, alone or as the first node of a cluster with a new name."
+                + " Then restore into that.");
         return ExitCode.OK;
       }
       try (Restore restore = Restore.plan(backups, client, request())) {

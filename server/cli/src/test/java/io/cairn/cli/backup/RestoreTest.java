@@ -535,10 +535,13 @@ class RestoreTest {
     assertThat(shell.run("restore", backups).err()).contains("lower versions", "--prepare");
     assertThat(rows()).isEmpty();
 
-    assertThat(shell.run("restore", backups, "--prepare", data.toString()).exitCode()).isZero();
+    assertThat(shell.run("restore", backups, "--node-id", "3").err()).contains("needs --prepare");
+    assertThat(shell.run("restore", backups, "--prepare", data.toString(), "--node-id", "0").err())
+        .contains("from 1 to 65535");
+    shell.run("restore", backups, "--prepare", data.toString(), "--node-id", "3").ok();
     assertThat(shell.run("restore", backups, "--prepare", data.toString()).err())
         .contains("is not empty");
-    try (CairnNode prepared = TestNode.start(data);
+    try (CairnNode prepared = TestNode.start(data, Map.of("node-id", "3"));
         CairnClient reader = CairnClient.connect(TestNodes.address(prepared))) {
       TestShell.Result result = TestNode.shell(prepared).run("restore", backups);
       assertThat(result.exitCode()).as(result.err()).isZero();
