@@ -8,6 +8,7 @@ export CAIRN_CDS=${CAIRN_CDS:-off} # otherwise the commands write into the build
 unset CAIRN_CONFIG CAIRN_ENDPOINTS
 
 recordings=server/node/src/test/resources/releases
+newest=$(sed -n 's/^| [0-9.]* | `\([0-9a-f]*\)` |.*/\1/p' docs/reference/compatibility.md | tail -n 1) # release
 work=$(mktemp -d /tmp/cairn-releases.XXXXXX)
 # Each run has loopback addresses of its own, so the nodes of a test never meet at a recorded address.
 network=127.77.$((RANDOM % 250 + 1))

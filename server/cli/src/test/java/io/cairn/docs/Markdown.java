@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -15,6 +16,7 @@ import java.util.stream.Stream;
 final class Markdown {
   private static final Pattern BLOCK =
       Pattern.compile("^```(\\w*)\\n(.*?)^```$", Pattern.MULTILINE | Pattern.DOTALL);
+  private static final Pattern HEADING = Pattern.compile("^#", Pattern.MULTILINE);
   private static final Pattern LINK = Pattern.compile("\\[[^\\]]*]\\(([^)\\s]+)\\)");
   private static final Pattern CODE = Pattern.compile("`([^`]+)`");
 
@@ -40,6 +42,17 @@ final class Markdown {
 
   static Markdown read(String file) throws IOException {
     return new Markdown(Repository.ROOT.resolve(file));
+  }
+
+  /** Returns the text from the heading that a link names up to the next heading of any level. */
+  static Markdown at(String link) throws IOException {
+    int hash = link.indexOf('#');
+    Markdown page = read(link.substring(0, hash));
+    String prose = BLOCK.matcher(page.text).replaceAll(code -> " ".repeat(code.group().length()));
+    List<Integer> starts = HEADING.matcher(prose).results().map(MatchResult::start).toList();
+    int index = anchors(page.text).indexOf(link.substring(hash + 1));
+    int end = index + 1 < starts.size() ? starts.get(index + 1) : page.text.length();
+    return new Markdown(page.path, page.text.substring(starts.get(index), end));
   }
 
   /** The README, the changelog and all of docs. */

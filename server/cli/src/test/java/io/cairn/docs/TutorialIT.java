@@ -1,13 +1,10 @@
 package io.cairn.docs;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.cairn.replication.core.TestPorts;
-import java.io.File;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -35,34 +32,17 @@ class TutorialIT {
   private static final Duration PATIENCE = Duration.ofSeconds(90);
 
   @TempDir private Path directory;
-  private Process shell;
+  private Terminal terminal;
 
   @BeforeEach
-  void startShell() throws IOException {
-    ProcessBuilder builder =
-        new ProcessBuilder("bash")
-            .directory(directory.toFile())
-            .redirectErrorStream(true)
-            .redirectOutput(ProcessBuilder.Redirect.DISCARD);
-    Map<String, String> environment = builder.environment();
-    environment.keySet().removeIf(name -> name.startsWith("CAIRN_") || name.endsWith("_OPTIONS"));
-    Path bin = Path.of("target", "cairn", "bin").toAbsolutePath();
-    environment.put("PATH", bin + File.pathSeparator + environment.get("PATH"));
-    environment.put("JAVA_HOME", System.getProperty("java.home"));
-    environment.put("LC_ALL", "C.UTF-8");
-    environment.put("CAIRN_CDS", "use");
-    environment.put("CAIRN_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
-    shell = builder.start();
+  void openTerminal() throws IOException {
+    terminal = new Terminal(directory, PATIENCE);
+    terminal.type("PATH='" + Path.of("target", "cairn", "bin").toAbsolutePath() + "':$PATH");
   }
 
   @AfterEach
-  void stopShellAndNodes() throws Exception {
-    shell.descendants().forEach(ProcessHandle::destroyForcibly);
-    try {
-      run("wait");
-    } finally {
-      shell.destroyForcibly().waitFor();
-    }
+  void closeTerminal() throws Exception {
+    terminal.close();
   }
 
   @Test
@@ -76,10 +56,7 @@ class TutorialIT {
     for (MatchResult block : blocks) {
       String text = block.group(2);
       if (block.group(1).equals("sh")) {
-        // Unlike "set -e", the trap keeps the shell alive, so that its nodes can still be found.
-        assertThat(run("trap 'echo FAILED' ERR\n" + text + "trap - ERR"))
-            .as(text)
-            .doesNotContain("FAILED");
+        terminal.type(text);
       } else {
         assertThat(text).startsWith("$ ");
         for (MatchResult step : STEP.matcher(text).results().toList()) {
@@ -87,7 +64,7 @@ class TutorialIT {
         }
       }
     }
-    assertThat(shell.descendants()).isEmpty();
+    assertThat(terminal.hasProcesses()).isFalse();
   }
 
   private void assertPrints(String command, String shown) throws IOException {
@@ -95,25 +72,14 @@ class TutorialIT {
       await()
           .atMost(PATIENCE)
           .pollInSameThread()
-          .untilAsserted(() -> assertThat(run(command)).isEqualTo(shown));
+          .untilAsserted(() -> assertThat(terminal.run(command)).isEqualTo(shown));
     } else if (command.matches("cairn (get|scan).*")) {
-      assertThat(run(command)).as(command).isEqualTo(shown);
+      assertThat(terminal.run(command)).as(command).isEqualTo(shown);
     } else {
-      assertThat(withoutNumbers(run(command))).as(command).isEqualTo(withoutNumbers(shown));
+      assertThat(withoutNumbers(terminal.run(command)))
+          .as(command)
+          .isEqualTo(withoutNumbers(shown));
     }
-  }
-
-  /** Returns what the commands have written to stdout and stderr. */
-  private String run(String commands) throws IOException {
-    Path output = Files.createTempFile(directory, "output", "");
-    String script =
-        "{ %s\n} </dev/null >%s 2>&1; : >done\n".formatted(commands, output.getFileName());
-    shell.getOutputStream().write(script.getBytes(UTF_8));
-    shell.getOutputStream().flush();
-    Path done = directory.resolve("done");
-    await(commands).atMost(PATIENCE).until(() -> Files.deleteIfExists(done));
-    // Drops the shell's own notice of the killed node, which can come during any later command.
-    return Files.readString(output).replaceAll("(?m)^bash: .* Killed .*\\n", "");
   }
 
   /** Masks times, sizes, versions and ids. */
