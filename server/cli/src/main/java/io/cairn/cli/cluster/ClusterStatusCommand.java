@@ -7,6 +7,7 @@ import io.cairn.cli.shell.ClientCommand;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.Json;
 import io.cairn.client.CairnClient;
+import io.cairn.client.CairnException;
 import io.cairn.v1.DescribeResponse;
 import java.util.ArrayList;
 import java.util.List;
@@ -62,7 +63,7 @@ final class ClusterStatusCommand extends ClientCommand {
 
   @Override
   protected int run(CairnClient client) throws InvalidProtocolBufferException {
-    DescribeResponse agreed = client.describe();
+    DescribeResponse agreed = describe(client);
     shards.forEach(shard -> ShardsOption.known(agreed, shard));
     ClusterView view = ClusterView.ask(agreed, this::connectOnce).withUnregistered(client);
     Diagnosis diagnosis = ClusterProblems.of(view);
@@ -72,6 +73,29 @@ final class ClusterStatusCommand extends ClientCommand {
       new StatusScreen(shell().out(), all).print(view, diagnosis, shards);
     }
     return diagnosis.problems().isEmpty() ? ExitCode.OK : ExitCode.UNHEALTHY;
+  }
+
+  /**
+   * Prefers an endpoint that has metadata. A node on a new disk has none until it has joined, and
+   * would report that the healthy nodes have never run.
+   */
+  private DescribeResponse describe(CairnClient client) {
+    DescribeResponse first = client.describe();
+    if (first.getNodesCount() > 0) {
+      return first;
+    }
+    for (String endpoint : endpoints().split(",", -1)) {
+      try (CairnClient one = connectOnce(endpoint.trim())) {
+        DescribeResponse other = one.describe();
+        if (other.getNodesCount() > 0
+            && other.getHeader().getClusterId().equals(first.getHeader().getClusterId())) {
+          return other;
+        }
+      } catch (CairnException silent) {
+        // The first answer's diagnosis names the members that are missing.
+      }
+    }
+    return first;
   }
 
   private void printJson(ClusterView view, Diagnosis diagnosis)
