@@ -24,10 +24,10 @@ public abstract sealed class PendingCall extends Wait permits PendingWrite, Pend
   /** How far it needs the log. For a write, the log's end when it was accepted stands in. */
   private long neededOffset;
 
-  /** What kept the call from even beginning that wait, if anything did. */
+  /** The stage that blocked the call before the replica could process it; null if none did. */
   private @Nullable Stage blockedBy;
 
-  /** What came last of the things that the call waited for. */
+  /** The stage that finished last, and so completed the call. */
   private Stage endedBy = Stage.OTHER;
 
   private int endedByPeer = Breakdown.NO_PEER;
