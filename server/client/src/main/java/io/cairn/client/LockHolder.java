@@ -3,7 +3,6 @@ package io.cairn.client;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.common.base.Suppliers;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
@@ -13,7 +12,6 @@ import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.time.temporal.ChronoUnit;
 import java.util.HexFormat;
-import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -36,8 +34,11 @@ public record LockHolder(
               + "(?:[ ,]on[ ,](?<host>[\\w.-]+)[ ,]since[ ,](?<since>\\d{4}-[\\w:.-]+))?[ ,][0-9a-f]{16}");
 
   private static final SecureRandom RANDOM = new SecureRandom();
-  private static final Supplier<String> HOST =
-      Suppliers.memoize(() -> hostName().strip().replaceAll("[^\\w.-]|^$", "_"));
+
+  /** Looked up on first use, so that only a process that takes a lock pays for it. */
+  private static final class Host {
+    static final String NAME = hostName().strip().replaceAll("[^\\w.-]|^$", "_");
+  }
 
   /** Returns the holder that a key's value names; null if the value is not that of a lock. */
   public static @Nullable LockHolder ofOrNull(VersionedValue value) {
@@ -67,7 +68,7 @@ public record LockHolder(
 
   static byte[] newValue(@Nullable String candidate) {
     Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
-    LockHolder self = new LockHolder(ProcessHandle.current().pid(), HOST.get(), now, null);
+    LockHolder self = new LockHolder(ProcessHandle.current().pid(), Host.NAME, now, null);
     String value = self + " " + HexFormat.of().toHexDigits(RANDOM.nextLong());
     // Clients of all releases take everything before the last space for the candidate's name.
     return (candidate == null ? value : candidate + " " + value.replace(' ', ',')).getBytes(UTF_8);
