@@ -418,7 +418,7 @@ class ToThread(Case):
         meet = functools.partial(threading.Barrier(2).wait, PATIENCE)
         self.loop.set_default_executor(ThreadPoolExecutor(2))
         self.loop.run_until_complete(work())
-        self.assertNotIn(b"lock", self.data)
+        self.await_release()  # a cancelled put may still take the key, and then gives it back
 
     def test_a_lock_that_is_taken_after_the_cancellation_is_released(self):
         self.cancel_during_the_put(self.take)
