@@ -72,7 +72,8 @@
     <argLine/>
     <!-- Two processors do the tests, the collector's threads and the compiler's. The tests end before C2 pays off. -->
     <!-- With the first compiler alone the code cache has 48 MB, and a JVM that runs many test classes fills that. -->
-    <tests.jvm>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=200m</tests.jvm>
+    <!-- Nodes count at most 8 GiB of a disk, so that shards also move on a developer's disk that is nearly full. -->
+    <tests.jvm>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=200m -Dcairn.disk.gib=8</tests.jvm>
     <!-- Tests that one Java process runs at once, for each processor. At least one runs. -->
     <tests.per.processor>1</tests.per.processor>
     <tests.timeout>5 m</tests.timeout>

@@ -47,6 +47,13 @@ final class DiskEngines implements Engines {
   /** Chosen so that a record of the default {@code log.max-record} fits in a quarter block. */
   private static final int BLOCK_BYTES = 32 << 20;
 
+  /**
+   * Tests set this, so that a large disk which other files have nearly filled counts as a small one
+   * with room. Placement would otherwise refuse to move shards there.
+   */
+  private static final long MOST_DISK_BYTES =
+      (long) Integer.getInteger("cairn.disk.gib", 1 << 30) << 30;
+
   private static final Logger LOG = LoggerFactory.getLogger(DiskEngines.class);
 
   private final DataDirectory directory;
@@ -244,7 +251,9 @@ final class DiskEngines implements Engines {
   @Override
   public Placement.Disk disk() throws IOException {
     FileStore fileStore = Files.getFileStore(directory.path());
-    return new Placement.Disk(fileStore.getTotalSpace(), fileStore.getUsableSpace());
+    return new Placement.Disk(
+        Math.min(fileStore.getTotalSpace(), MOST_DISK_BYTES),
+        Math.min(fileStore.getUsableSpace(), MOST_DISK_BYTES));
   }
 
   @Override

@@ -27,6 +27,7 @@ public final class TestNode {
           "-XX:TieredStopAtLevel=1",
           "-XX:+UseSerialGC",
           "-XX:-UsePerfData",
+          "-Dcairn.disk.gib=8", // a large disk that is nearly full still has room for shards
           "-Dslf4j.provider=" + NodeLog.class.getName(),
           "-Dslf4j.internal.verbosity=ERROR",
           "-Dio.grpc.netty.shaded.io.netty.transport.noNative=true",
