@@ -9,6 +9,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.node.access.SampledCalls;
 import io.cairn.v1.ClearRequest;
 import io.cairn.v1.Consistency;
 import io.cairn.v1.DeleteRequest;
@@ -18,6 +19,7 @@ import io.cairn.v1.MultiGetRequest;
 import io.cairn.v1.PipelineAnswer;
 import io.cairn.v1.PipelineOperation;
 import io.cairn.v1.PutRequest;
+import io.cairn.v1.SampledCall;
 import io.cairn.v1.Seen;
 import io.cairn.v1.WriteOutcome;
 import io.grpc.Status;
@@ -172,6 +174,24 @@ class PipelineTest extends OwnNodeTest {
     assertThat(caller.next(2))
         .allSatisfy(answer -> assertThat(answer.hasFailure()).isFalse())
         .allSatisfy(answer -> assertThat(answer.getGet().hasValue()).isFalse());
+  }
+
+  @Test
+  void aSampleShowsTheCallerThatIsRefusedForOverload() throws Throwable {
+    CountDownLatch held = holdWrites();
+    String large = "v".repeat(LIMIT * 3 / 4);
+    caller.send(put(1, "a", large));
+
+    List<SampledCall> calls =
+        SampledCalls.during(
+            List.of(node),
+            () -> {
+              caller.send(put(2, "b", large));
+              assertThat(caller.nextFailure(2).failure()).isEqualTo(Failure.OVERLOADED);
+            });
+    held.countDown();
+
+    assertThat(calls).map(SampledCalls::text).containsExactly("write b 1 " + (1 + large.length()));
   }
 
   @Test

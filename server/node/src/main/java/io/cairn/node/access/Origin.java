@@ -188,9 +188,7 @@ public final class Origin {
       long arrivedNanos,
       long nowNanos,
       Trace trace) {
-    if (isSampled()) {
-      onBehalfOf(operation.getPrincipal()).count(operation, answer);
-    }
+    countOperation(operation, answer);
     boolean isSlow = access.slowCalls().isSlow(nowNanos - arrivedNanos);
     if (operation.hasClear() || operation.hasTxn() || isSlow) {
       Origin caller = onBehalfOf(operation.getPrincipal());
@@ -200,6 +198,17 @@ public final class Origin {
         Message request = (Message) CallLog.unwrapped(operation);
         access.slowCalls().onEnd(caller, request, answer, code, arrivedNanos, trace);
       }
+    }
+  }
+
+  /** Called for an operation that is refused for overload, whose caller a sample must not miss. */
+  public void onShed(PipelineOperation operation) {
+    countOperation(operation, null);
+  }
+
+  private void countOperation(PipelineOperation operation, @Nullable PipelineAnswer answer) {
+    if (isSampled()) {
+      onBehalfOf(operation.getPrincipal()).count(operation, answer);
     }
   }
 

@@ -176,6 +176,7 @@ final class PipelineStream implements StreamObserver<PipelineRequest>, IdleHolde
                   + Long.toUnsignedString(id)
                   + " came again while an operation with it was not answered yet."));
     } else if (!fits) {
+      onShed(operation);
       path.refuse(
           operation,
           this,
@@ -185,6 +186,7 @@ final class PipelineStream implements StreamObserver<PipelineRequest>, IdleHolde
                   + " bytes of operations unanswered, which is limits.max-pipelined of this"
                   + " node."));
     } else if (isLate(operation, nowNanos)) {
+      onShed(operation);
       path.onLate();
       refused(operation).fail(LATE);
     } else {
@@ -194,6 +196,12 @@ final class PipelineStream implements StreamObserver<PipelineRequest>, IdleHolde
       } else {
         path.refuse(operation, this, denied);
       }
+    }
+  }
+
+  private void onShed(PipelineOperation operation) {
+    if (origin != null) {
+      origin.onShed(operation);
     }
   }
 
