@@ -164,7 +164,8 @@ final class ForwardedCall<Q, R> implements Caller<R>, Runnable {
       if (known != null) {
         Object header = known.getField(known.getDescriptorForType().findFieldByName("header"));
         Integer nodeId = Ints.tryParse(((ResponseHeader) header).getNodeId());
-        return nodeId == null ? Breakdown.NO_PEER : nodeId;
+        // An answer that was joined from those of several shards has this node's own header.
+        return nodeId == null || nodeId == forwarder.nodeId() ? Breakdown.NO_PEER : nodeId;
       }
       Passage.Ids<Q> ids = passage.ids();
       return ids == null

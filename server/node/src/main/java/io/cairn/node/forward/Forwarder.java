@@ -69,6 +69,10 @@ public final class Forwarder implements AutoCloseable {
     hashingClients = new HashingClients(around);
   }
 
+  int nodeId() {
+    return self.nodeId();
+  }
+
   public Surroundings around() {
     return around;
   }

@@ -116,7 +116,9 @@ class ForwardingTest {
                 "listen",
                 "127.0.0.1:0",
                 "metrics-listen",
-                "127.0.0.1:0"));
+                "127.0.0.1:0",
+                "slow-call",
+                "1ms"));
     cluster.awaitAlive(EMPTY, true);
     for (int node = 1; node <= EMPTY; node++) {
       channels.put(node, TestNodes.channel(cluster.node(node)));
@@ -227,6 +229,21 @@ class ForwardingTest {
                   .split(",", -1));
       assertThat(calls.stream().map(SampledCall::getAddress).distinct()).hasSize(node == 1 ? 1 : 2);
     }
+  }
+
+  @Test
+  @Order(1)
+  void aSlowCallOfSeveralShardsIsNotBlamedOnTheNodeThatForwardsIt() {
+    String series = "cairn_slow_seconds_total{peer=\"%s\",stage=\"forward\"}";
+    await()
+        .until(
+            () -> {
+              double before = TestNodes.metric(cluster.node(EMPTY), series.formatted(""));
+              kv(EMPTY).clear(ClearRequest.newBuilder().setRange(range("A", "zz")).build());
+              assertThat(TestNodes.http(cluster.node(EMPTY), "/metrics").body())
+                  .doesNotContain(series.formatted(EMPTY));
+              return TestNodes.metric(cluster.node(EMPTY), series.formatted("")) > before;
+            });
   }
 
   @Test
