@@ -89,6 +89,15 @@ class CommandsOnNodeTest {
   }
 
   @Test
+  void theNameOfACandidateCannotAddALine() {
+    run("put", "--ttl=1h", "leader", "w\ncairn: ok process,2,0123456789abcdef");
+
+    assertThat(run("lock", "--wait=0", "leader", "true").err())
+        .hasLineCount(1)
+        .contains("as the candidate w\\x0acairn: ok.");
+  }
+
+  @Test
   void aBusyLockNamesItsHolder() {
     try (DistributedKVStore store = DistributedKVStore.connect(TestNodes.address(node));
         Lock lock = store.lock("job", Duration.ofHours(1))) {

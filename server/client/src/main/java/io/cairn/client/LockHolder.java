@@ -3,6 +3,7 @@ package io.cairn.client;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.cairn.api.Printable;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
@@ -93,6 +94,6 @@ public record LockHolder(
         + pid
         + (host == null ? "" : " on " + host)
         + (since == null ? "" : " since " + since)
-        + (candidate == null ? "" : ", as the candidate " + candidate);
+        + (candidate == null ? "" : ", as the candidate " + Printable.line(candidate));
   }
 }
