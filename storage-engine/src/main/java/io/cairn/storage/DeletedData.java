@@ -2,6 +2,7 @@ package io.cairn.storage;
 
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.LiveFileMetaData;
@@ -33,6 +34,9 @@ final class DeletedData implements AutoCloseable {
           .setBottommostLevelCompaction(
               CompactRangeOptions.BottommostLevelCompaction.kForceOptimized)
           .setCanceled(false);
+
+  /** Held during a compaction, because the size of its steps is an option of the whole store. */
+  private final Object compacting = new Object();
 
   /** Encloses the ranges that were deleted since the last {@link #reclaim}. */
   private @Nullable Span ranges; // guarded by this
@@ -125,6 +129,46 @@ final class DeletedData implements AutoCloseable {
     }
   }
 
+  void reclaimOutside(ScanRange kept, long roomBytes) throws RocksDBException {
+    handles.flush();
+    byte[] open = {};
+    if (kept.start().length > 0) {
+      compact(
+          new Span(StoreFormat.lowerBound(open), StoreFormat.lowerBound(kept.start()), 0),
+          roomBytes);
+    }
+    if (kept.end().length > 0) {
+      compact(
+          new Span(StoreFormat.upperBound(kept.end()), StoreFormat.upperBound(open), 0), roomBytes);
+    }
+  }
+
+  /**
+   * Returns the size of the files that have keys on both sides of a stored key. Those of level 0
+   * are compacted together with the files that they overlap in the next level, which count too.
+   */
+  long bytesAcross(byte[] key) {
+    List<LiveFileMetaData> files = handles.dataFiles();
+    List<LiveFileMetaData> level0 =
+        files.stream().filter(file -> file.level() == 0 && overlaps(file, key, key)).toList();
+    int nextLevel =
+        files.stream().mapToInt(LiveFileMetaData::level).filter(n -> n > 0).min().orElse(0);
+    Predicate<LiveFileMetaData> isBelow =
+        file ->
+            file.level() == nextLevel
+                && level0.stream()
+                    .anyMatch(above -> overlaps(file, above.smallestKey(), above.largestKey()));
+    return files.stream()
+        .filter(isBelow.or(file -> overlaps(file, key, key)))
+        .mapToLong(LiveFileMetaData::size)
+        .sum();
+  }
+
+  private static boolean overlaps(LiveFileMetaData file, byte[] first, byte[] last) {
+    return Arrays.compareUnsigned(file.smallestKey(), last) < 0
+        && Arrays.compareUnsigned(first, file.largestKey()) <= 0;
+  }
+
   private @Nullable Span deletedKeysOrNull() {
     return handles.dataFiles().stream()
         .filter(DeletedData::mayHideData)
@@ -146,15 +190,17 @@ final class DeletedData implements AutoCloseable {
 
   /** A compaction frees its input only at its end, so on a full disk it takes small steps. */
   private void compact(Span span, long roomBytes) throws RocksDBException {
-    boolean isTight = roomBytes < USUAL_STEP_BYTES;
-    if (isTight) {
-      limitSteps(Math.max(1, roomBytes));
-    }
-    try {
-      handles.db.compactRange(handles.data, span.start, span.end, options);
-    } finally {
+    synchronized (compacting) {
+      boolean isTight = roomBytes < USUAL_STEP_BYTES;
       if (isTight) {
-        limitSteps(USUAL_STEP_BYTES);
+        limitSteps(Math.max(1, roomBytes));
+      }
+      try {
+        handles.db.compactRange(handles.data, span.start, span.end, options);
+      } finally {
+        if (isTight) {
+          limitSteps(USUAL_STEP_BYTES);
+        }
       }
     }
   }

@@ -202,6 +202,17 @@ public interface KeyValueStore extends AutoCloseable {
    */
   default void reclaim(long roomBytes) {}
 
+  /** Like {@link #reclaim}, for all keys before and after the range. */
+  default void reclaimOutside(ScanRange range, long roomBytes) {}
+
+  /**
+   * Estimates the least that two copies of this store rewrite, if one deletes all before the key
+   * and the other the rest. Reads no data.
+   */
+  default long bytesAcross(byte[] key) {
+    return 0;
+  }
+
   /** The work that remains after a call of {@link #tidy}, from least to most urgent. */
   enum Tidiness {
     /** Nothing, until the store is written again. */

@@ -404,6 +404,23 @@ public final class RocksDbStore implements KeyValueStore {
   }
 
   @Override
+  public void reclaimOutside(ScanRange range, long roomBytes) {
+    handles.enter();
+    try {
+      handles.deleted.reclaimOutside(range, roomBytes);
+    } catch (RocksDBException e) {
+      throw handles.errors.of("removing deleted data", e);
+    } finally {
+      handles.exit();
+    }
+  }
+
+  @Override
+  public long bytesAcross(byte[] key) {
+    return measure(() -> handles.deleted.bytesAcross(StoreFormat.lowerBound(key)));
+  }
+
+  @Override
   public Tidiness tidy(long roomBytes) {
     handles.enter();
     try {

@@ -104,6 +104,35 @@ class StoreSizeTest {
   }
 
   @Test
+  void aReopenedStoreDropsWhatLiesOutsideARange() {
+    put(0, 900, 4_000);
+    store.flush();
+    long full = store.statistics().diskBytes();
+    deleteRange(0, 300);
+    deleteRange(600, 900);
+    store.close();
+    open();
+    store.reclaimOutside(new ScanRange(key(300), key(600), false, false), 1 << 20);
+    assertThat(store.statistics().diskBytes()).isCloseTo(full / 3, withinPercentage(20));
+    assertThat(StoreTesting.scan(store, ScanRange.all().withKeysOnly())).hasSize(300);
+  }
+
+  @Test
+  void aSplitRewritesOnlyTheFilesAroundItsKey() {
+    put(0, 200, 4_000);
+    store.reclaimOutside(new ScanRange(key(999), new byte[0], false, false), 1 << 30);
+    long lowerLevel = store.bytesAcross(key(100));
+    assertThat(lowerLevel).isCloseTo(800_000, withinPercentage(10));
+    assertThat(store.bytesAcross(key(0))).isZero();
+    assertThat(store.bytesAcross(key(250))).isZero();
+
+    put(199, 299, 4_000);
+    store.flush();
+    assertThat(store.bytesAcross(key(100))).isEqualTo(lowerLevel);
+    assertThat(store.bytesAcross(key(250))).isCloseTo(1_200_000, withinPercentage(10));
+  }
+
+  @Test
   void valuesThatHaveShrunkGiveTheirSpaceBack() {
     put(0, 10_000, 10);
     put(4_000, 4_100, 60_000);

@@ -15,8 +15,10 @@ import io.cairn.peer.v1.PeerGrpc;
 import io.cairn.peer.v1.ReceivedFile;
 import io.cairn.peer.v1.SnapshotChunk;
 import io.cairn.peer.v1.SnapshotPart;
+import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.DeleteRequest;
 import io.cairn.v1.PutRequest;
+import io.cairn.v1.SplitShard;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.inprocess.InProcessChannelBuilder;
@@ -57,7 +59,13 @@ class SlowCopyTest extends OwnNodeTest {
     startFailing(SETTINGS);
     shard = node.shards().get(0);
 
-    source = new SnapshotSource(number -> shard, copies, 1 << 30, new FailStop(failure -> {}));
+    source =
+        new SnapshotSource(
+            number -> shard,
+            node.metadataQuorum()::current,
+            copies,
+            1 << 30,
+            new FailStop(failure -> {}));
     String name = InProcessServerBuilder.generateName();
     PeerGrpc.PeerImplBase service =
         new PeerGrpc.PeerImplBase() {
@@ -142,6 +150,23 @@ class SlowCopyTest extends OwnNodeTest {
     SnapshotChunk next = firstData(second);
     assertThat(next.getFile()).isEqualTo(file.getName());
     assertThat(next.getFileOffset()).isEqualTo(file.getBytes());
+  }
+
+  @Test
+  void afterASplitTheCopyBeginsAnewWithoutTheOtherHalf() {
+    Iterator<SnapshotPart> whole = fetch(FetchSnapshotRequest.newBuilder());
+    long wholeBytes = whole.next().getHeader().getTotalBytes();
+
+    client.change(
+        ChangeRequest.newBuilder()
+            .setSplitShard(SplitShard.newBuilder().setAt(TestNodes.bytes("k2")))
+            .build());
+
+    await().atMost(PATIENCE).until(() -> DurableFiles.list(copies).isEmpty());
+    assertThatThrownBy(() -> rest(whole)).hasMessageContaining("the shard was split");
+    Iterator<SnapshotPart> half = fetch(FetchSnapshotRequest.newBuilder());
+    assertThat(half.next().getHeader().getTotalBytes()).isLessThan(wholeBytes * 2 / 3);
+    assertThat(rest(half).hasEnd()).isTrue();
   }
 
   private static SnapshotChunk firstData(Iterator<SnapshotPart> parts) {

@@ -7,6 +7,7 @@ import io.cairn.replication.core.metadata.ClusterMetadata;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -57,7 +58,10 @@ final class CopyRoom {
     long spareBytes = replicas.freeBytes() - bytes;
     long lackingBytes = spareBytes < 0 ? -spareBytes : reserveBytes - spareBytes;
     String obstacle = lackingBytes > 0 ? deleteStore(lackingBytes, successor, metadata) : null;
-    if (obstacle == null || spareBytes >= 0) {
+    if (lackingBytes > 0 && obstacle == null) { // shared files stay until the other half drops them
+      spareBytes = replicas.freeBytes() - bytes;
+    }
+    if (spareBytes >= 0) {
       problem = null;
       return;
     }
@@ -67,7 +71,7 @@ final class CopyRoom {
         String.format(
             "Shard %s must be copied to this node, whose disk lacks %s MiB for that: free space"
                 + " there.%s",
-            shard, (lackingBytes >> 20) + 1, obstacle);
+            shard, (-spareBytes >> 20) + 1, Objects.requireNonNullElse(obstacle, ""));
     throw new IOException(problem);
   }
 
@@ -85,13 +89,15 @@ final class CopyRoom {
         : " Its old store is kept, because it may have writes that the other replicas lack.";
   }
 
-  /** Files that the store shares with the other half of a split would stay on the disk. */
+  /**
+   * A file that is shared with the other half of a split counts by its share. If neither half
+   * counted it, two that both need a copy would wait for each other.
+   */
   private long storeBytes() throws IOException {
     return Files.notExists(store)
         ? 0
         : DurableFiles.list(store).stream()
-            .filter(file -> !SnapshotCopy.isLinked(file))
-            .mapToLong(file -> file.toFile().length())
+            .mapToLong(file -> file.toFile().length() / SnapshotCopy.links(file))
             .sum();
   }
 

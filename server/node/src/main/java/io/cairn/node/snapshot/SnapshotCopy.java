@@ -28,8 +28,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class SnapshotCopy implements AutoCloseable {
   private final String id;
-  private final int shard;
+  private final Shard shard;
   private final int receiver;
+
+  /** The store's applied offset before the remains of its splits were dropped for this copy. */
+  private final long begunOffset;
+
   private final Path directory;
   private final Shard.LogPin pin;
   private final ReplicaLog log;
@@ -45,10 +49,17 @@ final class SnapshotCopy implements AutoCloseable {
   private final Map<Long, Integer> startCrcs = new TreeMap<>();
 
   private SnapshotCopy(
-      String id, Shard shard, int receiver, Path directory, Shard.LogPin pin, Shard.Copy made)
+      String id,
+      Shard shard,
+      int receiver,
+      long begunOffset,
+      Path directory,
+      Shard.LogPin pin,
+      Shard.Copy made)
       throws IOException {
     this.id = id;
-    this.shard = shard.number();
+    this.shard = shard;
+    this.begunOffset = begunOffset;
     this.receiver = receiver;
     this.directory = directory;
     this.pin = pin;
@@ -79,11 +90,16 @@ final class SnapshotCopy implements AutoCloseable {
     pin.onCopied(made.appliedOffset());
   }
 
-  static boolean isLinked(Path file) {
+  private static boolean isLinked(Path file) {
+    return links(file) > 1;
+  }
+
+  /** Returns the number of a file's hard links; 1 if that is unknown. */
+  static int links(Path file) {
     try {
-      return (Integer) Files.getAttribute(file, "unix:nlink") > 1;
+      return Math.max(1, (Integer) Files.getAttribute(file, "unix:nlink"));
     } catch (IOException | UnsupportedOperationException | IllegalArgumentException unknown) {
-      return false;
+      return 1;
     }
   }
 
@@ -102,13 +118,15 @@ final class SnapshotCopy implements AutoCloseable {
    * @param parent directory in which the copy gets its own directory
    * @param receiver the node that receives it
    */
-  static SnapshotCopy make(Shard shard, Path parent, int receiver) throws IOException {
+  static SnapshotCopy make(Shard shard, Path parent, int receiver, long begunOffset)
+      throws IOException {
     String id = UUID.randomUUID().toString();
     DurableFiles.createUnforcedDirectory(parent);
     Path directory = parent.resolve(id);
     Shard.LogPin pin = shard.pinLog();
     try {
-      return new SnapshotCopy(id, shard, receiver, directory, pin, shard.copyStore(directory));
+      return new SnapshotCopy(
+          id, shard, receiver, begunOffset, directory, pin, shard.copyStore(directory));
     } catch (IOException | RuntimeException failed) {
       pin.close();
       SnapshotSource.delete(directory);
@@ -117,7 +135,7 @@ final class SnapshotCopy implements AutoCloseable {
   }
 
   boolean isFor(int otherShard, int otherReceiver) {
-    return shard == otherShard && receiver == otherReceiver;
+    return shard.number() == otherShard && receiver == otherReceiver;
   }
 
   /** Leaves out what the receiver has of an earlier copy, as far as it is the same. */
@@ -134,6 +152,10 @@ final class SnapshotCopy implements AutoCloseable {
   boolean mustGiveWay() {
     return log.startOffset() > made.appliedOffset()
         || (isShortOfSpace() && !linked.stream().allMatch(SnapshotCopy::isLinked));
+  }
+
+  boolean predatesSplit(SplitRemains remains) {
+    return remains.isSplitBetween(shard.number(), begunOffset, shard.status().appliedOffset());
   }
 
   SnapshotHeader header() {

@@ -13,6 +13,7 @@ import io.cairn.peer.v1.FetchSnapshotRequest;
 import io.cairn.peer.v1.SnapshotChunk;
 import io.cairn.peer.v1.SnapshotEnd;
 import io.cairn.peer.v1.SnapshotPart;
+import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.replica.WriteResult;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.StoreException;
@@ -28,6 +29,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,7 +40,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Keeps the log records that follow a copy until its receiver has had time to continue from
  * there. When the disk is short of space, a copy gives way instead. Its receiver then asks for a
- * new copy, and gets only the files that have changed.
+ * new copy, and gets only the files that have changed. The same happens when the shard is split
+ * ({@link SplitRemains}).
  */
 public final class SnapshotSource implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotSource.class);
@@ -62,6 +65,7 @@ public final class SnapshotSource implements AutoCloseable {
   /** Copies whose call ended early, and when it did. Used only by the sender's thread. */
   private final Map<SnapshotCopy, Long> kept = new HashMap<>();
 
+  private final SplitRemains remains;
   private final FileMatcher matcher = new FileMatcher();
   private long headerNanos;
   private long checkedNanos = System.nanoTime();
@@ -76,17 +80,22 @@ public final class SnapshotSource implements AutoCloseable {
    * @param directory for the copies while they are sent; the constructor empties it
    */
   public SnapshotSource(Shards shards, Path directory, long bytesPerSecond, FailStop failStop) {
-    this(shards::openOrNull, directory, bytesPerSecond, failStop);
+    this(shards::openOrNull, () -> shards.table().metadata(), directory, bytesPerSecond, failStop);
   }
 
   /**
    * @param shards finds an open shard by its number
    */
   public SnapshotSource(
-      IntFunction<@Nullable Shard> shards, Path directory, long bytesPerSecond, FailStop failStop) {
+      IntFunction<@Nullable Shard> shards,
+      Supplier<ClusterMetadata> metadata,
+      Path directory,
+      long bytesPerSecond,
+      FailStop failStop) {
     this.shards = shards;
     this.directory = directory;
     this.bytesPerSecond = bytesPerSecond;
+    remains = new SplitRemains(metadata, directory.resolveSibling("").toFile()::getUsableSpace);
     sender = new NodeThread("cairn-snapshot-send", failStop);
     delete(directory);
   }
@@ -131,7 +140,11 @@ public final class SnapshotSource implements AutoCloseable {
         if (request.getWholeLog()) {
           awaitApplied(shard);
         }
-        copy = SnapshotCopy.make(shard, directory, node);
+        long begunOffset = store.appliedOffset();
+        if (!request.getHeaderOnly()) {
+          remains.maybeDrop(shard.number(), store);
+        }
+        copy = SnapshotCopy.make(shard, directory, node, begunOffset);
         reuse(copy, request, receiver);
       }
       LOG.info(
@@ -245,7 +258,8 @@ public final class SnapshotSource implements AutoCloseable {
       long ageNanos = now - kept.getOrDefault(copy, now);
       if (ageNanos > TimeUnit.SECONDS.toNanos(KEEP_SECONDS)
           || copy.isShortOfSpace()
-          || copy.mustGiveWay()) {
+          || copy.mustGiveWay()
+          || copy.predatesSplit(remains)) {
         kept.remove(copy);
         copy.close();
       }
@@ -287,6 +301,9 @@ public final class SnapshotSource implements AutoCloseable {
     if (System.nanoTime() - checkedNanos > TimeUnit.MILLISECONDS.toNanos(SPACE_CHECK_MILLIS)) {
       checkedNanos = System.nanoTime();
       dropKept();
+      if (copy.predatesSplit(remains)) {
+        throw new IOException("the shard was split. The next copy has only its own keys");
+      }
       if (copy.mustGiveWay()) {
         throw new IOException(
             "the sender's disk is too full to keep the writes since the copy began. The next copy"

@@ -14,6 +14,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -65,6 +66,19 @@ class CopyRoomTest implements SnapshotFetcher.Replicas {
     assertThat(room.isLacking()).as("once space was freed").isFalse();
   }
 
+  @Test
+  void twoHalvesThatShareTheirFilesDoNotWaitForEachOther(@TempDir Path other) throws IOException {
+    Assumptions.assumeTrue(Files.getFileStore(store).supportsFileAttributeView("unix"));
+    keepInSync(1, 2);
+    Files.createLink(other.resolve("1.sst"), store.resolve("1.sst"));
+    assertRefused(70, "free space there");
+
+    assertThatThrownBy(() -> make(35)).as("the other half keeps the files").isNotNull();
+    assertThat(isDeleted).isTrue();
+    freeBytes += 70;
+    make(35);
+  }
+
   private void assertRefused(long bytes, String reason) {
     assertThatThrownBy(() -> make(bytes)).hasMessageContaining(reason);
     assertThat(room.problemOrNull()).contains(reason);
@@ -89,6 +103,9 @@ class CopyRoomTest implements SnapshotFetcher.Replicas {
   @Override
   public boolean deleteStore(int shard, History successor) {
     isDeleted = !hasMoreThanTheCopy;
+    if (isDeleted && SnapshotCopy.links(store.resolve("1.sst")) == 1) {
+      freeBytes += 70;
+    }
     return isDeleted;
   }
 
