@@ -307,7 +307,8 @@ public final class CairnNode implements NodeView, AutoCloseable {
 
   @Override
   public void approve(AccessQuestion question, Runnable then, Consumer<FailureStatus> otherwise) {
-    cluster().accessFiles().approve(question, then, otherwise);
+    Runnable allowed = () -> cluster().objections().check(question.getChange(), then, otherwise);
+    cluster().accessFiles().approve(question, question.hasChange() ? allowed : then, otherwise);
   }
 
   /** Waits until the node is closed or has failed. */
@@ -463,15 +464,17 @@ public final class CairnNode implements NodeView, AutoCloseable {
     if (directory != null) {
       problems.addAll(directory.setAside().problems());
     }
+    List<String> risks = new ArrayList<>(warnings);
     ClusterNode opened = cluster;
     if (opened != null) {
+      risks.addAll(opened.risks());
       problems.addAll(opened.ownProblems());
       problems.addAll(opened.accessFiles().problems());
     }
     if (security != null) {
       problems.addAll(security.problems());
     }
-    return new NodeProblems(problems, opened == null ? Map.of() : opened.unreachable(), warnings);
+    return new NodeProblems(problems, opened == null ? Map.of() : opened.unreachable(), risks);
   }
 
   @Override

@@ -45,6 +45,7 @@ final class FailingEngines implements Engines {
   private volatile boolean isShort;
   private final AtomicInteger snapshotsToFail = new AtomicInteger();
   private volatile boolean noInodes;
+  private volatile Placement.@Nullable Disk disk;
   private volatile boolean hasAdapted;
   private final Set<String> estimators = ConcurrentHashMap.newKeySet();
   private final Set<Object> openCursors = ConcurrentHashMap.newKeySet();
@@ -144,7 +145,12 @@ final class FailingEngines implements Engines {
 
   @Override
   public Placement.Disk disk() throws IOException {
-    return real.disk();
+    Placement.Disk planted = disk;
+    return planted == null ? real.disk() : planted;
+  }
+
+  void plantFreeBytes(long bytes) {
+    disk = new Placement.Disk(1L << 30, bytes);
   }
 
   /** The names of the threads that have asked a store for its number of keys. */

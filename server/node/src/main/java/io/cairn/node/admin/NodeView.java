@@ -48,8 +48,8 @@ public interface NodeView {
       BackupsRequest request, Consumer<BackupStatus> then, Consumer<FailureStatus> otherwise);
 
   /**
-   * Has the members of the metadata quorum judge a caller's request, and calls one of the
-   * callbacks.
+   * Has the members of the metadata quorum judge a caller's request, asks the nodes that must carry
+   * out a change whether they can, and calls one of the callbacks.
    */
   void approve(AccessQuestion question, Runnable then, Consumer<FailureStatus> otherwise);
 

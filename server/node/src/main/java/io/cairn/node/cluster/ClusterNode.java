@@ -66,6 +66,7 @@ public final class ClusterNode implements AutoCloseable {
   private final NoteExchange notes;
   private final Access access;
   private final AccessExchange accessFiles;
+  private final Objections objections;
   private final Hello hello;
   private final PeerRouter router = new PeerRouter();
   private final @Nullable PeerNetwork network;
@@ -80,6 +81,7 @@ public final class ClusterNode implements AutoCloseable {
   private volatile @Nullable Shards shards;
   private volatile @Nullable Membership membership;
   private volatile @Nullable SnapshotFetcher fetcher;
+  private volatile @Nullable SizeWatch sizes;
   private @Nullable SnapshotSource snapshots;
 
   private ClusterNode(
@@ -107,6 +109,7 @@ public final class ClusterNode implements AutoCloseable {
         scrub = new MetadataScrub(own::check);
         notes = new NoteExchange(directory, quorum, null, quorumThread);
         accessFiles = new AccessExchange(access, directory.identity(), quorum, null);
+        objections = newObjections();
         return;
       }
       PeerNetwork peers =
@@ -135,6 +138,7 @@ public final class ClusterNode implements AutoCloseable {
       }
       notes = new NoteExchange(directory, quorum, peers, quorumThread);
       accessFiles = new AccessExchange(access, directory.identity(), quorum, peers);
+      objections = newObjections();
       router.attach(peers, member);
     } catch (IOException | RuntimeException failed) {
       timer.shutdownNow();
@@ -148,6 +152,16 @@ public final class ClusterNode implements AutoCloseable {
               + Advice.after(failed),
           failed);
     }
+  }
+
+  private Objections newObjections() {
+    return new Objections(
+        directory,
+        config.log().diskReserveBytes(),
+        quorum::current,
+        () -> shards,
+        network,
+        quorumThread);
   }
 
   private PlannedMoves withPlannedMoves(MetadataQuorum plain) {
@@ -264,7 +278,7 @@ public final class ClusterNode implements AutoCloseable {
               quorum,
               member == null ? null : member.answers(),
               source,
-              new PeerService.Exchanges(notes, accessFiles));
+              new PeerService.Exchanges(notes, accessFiles, objections));
       Address listening = peers.listen(cluster.peerListen(), service);
       if (member != null) {
         opened.onTick(member.answers()::tick);
@@ -283,7 +297,9 @@ public final class ClusterNode implements AutoCloseable {
             new Membership.Surroundings(quorum, peers, opened, upkeep, failStop, timer, router));
     membership = started;
     router.attach(started);
-    upkeep.onMeasured(new SizeWatch(hello.getNodeId(), opened, upkeep, started::propose)::check);
+    SizeWatch watch = new SizeWatch(hello.getNodeId(), opened, upkeep, started::propose);
+    sizes = watch;
+    upkeep.onMeasured(watch::check);
     if (client != null) {
       client.start();
     }
@@ -314,6 +330,10 @@ public final class ClusterNode implements AutoCloseable {
 
   public AccessExchange accessFiles() {
     return accessFiles;
+  }
+
+  public Objections objections() {
+    return objections;
   }
 
   public MetadataQuorum quorum() {
@@ -381,6 +401,12 @@ public final class ClusterNode implements AutoCloseable {
     List<String> problems = new ArrayList<>(ownProblems());
     problems.addAll(unreachable().keySet());
     return problems;
+  }
+
+  /** The problems that hinder nothing yet, one sentence each. */
+  public List<String> risks() {
+    SizeWatch watch = sizes;
+    return watch == null ? List.of() : watch.problems();
   }
 
   /** Why other nodes cannot be reached: sentences, each with the node that it is about. */

@@ -29,6 +29,7 @@ import io.cairn.replication.core.metadata.Release;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -49,7 +50,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
   }
 
   /** The parts that compare what nodes keep outside the metadata. */
-  record Exchanges(NoteExchange notes, AccessExchange access) {}
+  record Exchanges(NoteExchange notes, AccessExchange access, Objections objections) {}
 
   private final String clusterId;
   private final ProcessId self;
@@ -59,6 +60,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
   private final SnapshotSource snapshots;
   private final NoteExchange notes;
   private final AccessExchange access;
+  private final Objections objections;
 
   /**
    * @param quorum null if this node is not a member of the metadata quorum
@@ -79,6 +81,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
     this.snapshots = snapshots;
     notes = exchanges.notes();
     access = exchanges.access();
+    objections = exchanges.objections();
   }
 
   @Override
@@ -248,8 +251,17 @@ final class PeerService extends PeerGrpc.PeerImplBase {
       refuse(problem, observer);
       return;
     }
-    observer.onNext(access.answer(request));
-    observer.onCompleted();
+    ((ServerCallStreamObserver<AccessAnswer>) observer).setOnCancelHandler(() -> {});
+    Consumer<AccessAnswer> send =
+        answer -> {
+          observer.onNext(answer);
+          observer.onCompleted();
+        };
+    if (Objections.isFor(request)) {
+      objections.answer(request, send);
+    } else {
+      send.accept(access.answer(request));
+    }
   }
 
   @Override

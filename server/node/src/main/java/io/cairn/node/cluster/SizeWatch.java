@@ -13,14 +13,17 @@ import io.cairn.replication.core.record.Key;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.StoreClosedException;
 import io.cairn.storage.StoreException;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Proposes the division of the shards that {@link SizeSplits} finds too large. Used by the thread
- * that measures them.
+ * Proposes the division of the shards that {@link SizeSplits} finds too large, and reports those
+ * that have no room for it. Used by the thread that measures them.
  */
 final class SizeWatch {
   private static final Logger LOG = LoggerFactory.getLogger(SizeWatch.class);
@@ -31,6 +34,7 @@ final class SizeWatch {
   private final Shards shards;
   private final Upkeep upkeep;
   private final BiConsumer<Integer, MetadataChange> proposals;
+  private volatile List<String> problems = List.of();
   private long lastNanos = System.nanoTime();
 
   /**
@@ -46,18 +50,25 @@ final class SizeWatch {
 
   void check() {
     long now = System.nanoTime();
-    if (now - lastNanos < PERIOD_NANOS || upkeep.isFull()) {
+    if (now - lastNanos < PERIOD_NANOS) {
       return;
     }
     lastNanos = now;
     Usage usage = upkeep.usage();
     ClusterMetadata metadata = shards.table().metadata();
-    ShardMetadata large =
-        new SizeSplits(metadata, nodeId, usage.disk())
-            .nextOrNull(agreed -> usage.shard(agreed.shard()).bytes(), owedBytes(usage));
-    if (large != null) {
-      divide(metadata, large, usage.shard(large.shard()).bytes());
+    SizeSplits splits = new SizeSplits(metadata, nodeId, usage.disk());
+    ToLongFunction<ShardMetadata> bytes = agreed -> usage.shard(agreed.shard()).bytes();
+    long owedBytes = owedBytes(usage);
+    problems = Stream.ofNullable(splits.problemOrNull(bytes, owedBytes)).toList();
+    ShardMetadata large = splits.nextOrNull(bytes, owedBytes);
+    if (large != null && !upkeep.isFull()) {
+      divide(metadata, large, bytes.applyAsLong(large));
     }
+  }
+
+  /** See {@link SizeSplits#problemOrNull}. Any thread. */
+  List<String> problems() {
+    return problems;
   }
 
   /** A store that still has the files of a split's other part may have to rewrite its own keys. */

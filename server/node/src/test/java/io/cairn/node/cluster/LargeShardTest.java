@@ -2,6 +2,7 @@ package io.cairn.node.cluster;
 
 import static io.cairn.replication.core.Utf8.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.common.collect.Iterators;
@@ -16,6 +17,9 @@ import io.cairn.replication.core.TestFolders;
 import io.cairn.replication.core.metadata.ChangeSetting;
 import io.cairn.replication.core.metadata.ClusterSetting;
 import io.cairn.storage.KeyValueStore;
+import io.cairn.v1.ChangeRequest;
+import io.cairn.v1.ClusterGrpc;
+import io.cairn.v1.ForceLeader;
 import io.cairn.v1.KvGrpc;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
@@ -160,6 +164,20 @@ class LargeShardTest {
     assertHasAll(node);
   }
 
+  /** The receiver has no room to drop the other half's keys from a copy of the whole shard. */
+  @Test
+  void bothHalvesHealIfTheShardIsSplitDuringItsCopy() throws Exception {
+    isScattered = true;
+    int node = leaveBehind();
+    SmallDisks.makeFull(cluster.dataDirectory(node), 0.7);
+    cluster.start(node);
+    writeUntil(() -> receivedMib(node) > DATA_MIB / 4);
+    assertRefused(forcing(node), "Node " + node + " cannot lead shard 0");
+    cluster.split(0, "key 8");
+    waitUntil(() -> cluster.metadataOf(0).isr().size() + cluster.metadataOf(1).isr().size() == 6);
+    assertRefused(forcing(node), "without loss of data");
+  }
+
   /** With a rule for larger clusters, this data would be in three or more shards. */
   @Test
   void oneShardStaysUntilADiskFillsAndSpreadsWhenANodeIsAdded() throws Exception {
@@ -194,6 +212,27 @@ class LargeShardTest {
     cluster.propose(new ChangeSetting(ClusterSetting.SPLIT_SIZE, DATA_MIB));
     writeUntil(() -> cluster.metadata().shards().size() == 2);
     writeUntil(() -> shard(1).store().statistics().diskBytes() >> 20 < DATA_MIB * 3 / 4);
+  }
+
+  @Test
+  void aShardWithoutRoomToSplitSaysSoUntilTheDisksGrow() throws Exception {
+    isScattered = true;
+    loadOneShard();
+    int full = follower();
+    SmallDisks.leaveFree(cluster.dataDirectory(full), DATA_MIB << 19);
+    ChangeRequest.Builder split = ChangeRequest.newBuilder();
+    split.getSplitShardBuilder().setAt(TestNodes.bytes("key 8"));
+    assertRefused(split, "the disk of node " + full + " lacks");
+
+    for (int node = 1; node <= 3; node++) {
+      SmallDisks.leaveFree(cluster.dataDirectory(node), DATA_MIB << 20);
+    }
+    cluster.propose(new ChangeSetting(ClusterSetting.SPLIT_SIZE, DATA_MIB));
+    waitUntil(this::lacksRoomToSplit);
+    for (int node = 1; node <= 3; node++) {
+      SmallDisks.leaveFree(cluster.dataDirectory(node), DISK_BYTES);
+    }
+    waitUntil(() -> cluster.metadata().shards().size() == 2 && !lacksRoomToSplit());
   }
 
   // Steps
@@ -276,7 +315,28 @@ class LargeShardTest {
     assertThat(folder(node).resolve("snapshot")).doesNotExist();
   }
 
+  private static ChangeRequest.Builder forcing(int node) {
+    return ChangeRequest.newBuilder()
+        .setForceLeader(ForceLeader.newBuilder().setNodeId(node).setAcceptDataLoss(true));
+  }
+
+  /** Calls the leader, which has to ask the other nodes. */
+  private void assertRefused(ChangeRequest.Builder change, String reason) {
+    ManagedChannel channel =
+        NettyChannelBuilder.forTarget(cluster.endpoints(cluster.leader())).usePlaintext().build();
+    try {
+      assertThatThrownBy(() -> ClusterGrpc.newBlockingStub(channel).change(change.build()))
+          .hasMessageContaining(reason);
+    } finally {
+      channel.shutdownNow();
+    }
+  }
+
   // Facts
+
+  private boolean lacksRoomToSplit() {
+    return cluster.node(cluster.leader()).problems().toString().contains("its split needs");
+  }
 
   private int follower() {
     return cluster.leader() % 3 + 1;

@@ -59,8 +59,33 @@ public final class SizeSplits {
     }
     return watched.stream()
         .filter(shard -> shard.pending() == null && bytes.applyAsLong(shard) > limitBytes(shard))
-        .filter(shard -> hasRoom(bytes.applyAsLong(shard), mayGrow(shard) ? 0 : owedBytes))
+        .filter(
+            shard -> lackingBytes(bytes.applyAsLong(shard), mayGrow(shard) ? 0 : owedBytes) <= 0)
         .max(Comparator.comparingLong(bytes))
+        .orElse(null);
+  }
+
+  /**
+   * Names the largest shard that is due but has no room for its split, or returns null. That is no
+   * problem while it {@link #mayGrow}, because its parts could move nowhere, nor while a copy takes
+   * space for a while.
+   *
+   * @param owedBytes as for {@link #nextOrNull}. As much may come free when those parts are done.
+   */
+  public @Nullable String problemOrNull(ToLongFunction<ShardMetadata> bytes, long owedBytes) {
+    return metadata.shards().values().stream()
+        .filter(shard -> shard.leader() == nodeId && !mayGrow(shard) && !isCopied(shard))
+        .filter(shard -> bytes.applyAsLong(shard) > limitBytes(shard))
+        .filter(shard -> lackingBytes(bytes.applyAsLong(shard), -owedBytes) > 0)
+        .max(Comparator.comparingLong(bytes))
+        .map(
+            shard ->
+                "Shard "
+                    + shard.shard()
+                    + " is too large, but its split needs "
+                    + ((lackingBytes(bytes.applyAsLong(shard), 0) >> 20) + 1)
+                    + " MiB more free space on this disk. Until then, its keys cannot spread over"
+                    + " more nodes: enlarge the volumes of its replicas, or delete keys.")
         .orElse(null);
   }
 
@@ -101,14 +126,15 @@ public final class SizeSplits {
   }
 
   /**
-   * Both parts share the old files until they have rewritten them. That takes half of the shard's
-   * size, and the room for their running compactions. It must not fill the last twentieth of the
-   * disk, unless the shard is tiny.
+   * Returns the free space that a split lacks; 0 or less if it has room.
+   *
+   * <p>Both parts share the old files until they have rewritten them. That takes half of the
+   * shard's size, and the room for their running compactions. It must not fill the last twentieth
+   * of the disk, unless the shard is tiny.
    */
-  private boolean hasRoom(long bytes, long owedBytes) {
+  private long lackingBytes(long bytes, long owedBytes) {
     long rewrittenBytes = bytes / 2 + Math.min(bytes, 2 * COMPACTION_BYTES);
-    return disk.totalBytes() == 0
-        || disk.freeBytes() - owedBytes
-            > Math.min(2 * bytes, rewrittenBytes + disk.totalBytes() / 20);
+    long neededBytes = Math.min(2 * bytes, rewrittenBytes + disk.totalBytes() / 20);
+    return disk.totalBytes() == 0 ? 0 : neededBytes + owedBytes - disk.freeBytes();
   }
 }

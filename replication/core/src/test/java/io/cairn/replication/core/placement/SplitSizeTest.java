@@ -12,6 +12,7 @@ import io.cairn.replication.core.metadata.ReplicaChange;
 import io.cairn.replication.core.metadata.SplitChange;
 import io.cairn.replication.core.record.Key;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** Node 1 leads a shard that is on nodes 1, 2 and 3. Sizes are in GiB. */
@@ -113,11 +114,33 @@ class SplitSizeTest {
     assertThat(splits(1, 4, 20, 7)).isTrue();
   }
 
+  @Test
+  void aShardWithoutRoomToSplitIsAProblemOnlyIfItsPartsCouldMove() {
+    assertThat(problemOrNull(1, 10, 20, 8)).as("while all nodes hold it").isNull();
+    cluster = MetadataFixture.ofNodesWithShard(4);
+    assertThat(problemOrNull(1, 10, 20, 8)).contains("Shard 0", "1153 MiB more", "enlarge");
+    assertThat(problemOrNull(2, 10, 20, 8)).as("on a follower").isNull();
+    assertThat(problemOrNull(1, 10, 20, 9.2)).as("with room").isNull();
+    assertThat(problemOrNull(1, 0.9, 20, 1)).as("for a small shard").isNull();
+
+    owed = 2;
+    assertThat(problemOrNull(1, 10, 20, 8)).as("while an earlier split takes the room").isNull();
+    owed = 0;
+    cluster.apply(new ReplicaChange.AddReplica(0, 4, 3));
+    assertThat(problemOrNull(1, 10, 20, 8)).as("during a copy").isNull();
+  }
+
+  private @Nullable String problemOrNull(int nodeId, double size, double total, double free) {
+    return on(nodeId, total, free).problemOrNull(shard -> (long) (size * GIB), owed * GIB);
+  }
+
   private boolean splits(int nodeId, double size, double total, double free) {
+    return on(nodeId, total, free).nextOrNull(shard -> (long) (size * GIB), owed * GIB) != null;
+  }
+
+  private SizeSplits on(int nodeId, double total, double free) {
     Placement.Disk disk = new Placement.Disk((long) (total * GIB), (long) (free * GIB));
-    return new SizeSplits(cluster.metadata, nodeId, disk)
-            .nextOrNull(shard -> (long) (size * GIB), owed * GIB)
-        != null;
+    return new SizeSplits(cluster.metadata, nodeId, disk);
   }
 
   private void fail(int nodeId) {

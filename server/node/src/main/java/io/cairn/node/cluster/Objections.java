@@ -1,0 +1,242 @@
+package io.cairn.node.cluster;
+
+import com.google.common.util.concurrent.FutureCallback;
+import com.google.common.util.concurrent.Futures;
+import io.cairn.api.Failure;
+import io.cairn.api.FailureStatus;
+import io.cairn.node.data.DataDirectory;
+import io.cairn.node.peer.PeerNetwork;
+import io.cairn.node.shard.Shard;
+import io.cairn.node.shard.Shards;
+import io.cairn.peer.v1.AccessAnswer;
+import io.cairn.peer.v1.AccessQuestion;
+import io.cairn.peer.v1.PeerGrpc;
+import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.NodeMetadata;
+import io.cairn.replication.core.metadata.ShardMetadata;
+import io.cairn.replication.core.placement.Placement;
+import io.cairn.replication.core.record.Key;
+import io.cairn.storage.KeyValueStore;
+import io.cairn.storage.StoreClosedException;
+import io.cairn.storage.StoreException;
+import io.cairn.v1.ChangeRequest;
+import io.grpc.Channel;
+import io.grpc.Status;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Asks the nodes that would have to carry out an operator's change whether their disks allow it,
+ * which the metadata cannot tell. A node objects to leading a shard of which it has no store, and
+ * to a split that does not fit on its disk. Nodes of older releases never object. Any thread.
+ */
+public final class Objections {
+  private static final long DEADLINE_SECONDS = 2;
+
+  /** The answer of a node that does not object. */
+  private static final String NONE = "";
+
+  private final DataDirectory directory;
+  private final int self;
+  private final long reserveBytes;
+  private final Supplier<ClusterMetadata> metadata;
+  private final Supplier<@Nullable Shards> shards;
+  private final @Nullable PeerNetwork network;
+  private final Executor diskThread;
+
+  /**
+   * @param reserveBytes the free space below which this node refuses puts
+   * @param shards gives null until they are open
+   * @param network null for a standalone node
+   */
+  Objections(
+      DataDirectory directory,
+      long reserveBytes,
+      Supplier<ClusterMetadata> metadata,
+      Supplier<@Nullable Shards> shards,
+      @Nullable PeerNetwork network,
+      Executor diskThread) {
+    this.directory = directory;
+    self = directory.identity().nodeId();
+    this.reserveBytes = reserveBytes;
+    this.metadata = metadata;
+    this.shards = shards;
+    this.network = network;
+    this.diskThread = diskThread;
+  }
+
+  // Asking
+
+  /** Calls {@code then} unless a node objects. */
+  @SuppressWarnings("FutureReturnValueIgnored") // no answer completes exceptionally
+  public void check(ChangeRequest change, Runnable then, Consumer<FailureStatus> otherwise) {
+    ClusterMetadata now = metadata.get();
+    ShardMetadata shard = shardOrNull(change, now);
+    List<CompletableFuture<String>> answers =
+        (shard == null ? List.<Integer>of() : shard.replicas())
+            .stream()
+                .filter(id -> !change.hasForceLeader() || id == change.getForceLeader().getNodeId())
+                .filter(id -> isAlive(now.nodes().get(id)))
+                .map(id -> ask(id, change))
+                .toList();
+    if (answers.isEmpty()) {
+      then.run();
+      return;
+    }
+    CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
+        .thenRun(
+            () ->
+                answers.stream()
+                    .map(CompletableFuture::join)
+                    .filter(answer -> !answer.equals(NONE))
+                    .findFirst()
+                    .ifPresentOrElse(answer -> otherwise.accept(refusal(answer)), then));
+  }
+
+  private static boolean isAlive(@Nullable NodeMetadata node) {
+    return node != null && node.alive();
+  }
+
+  /** Returns the shard that the change would split, or for which it would force a leader. */
+  private static @Nullable ShardMetadata shardOrNull(ChangeRequest change, ClusterMetadata now) {
+    if (change.hasForceLeader()) {
+      return now.shards().get(change.getForceLeader().getShard());
+    }
+    Key at = Key.of(change.getSplitShard().getAt().toByteArray());
+    return now.shards().values().stream()
+        .filter(shard -> shard.start().compareTo(at) < 0 && now.keysOf(shard).contains(at))
+        .findFirst()
+        .orElse(null);
+  }
+
+  /** A silent node does not prevent a split, but it is not forced to lead unseen. */
+  private CompletableFuture<String> ask(int nodeId, ChangeRequest change) {
+    String ifSilent =
+        change.hasForceLeader()
+            ? "Node " + nodeId + " does not say whether it has the shard: try again."
+            : NONE;
+    return (nodeId == self ? askSelf(change) : askOther(nodeId, change, ifSilent))
+        .completeOnTimeout(ifSilent, DEADLINE_SECONDS, TimeUnit.SECONDS);
+  }
+
+  private CompletableFuture<String> askSelf(ChangeRequest change) {
+    CompletableFuture<String> answer = new CompletableFuture<>();
+    diskThread.execute(() -> answer.complete(objection(change)));
+    return answer;
+  }
+
+  private CompletableFuture<String> askOther(int nodeId, ChangeRequest change, String ifSilent) {
+    Channel channel = network == null ? null : network.channelOrNull(nodeId);
+    if (channel == null) {
+      return CompletableFuture.completedFuture(ifSilent);
+    }
+    CompletableFuture<String> answer = new CompletableFuture<>();
+    Futures.addCallback(
+        PeerGrpc.newFutureStub(channel)
+            .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
+            .checkAccess(
+                AccessQuestion.newBuilder()
+                    .setClusterId(directory.identity().clusterId())
+                    .setFromNodeId(self)
+                    .setChange(change)
+                    .build()),
+        new FutureCallback<AccessAnswer>() {
+          @Override
+          public void onSuccess(@Nullable AccessAnswer theirs) {
+            FailureStatus refusal =
+                Objects.requireNonNull(theirs).hasRefusal()
+                    ? FailureStatus.read(theirs.getRefusal())
+                    : null;
+            // An older release judges the missing caller instead.
+            boolean objects = refusal != null && refusal.failure() == Failure.CHANGE_REFUSED;
+            answer.complete(objects ? theirs.getRefusal().getMessage() : NONE);
+          }
+
+          @Override
+          public void onFailure(Throwable failed) {
+            boolean isOlder = Status.fromThrowable(failed).getCode() == Status.Code.UNIMPLEMENTED;
+            answer.complete(isOlder ? NONE : ifSilent);
+          }
+        },
+        Runnable::run);
+    return answer;
+  }
+
+  // Answering
+
+  /** True if the question is about this node's disk, and not about a caller's rights. */
+  static boolean isFor(AccessQuestion question) {
+    return question.hasChange() && question.getPrincipal().isEmpty();
+  }
+
+  void answer(AccessQuestion question, Consumer<AccessAnswer> then) {
+    diskThread.execute(
+        () -> {
+          String objection = objection(question.getChange());
+          then.accept(
+              objection.equals(NONE)
+                  ? AccessAnswer.getDefaultInstance()
+                  : AccessAnswer.newBuilder().setRefusal(refusal(objection).toAnswer()).build());
+        });
+  }
+
+  private static FailureStatus refusal(String objection) {
+    return FailureStatus.ofWrite(Failure.CHANGE_REFUSED, objection);
+  }
+
+  private String objection(ChangeRequest change) {
+    ShardMetadata shard = shardOrNull(change, metadata.get());
+    if (shard == null) {
+      return NONE;
+    }
+    return change.hasForceLeader()
+        ? toLeading(shard.shard())
+        : toSplit(shard.shard(), change.getSplitShard().getAt().toByteArray());
+  }
+
+  private String toLeading(int shard) {
+    return Files.exists(directory.store(shard).resolve("CURRENT"))
+        ? NONE
+        : "Node "
+            + self
+            + " cannot lead shard "
+            + shard
+            + ", because it has no store of it and still waits for a copy. Start a node that has"
+            + " the shard, or force another replica.";
+  }
+
+  /** The split must leave the reserve free, unless it is tiny. */
+  private String toSplit(int number, byte[] at) {
+    Shards opened = shards.get();
+    Shard shard = opened == null ? null : opened.openOrNull(number);
+    KeyValueStore store = shard == null ? null : shard.storeOrNull();
+    if (opened == null || store == null) {
+      return NONE;
+    }
+    try {
+      Placement.Disk disk = opened.engines().disk();
+      long bytes = store.bytesAcross(at);
+      long lackingBytes = bytes + Math.min(bytes, reserveBytes) - disk.freeBytes();
+      return disk.totalBytes() == 0 || lackingBytes <= 0
+          ? NONE
+          : "Shard "
+              + number
+              + " cannot be split there, because the disk of node "
+              + self
+              + " lacks at least "
+              + ((lackingBytes >> 20) + 1)
+              + " MiB for the files that both parts must rewrite. Enlarge the volume, or free"
+              + " space.";
+    } catch (IOException | StoreClosedException | StoreException unknown) {
+      return NONE;
+    }
+  }
+}
