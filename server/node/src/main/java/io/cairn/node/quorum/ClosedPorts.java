@@ -2,6 +2,8 @@ package io.cairn.node.quorum;
 
 import io.cairn.node.config.Address;
 import io.cairn.node.config.NodeConfig;
+import io.cairn.peer.v1.FoundingAnswer;
+import io.cairn.peer.v1.FoundingAnswer.Founding;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -18,31 +20,41 @@ import org.slf4j.LoggerFactory;
 final class ClosedPorts {
   private static final Logger LOG = LoggerFactory.getLogger(ClosedPorts.class);
 
-  /** A member that starts opens its peer port first. */
+  /**
+   * The rounds in a row in which a member must run and be silent. Its silence may have begun while
+   * it was down, and a busy member may answer late.
+   */
   private static final int ROUNDS = 4;
 
   private final List<NodeConfig.Member> others;
   private final Set<Integer> running = new HashSet<>();
-  private final Map<Integer, Integer> runningRounds = new HashMap<>();
+  private final Map<Integer, Integer> silentRounds = new HashMap<>();
   private volatile List<String> problems = List.of();
 
   ClosedPorts(List<NodeConfig.Member> others) {
     this.others = others;
   }
 
-  /** Notes whether a member has answered on its peer port that it is part of the quorum. */
-  void onPeerPort(int nodeId, boolean runs) {
-    if (runs) {
-      running.add(nodeId);
-    } else {
+  /**
+   * Notes a member's answer on its peer port. A restarted member answers there long before it opens
+   * its metadata port. Releases up to 0.5 do not say that they are starting.
+   */
+  void onAnswer(int nodeId, FoundingAnswer answer) {
+    if (answer.getStarting() || answer.getFounding() == Founding.FOUNDING_NOT_BEGUN) {
       running.remove(nodeId);
+    } else {
+      running.add(nodeId);
     }
+  }
+
+  void onNoAnswer(int nodeId) {
+    running.remove(nodeId);
   }
 
   /** Called instead of {@link #onRound} while the cluster works. */
   void reset() {
     running.clear();
-    runningRounds.clear();
+    silentRounds.clear();
     problems = List.of();
   }
 
@@ -53,10 +65,9 @@ final class ClosedPorts {
     List<String> found = new ArrayList<>();
     for (NodeConfig.Member other : others) {
       int nodeId = other.nodeId();
-      if (!majorityRuns || !running.contains(nodeId)) {
-        runningRounds.remove(nodeId);
-      } else if (runningRounds.merge(nodeId, 1, Integer::sum) >= ROUNDS
-          && unreached.contains(nodeId)) {
+      if (!majorityRuns || !running.contains(nodeId) || !unreached.contains(nodeId)) {
+        silentRounds.remove(nodeId);
+      } else if (silentRounds.merge(nodeId, 1, Integer::sum) >= ROUNDS) {
         found.add(sentence(other));
       }
     }

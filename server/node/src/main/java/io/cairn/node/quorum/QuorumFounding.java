@@ -204,6 +204,7 @@ final class QuorumFounding implements MemberHost {
         .setNewestStart(newestStarts.of(nodeId, storeId))
         .setReplacedVersion(newestStarts.replacedVersion(nodeId, storeId))
         .putAllRegisteredVersions(ForkCheck.registeredVersions(metadata.current()))
+        .setStarting(!metadata.isVoting())
         .setLevel(metadata.current().level())
         .setRandomId(peers.randomId().get())
         .setNewestLevel(CairnVersion.release().newestLevel())

@@ -9,7 +9,6 @@ import io.cairn.node.data.NodeStartException;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.tls.TlsFiles;
 import io.cairn.peer.v1.FoundingAnswer;
-import io.cairn.peer.v1.FoundingAnswer.Founding;
 import io.cairn.peer.v1.FoundingRequest;
 import io.cairn.peer.v1.Hello;
 import io.cairn.replication.core.metadata.IsrMember;
@@ -266,12 +265,11 @@ public final class QuorumMember {
         .stub(other, ANSWER_SECONDS)
         .askFounding(
             FoundingRequest.newBuilder().setFrom(peers.helloTo(other)).build(),
-            peers.answer(
-                answer -> onAnswer(nodeId, answer), () -> closedPorts.onPeerPort(nodeId, false)));
+            peers.answer(answer -> onAnswer(nodeId, answer), () -> closedPorts.onNoAnswer(nodeId)));
   }
 
   private void onAnswer(int nodeId, FoundingAnswer answer) {
-    closedPorts.onPeerPort(nodeId, answer.getFounding() != Founding.FOUNDING_NOT_BEGUN);
+    closedPorts.onAnswer(nodeId, answer);
     if (forkCheck.isStranded(metadata.current(), nodeId, answer.getRegisteredVersionsMap())) {
       failStop.fail(
           "The cluster has lost changes of its metadata that this node has",

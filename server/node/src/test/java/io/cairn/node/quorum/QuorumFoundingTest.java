@@ -155,8 +155,10 @@ class QuorumFoundingTest {
     try (RatisMetadata metadata =
         RatisMetadata.waiting(RatisOptions.of(self, List.of(self), "test", quorum))) {
       QuorumFounding founding = founding(quorum, earlierStarts, metadata, failStop);
+      assertThat(founding.answer(2, OTHER_STORE).getStarting()).isTrue();
       founding.start();
       await().atMost(LIMIT).until(() -> failStop.hasFailed() || metadata.isController());
+      await().until(() -> failStop.hasFailed() || !founding.answer(2, OTHER_STORE).getStarting());
       founding.close();
       return metadata.isController();
     }
