@@ -1,7 +1,7 @@
 # The image of Cairn. Build it in the unpacked archive, or in server/cli/target/cairn after a build from source:
 #
 #   docker build -f deploy/Dockerfile -t cairn .
-ARG BASE=debian:12-slim
+ARG BASE=debian:13-slim
 
 FROM ${BASE} AS application
 RUN apt-get update && apt-get install -y --no-install-recommends zip unzip
@@ -13,9 +13,12 @@ RUN cd /opt/cairn/lib && rm -rf cds \
 
 FROM ${BASE}
 # Java's package needs the folder of manual pages, which slim images lack.
+# With Java 25 the class data is an AOT cache, from which a node warms up faster. An older base gets its default Java.
 RUN mkdir -p /usr/share/man/man1 \
  && apt-get update \
- && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends default-jre-headless tini \
+ && java=openjdk-25-jre-headless \
+ && { apt-get install --simulate $java >/dev/null 2>&1 || java=default-jre-headless; } \
+ && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends $java tini \
  && apt-get clean && rm -rf /var/lib/apt/lists/* \
  && groupadd --gid 10001 cairn \
  && useradd --uid 10001 --gid cairn --home-dir /var/lib/cairn --shell /usr/sbin/nologin cairn \

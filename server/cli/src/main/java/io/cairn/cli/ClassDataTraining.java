@@ -18,6 +18,9 @@ import java.util.Map;
 
 /** Runs a node, a cluster and common commands, so that the classes they need are loaded. */
 final class ClassDataTraining {
+  /** Long enough for the paths of reads and of replicated writes to reach the best compiler. */
+  private static final String PROFILED_LOAD =
+      "bench --mix put=70,get=30 --in-flight 256 --key-count 50000 --warm-up 0s --duration 15s";
 
   private ClassDataTraining() {}
 
@@ -66,7 +69,7 @@ final class ClassDataTraining {
       Main.run(shell, "put", "key", "value");
       Main.run(shell, "cluster", "status");
       if (Runtime.version().feature() >= 25) { // its archive also keeps the compilers' profiles
-        Main.run(shell, "bench", "--duration", "3s", "--warm-up", "0s", "--key-count", "1000");
+        Main.run(shell, PROFILED_LOAD.split(" ", -1));
       }
       Main.run(shell, "cluster", "transfer", "--to", "2");
       Main.run(nowhere("127.0.0.1:" + second.ports().client()), "get", "key");
@@ -91,6 +94,7 @@ final class ClassDataTraining {
     Map<String, String> flags = new HashMap<>(DemoNodes.SMALL);
     flags.putAll(settings);
     flags.put("data-dir", dataDirectory.toString());
+    flags.put("log.retention", "64MiB"); // a fast machine would write gigabytes
     flags.put("listen", "127.0.0.1:0");
     flags.putIfAbsent("metrics-listen", "off");
     return CairnNode.start(NodeConfigLoader.load(flags, Map.of(), null).config());
