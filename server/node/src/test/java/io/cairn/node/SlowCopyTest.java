@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.collect.Iterators;
 import com.google.common.collect.Streams;
 import com.google.protobuf.ByteString;
 import io.cairn.files.DurableFiles;
@@ -32,6 +33,7 @@ import java.time.Duration;
 import java.util.Iterator;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
@@ -47,6 +49,10 @@ class SlowCopyTest extends OwnNodeTest {
       Map.of("log.retention", "0B", "retry-window-bytes", "2MiB", "storage.flush-after", "4MiB");
 
   private final Random random = new Random(1);
+
+  /** While this is incomplete, the source hangs where it would drop the remains of a split. */
+  private volatile CompletableFuture<Void> metadataGate = CompletableFuture.completedFuture(null);
+
   private Path copies;
   private Shard shard;
   private SnapshotSource source;
@@ -62,7 +68,10 @@ class SlowCopyTest extends OwnNodeTest {
     source =
         new SnapshotSource(
             number -> shard,
-            node.metadataQuorum()::current,
+            () -> {
+              metadataGate.join();
+              return node.metadataQuorum().current();
+            },
             copies,
             1 << 30,
             new FailStop(failure -> {}));
@@ -82,6 +91,7 @@ class SlowCopyTest extends OwnNodeTest {
 
   @AfterEach
   void stopSource() {
+    metadataGate.complete(null);
     toSource.shutdownNow();
     server.shutdownNow();
     source.close();
@@ -169,6 +179,20 @@ class SlowCopyTest extends OwnNodeTest {
     assertThat(rest(half).hasEnd()).isTrue();
   }
 
+  @Test
+  void aSourceThatCompactsBeforeItsCopyKeepsTheReceiverWaiting() {
+    metadataGate = new CompletableFuture<>();
+    Iterator<SnapshotPart> parts =
+        PeerGrpc.newBlockingStub(toSource)
+            .withDeadlineAfter(PATIENCE)
+            .fetchSnapshot(FetchSnapshotRequest.getDefaultInstance());
+
+    assertThat(parts.next()).isEqualTo(SnapshotPart.getDefaultInstance());
+
+    metadataGate.complete(null);
+    assertThat(rest(parts).hasEnd()).isTrue();
+  }
+
   private static SnapshotChunk firstData(Iterator<SnapshotPart> parts) {
     return Streams.stream(parts)
         .map(SnapshotPart::getChunk)
@@ -178,7 +202,9 @@ class SlowCopyTest extends OwnNodeTest {
   }
 
   private Iterator<SnapshotPart> fetch(FetchSnapshotRequest.Builder request) {
-    return PeerGrpc.newBlockingStub(toSource).fetchSnapshot(request.build());
+    return Iterators.filter(
+        PeerGrpc.newBlockingStub(toSource).fetchSnapshot(request.build()),
+        part -> part.getSerializedSize() > 0);
   }
 
   /** Reads the remaining parts, and returns the last. */

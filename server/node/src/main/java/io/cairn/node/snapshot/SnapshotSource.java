@@ -1,5 +1,7 @@
 package io.cairn.node.snapshot;
 
+import com.google.common.base.Throwables;
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.cairn.files.DurableFiles;
 import io.cairn.node.shard.Damage;
 import io.cairn.node.shard.PendingRead;
@@ -24,9 +26,13 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
@@ -61,6 +67,7 @@ public final class SnapshotSource implements AutoCloseable {
   private final Path directory;
   private final long bytesPerSecond;
   private final NodeThread sender;
+  private final NodeThread compactor;
 
   /** Copies whose call ended early, and when it did. Used only by the sender's thread. */
   private final Map<SnapshotCopy, Long> kept = new HashMap<>();
@@ -97,6 +104,7 @@ public final class SnapshotSource implements AutoCloseable {
     this.bytesPerSecond = bytesPerSecond;
     remains = new SplitRemains(metadata, directory.resolveSibling("").toFile()::getUsableSpace);
     sender = new NodeThread("cairn-snapshot-send", failStop);
+    compactor = new NodeThread("cairn-snapshot-compact", failStop);
     delete(directory);
   }
 
@@ -142,7 +150,7 @@ public final class SnapshotSource implements AutoCloseable {
         }
         long begunOffset = store.appliedOffset();
         if (!request.getHeaderOnly()) {
-          remains.maybeDrop(shard.number(), store);
+          dropRemains(shard.number(), store, receiver);
         }
         copy = SnapshotCopy.make(shard, directory, node, begunOffset);
         reuse(copy, request, receiver);
@@ -191,6 +199,32 @@ public final class SnapshotSource implements AutoCloseable {
                 .asRuntimeException());
       }
     }
+  }
+
+  /**
+   * Can take minutes. The receiver gets empty parts meanwhile, or it would ask the next replica,
+   * which would begin the same compaction.
+   */
+  private void dropRemains(
+      int shard, KeyValueStore store, ServerCallStreamObserver<SnapshotPart> receiver)
+      throws IOException {
+    Future<?> dropped =
+        CompletableFuture.runAsync(() -> remains.maybeDrop(shard, store), compactor);
+    while (!closed) {
+      try {
+        Uninterruptibles.getUninterruptibly(dropped, HEADER_NANOS, TimeUnit.NANOSECONDS);
+        return;
+      } catch (TimeoutException stillBusy) {
+        if (receiver.isReady()) {
+          receiver.onNext(SnapshotPart.getDefaultInstance());
+        }
+      } catch (ExecutionException failed) {
+        Throwable cause = Objects.requireNonNull(failed.getCause());
+        Throwables.throwIfUnchecked(cause);
+        throw new IOException(cause);
+      }
+    }
+    throw new IOException("the node is stopping");
   }
 
   /**
@@ -326,5 +360,6 @@ public final class SnapshotSource implements AutoCloseable {
     closed = true;
     sender.execute(() -> kept.keySet().forEach(SnapshotCopy::close));
     NodeThread.end(sender, 5);
+    compactor.shutdown(); // closing its store cancels a compaction
   }
 }

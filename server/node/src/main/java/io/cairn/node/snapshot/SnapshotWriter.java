@@ -43,7 +43,11 @@ final class SnapshotWriter {
         snapshot.complete(part.getEnd().getFiles());
         whole = true;
       }
-      case PART_NOT_SET -> throw new IOException("an unknown part came");
+      case PART_NOT_SET -> {
+        if (part.getSerializedSize() > 0) { // an empty part only says that the source is at work
+          throw new IOException("an unknown part came");
+        }
+      }
     }
   }
 

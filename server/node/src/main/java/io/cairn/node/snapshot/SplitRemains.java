@@ -14,7 +14,7 @@ import java.util.function.Supplier;
 /**
  * Keeps the keys that a split has given to another shard out of a shard's copies. On the source,
  * both parts share their files. A receiver would need the whole space for each part, and more space
- * to drop the other part's keys. Used by the thread of the {@link SnapshotSource}.
+ * to drop the other part's keys. Only one thread at a time may call {@link #maybeDrop}.
  */
 final class SplitRemains {
   /** Remains below one part in this many of the shard's own data are not worth a compaction. */

@@ -159,6 +159,7 @@ class SnapshotFetcherTest {
                   .setData(ByteString.copyFrom(new byte[1]))
                   .setCrc((int) crc.getValue());
           SnapshotHeader.Builder header = SnapshotHeader.newBuilder().setPreviousEpoch(1);
+          parts.onNext(SnapshotPart.getDefaultInstance()); // while it prepares the copy
           parts.onNext(SnapshotPart.newBuilder().setHeader(header).build());
           parts.onNext(SnapshotPart.newBuilder().setChunk(chunk).build());
         }
