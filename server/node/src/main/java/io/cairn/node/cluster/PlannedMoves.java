@@ -10,10 +10,9 @@ import io.cairn.peer.v1.PeerGrpc;
 import io.cairn.replication.core.cluster.Hearsay;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
-import io.cairn.replication.core.metadata.IsrChange;
+import io.cairn.replication.core.metadata.LeaderMoves;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.MetadataQuorum;
-import io.cairn.replication.core.metadata.ShardBatch;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.grpc.Channel;
@@ -75,22 +74,16 @@ final class PlannedMoves implements MetadataQuorum {
   @Override
   public CompletableFuture<ChangeResult> propose(MetadataChange change) {
     ClusterMetadata now = quorum.current();
-    List<? extends MetadataChange> parts =
-        change instanceof ShardBatch batch ? batch.parts() : List.of(change);
+    List<ShardMetadata> moved = LeaderMoves.of(change, now);
     // No write waits for a move that will be refused.
-    if (parts.stream().noneMatch(IsrChange.Transfer.class::isInstance)
-        || !(now.apply(change) instanceof ChangeResult.Applied)) {
+    if (moved.isEmpty() || !(now.apply(change) instanceof ChangeResult.Applied)) {
       return quorum.propose(change);
     }
     List<CompletableFuture<Boolean>> all = new ArrayList<>();
-    for (MetadataChange part : parts) {
-      ShardMetadata shard =
-          part instanceof IsrChange.Transfer move ? now.shards().get(move.shard()) : null;
-      if (shard != null) {
-        CompletableFuture<Boolean> prepared = new CompletableFuture<>();
-        all.add(prepared);
-        prepare(shard, () -> prepared.complete(true));
-      }
+    for (ShardMetadata shard : moved) {
+      CompletableFuture<Boolean> prepared = new CompletableFuture<>();
+      all.add(prepared);
+      prepare(shard, () -> prepared.complete(true));
     }
     return CompletableFuture.allOf(all.toArray(CompletableFuture<?>[]::new))
         .thenCompose(unused -> quorum.propose(change));
