@@ -102,8 +102,15 @@ final class NodeServices {
     parts.add(watch(slowCalls.pauses(), shards.rest())::close);
     Commits commits = Commits.start(around, pool, config, cluster.commitLinks(), slowCalls);
     parts.add(commits::close);
+    Forwarder.Self self =
+        new Forwarder.Self(
+            directory.identity().nodeId(),
+            () -> localServer().newRelayChannel(),
+            TlsFiles.ofCalls(security.tlsOrNull()));
+    Forwarder forwarder = new Forwarder(around, self, metrics, failStop);
     KvService kv =
-        new KvService(around, pool, metrics, config, commits, cluster.backupNotes()::holdsLease);
+        new KvService(
+            around, pool, metrics, config, commits, forwarder, cluster.backupNotes()::holdsLease);
     ChangeFeedService feed =
         new ChangeFeedService(around, directory.identity(), config, metrics, failStop);
     parts.add(Expiry.start(shards, metrics)::close);
@@ -113,12 +120,6 @@ final class NodeServices {
     parts.add(service::close);
     upkeep.startScrub();
     parts.add(upkeep::stopScrub);
-    Forwarder.Self self =
-        new Forwarder.Self(
-            directory.identity().nodeId(),
-            () -> localServer().newRelayChannel(),
-            TlsFiles.ofCalls(security.tlsOrNull()));
-    Forwarder forwarder = new Forwarder(around, self, metrics, failStop);
     shards.onTick(
         () -> {
           NodeMetadata own = shards.table().metadata().nodes().get(self.nodeId());

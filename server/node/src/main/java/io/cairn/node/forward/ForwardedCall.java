@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 final class ForwardedCall<Q, R> implements Caller<R>, Runnable {
 
   /** The Java client's default, for a call without a deadline. */
-  private static final long DEFAULT_NANOS = TimeUnit.SECONDS.toNanos(15);
+  static final long DEFAULT_NANOS = TimeUnit.SECONDS.toNanos(15);
 
   private static final long LONGEST_NANOS = TimeUnit.DAYS.toNanos(1);
 

@@ -7,11 +7,17 @@ import io.cairn.client.Relay;
 import io.cairn.client.spi.EmbeddedNode;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.request.Answers;
+import io.cairn.node.request.Caller;
+import io.cairn.node.request.ClearFinisher;
 import io.cairn.node.request.Surroundings;
 import io.cairn.node.shard.HeapAccount;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
+import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.KeySelection;
+import io.cairn.v1.ClearResponse;
+import io.cairn.v1.Consistency;
 import io.cairn.v1.WriteId;
 import io.cairn.v1.WriteOutcome;
 import io.grpc.ChannelCredentials;
@@ -26,6 +32,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -34,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * because many nodes never forward. It calls other nodes in the name of each caller, and with
  * forwarding turned off, or as the {@linkplain Routing#LAST_HOP last hop} of a detour. Any thread.
  */
-public final class Forwarder implements AutoCloseable {
+public final class Forwarder implements ClearFinisher, AutoCloseable {
 
   /** This node, as its relay reaches it. The relay does not own it. */
   public record Self(int nodeId, Supplier<ManagedChannel> channels, ChannelCredentials credentials)
@@ -102,6 +109,7 @@ public final class Forwarder implements AutoCloseable {
   }
 
   /** True if this node's failure may pass, or another node may do better. */
+  @Override
   public boolean mayOvercome(FailureStatus failure) {
     return !closed
         && !failStop.hasFailed()
@@ -111,6 +119,34 @@ public final class Forwarder implements AutoCloseable {
           case FEED_TRIMMED -> !isAlone();
           default -> false;
         };
+  }
+
+  @Override
+  @SuppressWarnings("FutureReturnValueIgnored") // its callback handles both endings
+  public void clear(
+      KeySelection keys,
+      Consistency level,
+      Caller<?> caller,
+      Consumer<ClearResponse> onCleared,
+      Consumer<FailureStatus> onFailure) {
+    Relay open = relayOrNull(caller.principal());
+    if (open == null) {
+      onFailure.accept(asUnknown(around.answers().notAdmitted(Failure.SHUTTING_DOWN)));
+      return;
+    }
+    long deadline = caller.deadlineNanos();
+    long nanos =
+        deadline == Long.MAX_VALUE ? ForwardedCall.DEFAULT_NANOS : deadline - System.nanoTime();
+    new ForwardedClear(around, open, keys, level, nanos)
+        .clearFrom(Key.EMPTY)
+        .whenComplete(
+            (cleared, failure) -> {
+              if (failure == null) {
+                onCleared.accept(cleared);
+              } else {
+                onFailure.accept(asUnknown(statusOf(failure)));
+              }
+            });
   }
 
   /** Returns the relay for one more call of this caller; null if the node has stopped. */

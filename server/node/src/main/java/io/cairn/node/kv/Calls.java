@@ -20,6 +20,7 @@ import io.cairn.node.request.Admission;
 import io.cairn.node.request.Call;
 import io.cairn.node.request.Call.Access;
 import io.cairn.node.request.Checks;
+import io.cairn.node.request.ClearFinisher;
 import io.cairn.node.request.PipelinePath;
 import io.cairn.node.request.PipelinedCall;
 import io.cairn.node.request.ScanQuery;
@@ -80,6 +81,7 @@ final class Calls implements PipelinePath.Table {
       NodeMetrics metrics,
       NodeConfig config,
       Commits commits,
+      ClearFinisher finisher,
       LongPredicate holdsLease) {
     limits = config.limits();
     Checks checks = new Checks(limits);
@@ -209,7 +211,8 @@ final class Calls implements PipelinePath.Table {
                 request ->
                     (Admission.CALL_BYTES + (long) request.getSerializedSize())
                         * around.shards().all().size(),
-                (request, bytes, caller) -> new ClearCall(around, request, bytes, caller).begin()),
+                (request, bytes, caller) ->
+                    new ClearCall(around, finisher, request, bytes, caller).begin()),
             PipelineOperation::getClear,
             PipelineAnswer.Builder::setClear);
     scan =

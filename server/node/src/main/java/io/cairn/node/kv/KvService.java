@@ -63,9 +63,10 @@ public final class KvService extends KvGrpc.KvImplBase {
       NodeMetrics metrics,
       NodeConfig config,
       Commits commits,
+      Forwarder forwarder,
       LongPredicate holdsLease) {
     NodeConfig.Limits limits = config.limits();
-    calls = new Calls(around, pool, metrics, config, commits, holdsLease);
+    calls = new Calls(around, pool, metrics, config, commits, forwarder, holdsLease);
     pipelined = calls;
     gate = new Gate(around.admission(), around.answers());
     pipelines = new PipelinePath(gate, around.answers(), metrics, limits);

@@ -15,6 +15,8 @@ import io.cairn.client.Txn;
 import io.cairn.client.VersionedValue;
 import io.cairn.node.CairnNode;
 import io.cairn.node.TestNodes;
+import io.cairn.replication.core.metadata.ChangeSetting;
+import io.cairn.replication.core.metadata.ClusterSetting;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -44,6 +46,8 @@ class SessionReadTest {
     }
     cluster.awaitInSync(3);
     cluster.split(0, "p");
+    // A clear may end with an unknown outcome if a starved machine is slow to hand a shard over.
+    cluster.propose(new ChangeSetting(ClusterSetting.PLACEMENT_HOLD, 1));
   }
 
   private static void start(int nodeId) {

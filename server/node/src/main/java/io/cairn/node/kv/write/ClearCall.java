@@ -6,11 +6,13 @@ import io.cairn.node.kv.read.Ranges;
 import io.cairn.node.request.Answers;
 import io.cairn.node.request.Caller;
 import io.cairn.node.request.Checks;
+import io.cairn.node.request.ClearFinisher;
 import io.cairn.node.request.Surroundings;
 import io.cairn.node.shard.PendingWrite;
 import io.cairn.node.shard.ReplyLane;
-import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.ShardTable;
+import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.replica.Consistency;
 import io.cairn.replication.core.replica.Proposal;
@@ -19,6 +21,7 @@ import io.cairn.storage.ScanRange;
 import io.cairn.v1.ClearRequest;
 import io.cairn.v1.ClearResponse;
 import io.cairn.v1.KeyRange;
+import io.cairn.v1.Seen;
 import io.cairn.v1.WriteOutcome;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,21 +31,32 @@ import org.jspecify.annotations.Nullable;
  * Runs a range delete on each shard that has keys of the range. All shards deliver their results on
  * the same thread, one after the other. If the request allows a partial result, the call ends
  * before the first shard that another node leads.
+ *
+ * <p>A shard that moves, splits or merges meanwhile refuses its part. The client could not repeat
+ * the call without clearing the other shards twice, so this node finishes that part for it.
  */
 public final class ClearCall {
   private final Surroundings around;
+  private final ClearFinisher finisher;
   private final ClearRequest request;
   private final long bytes;
   private final Caller<ClearResponse> caller;
   private final List<ShardTable.Part> parts = new ArrayList<>();
+  private final List<ShardTable.Part> refusedParts = new ArrayList<>();
   private @Nullable KeyRange rest;
   private int outstanding;
   private boolean mayHaveChanged;
+  private boolean mayFinish = true;
   private @Nullable FailureStatus failure;
 
   public ClearCall(
-      Surroundings around, ClearRequest request, long bytes, Caller<ClearResponse> caller) {
+      Surroundings around,
+      ClearFinisher finisher,
+      ClearRequest request,
+      long bytes,
+      Caller<ClearResponse> caller) {
     this.around = around;
+    this.finisher = finisher;
     this.request = request;
     this.bytes = bytes;
     this.caller = caller;
@@ -61,15 +75,14 @@ public final class ClearCall {
         break;
       }
       if (refusal != null) {
-        failure = around.answers().of(refusal, part.shard());
-        answer();
+        fail(around.answers().of(refusal, part.shard()));
         return;
       }
       parts.add(part);
     }
     outstanding = parts.size();
     if (parts.isEmpty()) {
-      answer();
+      answer(List.of());
       return;
     }
     ReplyLane lane = around.lanes().current();
@@ -96,17 +109,17 @@ public final class ClearCall {
                 0,
                 0,
                 true,
-                caller.trace().add(new Part(lane, part.shard()))),
+                caller.trace().add(new Part(lane, part))),
             lane);
   }
 
   /** The range delete on one shard. */
   private final class Part extends PendingWrite {
-    private final Shard shard;
+    private final ShardTable.Part part;
 
-    Part(ReplyLane lane, Shard shard) {
+    Part(ReplyLane lane, ShardTable.Part part) {
       super(lane, caller.arrivedNanos());
-      this.shard = shard;
+      this.part = part;
     }
 
     @Override
@@ -117,20 +130,24 @@ public final class ClearCall {
 
     @Override
     public void onRefused(WriteResult.Refused refused) {
-      failure = around.answers().of(refused.reason(), shard);
+      failure = around.answers().of(refused.reason(), part.shard());
+      mayFinish &= finisher.mayOvercome(failure);
+      refusedParts.add(part);
       onResult();
     }
 
     @Override
     public void onBelowLevel(WriteResult.BelowLevel below) {
       mayHaveChanged = true;
-      failure = Answers.belowLevel(shard, below.offset());
+      mayFinish = false;
+      failure = Answers.belowLevel(part.shard(), below.offset());
       onResult();
     }
 
     @Override
     public void onUnknown(WriteResult.Unknown unknown) {
       mayHaveChanged = true;
+      mayFinish = false;
       failure = Answers.of(unknown.reason());
       onResult();
     }
@@ -142,32 +159,67 @@ public final class ClearCall {
   }
 
   private void onResult() {
-    outstanding--;
-    if (outstanding == 0) {
-      answer();
+    if (--outstanding > 0) {
+      return;
+    }
+    if (failure == null) {
+      answer(List.of());
+    } else if (mayHaveChanged && mayFinish) {
+      finish();
+    } else {
+      fail(failure);
     }
   }
 
-  private void answer() {
-    FailureStatus failed = failure;
-    if (failed == null) {
-      ClearResponse.Builder response =
-          ClearResponse.newBuilder()
-              .setHeader(
-                  around.answers().header(parts.stream().map(ShardTable.Part::shard).toList()));
-      parts.forEach(
-          part -> response.addSeen(Answers.seen(part.shard(), Ranges.keys(part.range()))));
-      caller.answer((rest == null ? response : response.setRest(rest)).build());
-    } else {
-      around
-          .answers()
-          .refuseRead(
-              caller,
-              failed.withWriteOutcome(
-                  mayHaveChanged
-                      ? WriteOutcome.WRITE_OUTCOME_UNKNOWN
-                      : WriteOutcome.WRITE_OUTCOME_NOT_APPLIED));
-    }
+  private void finish() {
+    parts.removeAll(refusedParts);
+    List<KeySelection.Range> ranges =
+        refusedParts.stream()
+            .map(ShardTable.Part::range)
+            .map(range -> new KeySelection.Range(Key.of(range.start()), Key.of(range.end())))
+            .toList();
+    finisher.clear(
+        KeySelection.of(ranges),
+        request.getConsistency(),
+        caller,
+        cleared -> {
+          answer(cleared.getSeenList());
+          caller.flush();
+        },
+        failed -> {
+          fail(failed);
+          caller.flush();
+        });
+  }
+
+  /**
+   * @param finished what the {@link ClearFinisher} has cleared
+   */
+  private void answer(List<Seen> finished) {
+    ClearResponse.Builder response =
+        ClearResponse.newBuilder()
+            .setHeader(
+                around
+                    .answers()
+                    .header(
+                        finished.isEmpty()
+                            ? parts.stream().map(ShardTable.Part::shard).toList()
+                            : List.of()));
+    parts.forEach(part -> response.addSeen(Answers.seen(part.shard(), Ranges.keys(part.range()))));
+    response.addAllSeen(finished);
+    caller.answer((rest == null ? response : response.setRest(rest)).build());
+    around.admission().leave(bytes);
+  }
+
+  private void fail(FailureStatus status) {
+    around
+        .answers()
+        .refuseRead(
+            caller,
+            status.withWriteOutcome(
+                mayHaveChanged
+                    ? WriteOutcome.WRITE_OUTCOME_UNKNOWN
+                    : WriteOutcome.WRITE_OUTCOME_NOT_APPLIED));
     around.admission().leave(bytes);
   }
 }
