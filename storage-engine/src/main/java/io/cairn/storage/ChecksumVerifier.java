@@ -4,6 +4,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.rocksdb.BlockBasedTableConfig;
+import org.rocksdb.BloomFilter;
+import org.rocksdb.LRUCache;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileReader;
@@ -14,6 +17,8 @@ import org.rocksdb.SstFileReader;
  * wait for all files.
  */
 final class ChecksumVerifier {
+  private static final long CACHE_BYTES = 64 << 10;
+
   private final RocksHandles handles;
   private final Path directory;
 
@@ -71,8 +76,17 @@ final class ChecksumVerifier {
     }
   }
 
+  /**
+   * RocksDB's own check skips the partitions of a filter. A reader that has a filter policy and a
+   * cache loads them all when it opens the table, and so verifies them. Any Bloom policy will do.
+   */
   static void read(Path table) throws RocksDBException {
-    try (Options options = new Options();
+    try (BloomFilter filter = new BloomFilter();
+        LRUCache cache = new LRUCache(CACHE_BYTES, 0);
+        Options options =
+            new Options()
+                .setTableFormatConfig(
+                    new BlockBasedTableConfig().setFilterPolicy(filter).setBlockCache(cache));
         SstFileReader reader = new SstFileReader(options)) {
       reader.open(table.toString());
       reader.verifyChecksum();

@@ -100,6 +100,26 @@ class StoreCorruptionTest {
     assertThat(readEverything(path)).isZero();
   }
 
+  /** The end of a table has its filters, indexes and properties, most of which no scan reads. */
+  @Test
+  void verifyingFindsDamageInEveryBlockOfATable() throws IOException {
+    Path table = dataFile();
+    long beforeFooter = Files.size(table) - 53;
+    List<Long> missed = new ArrayList<>();
+    for (long position = beforeFooter - 1; position >= 0; position -= 97) {
+      flipBit(table, position);
+      try {
+        StoreCopies.verifyFile(table);
+        missed.add(position);
+      } catch (StoreException found) {
+        assertThat(found.category()).isEqualTo(Category.CORRUPTION);
+      }
+      flipBit(table, position);
+    }
+    assertThat(missed).isEmpty();
+    StoreCopies.verifyFile(table);
+  }
+
   /**
    * Reads in every way, with an empty cache. Returns 1 if damage was reported. A wrong result fails
    * the test.
