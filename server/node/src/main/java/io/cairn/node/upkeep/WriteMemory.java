@@ -3,7 +3,7 @@ package io.cairn.node.upkeep;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.StoreClosedException;
 import io.cairn.storage.StoreException;
-import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -12,8 +12,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Flushes the fullest stores before the node's write memory is used up. At seven eighths RocksDB
- * would flush whichever store is written, again and again, while idle stores keep the memory. Used
- * by one thread.
+ * would flush whichever store is written, again and again, while idle stores keep the memory. It
+ * does so even at half, while buffers that wait for their flush take the rest. Used by one thread.
  */
 final class WriteMemory {
   private static final Logger LOG = LoggerFactory.getLogger(WriteMemory.class);
@@ -21,29 +21,48 @@ final class WriteMemory {
   /** An empty write buffer takes a little memory too, which no flush frees. */
   private static final long LEAST_BYTES = 32 << 10;
 
-  private record Use(KeyValueStore store, long appliedOffset, long bytes) {}
+  /** A store is idle when it has not been written for so many checks. */
+  private static final int IDLE_CHECKS = 10;
+
+  private record Use(KeyValueStore store, long appliedOffset, long bytes, long writtenCheck) {}
 
   private final long limitBytes;
   private IdentityHashMap<KeyValueStore, Use> uses = new IdentityHashMap<>();
+  private long checks;
 
   WriteMemory(long limitBytes) {
     this.limitBytes = limitBytes;
   }
 
-  /** Above three quarters of the limit, flushes until at most half of it is used. */
+  /**
+   * Above three quarters of the limit, flushes until at most half of it is used. Idle stores may
+   * keep only a quarter.
+   */
   void maybeFlush(List<KeyValueStore> stores) {
-    if (measure(stores) <= limitBytes / 4 * 3) {
+    checks++;
+    measure(stores, false);
+    if (bytes(uses.values()) <= limitBytes / 4 * 3 && bytes(idle()) <= limitBytes / 4) {
       return;
     }
-    uses.clear(); // others may have flushed a store since it was measured
-    long bytes = measure(stores);
-    if (bytes <= limitBytes / 4 * 3) {
-      return;
+    measure(stores, true); // others may have flushed a store since it was measured
+    flushDownTo(limitBytes / 4, idle());
+    if (bytes(uses.values()) > limitBytes / 4 * 3) {
+      flushDownTo(limitBytes / 2, List.copyOf(uses.values()));
     }
-    List<Use> fullestFirst = new ArrayList<>(uses.values());
-    fullestFirst.sort(Comparator.comparing(Use::bytes).reversed());
-    for (Use use : fullestFirst) {
-      if (bytes <= limitBytes / 2 || use.bytes < LEAST_BYTES) {
+  }
+
+  private List<Use> idle() {
+    return uses.values().stream().filter(use -> checks - use.writtenCheck >= IDLE_CHECKS).toList();
+  }
+
+  private static long bytes(Collection<Use> some) {
+    return some.stream().mapToLong(Use::bytes).sum();
+  }
+
+  private void flushDownTo(long mostBytes, List<Use> some) {
+    long bytes = bytes(some);
+    for (Use use : some.stream().sorted(Comparator.comparing(Use::bytes).reversed()).toList()) {
+      if (bytes <= mostBytes || use.bytes < LEAST_BYTES) {
         break;
       }
       try {
@@ -56,24 +75,25 @@ final class WriteMemory {
     }
   }
 
-  /** Asks only the stores that were written since the last time. */
-  private long measure(List<KeyValueStore> stores) {
+  /**
+   * @param asksAll false to ask only the stores that were written since the last time
+   */
+  private void measure(List<KeyValueStore> stores, boolean asksAll) {
     IdentityHashMap<KeyValueStore, Use> newer = new IdentityHashMap<>(stores.size());
-    long bytes = 0;
     for (KeyValueStore store : stores) {
       try {
         Use use = uses.get(store);
         long applied = store.appliedOffset();
         if (use == null || use.appliedOffset != applied) {
-          use = new Use(store, applied, store.unflushedBytes());
+          use = new Use(store, applied, store.unflushedBytes(), checks);
+        } else if (asksAll) {
+          use = new Use(store, applied, store.unflushedBytes(), use.writtenCheck);
         }
         newer.put(store, use);
-        bytes += use.bytes;
       } catch (StoreClosedException | StoreException failed) {
         LOG.debug("A store is not measured: {}", failed.getMessage());
       }
     }
     uses = newer;
-    return bytes;
   }
 }

@@ -10,48 +10,78 @@ import io.cairn.storage.StoreResources;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class WriteMemoryTest {
   private static final long LIMIT_BYTES = 16 << 20;
+  private static final StoreOptions OPTIONS =
+      new StoreOptions(
+          8 << 20,
+          LIMIT_BYTES,
+          8 << 20,
+          4,
+          4096,
+          List.of(StoreOptions.Compression.NONE),
+          10,
+          100,
+          2);
 
   @TempDir Path directory;
 
+  private final WriteMemory memory = new WriteMemory(LIMIT_BYTES);
+  private final StoreResources shared = StoreResources.open(OPTIONS);
+  private final List<KeyValueStore> stores = new ArrayList<>();
+
+  @AfterEach
+  void close() {
+    stores.forEach(KeyValueStore::close);
+    shared.close();
+  }
+
+  @Test
+  void theFullestStoresAreFlushedBeforeTheMemoryIsUsedUp() {
+    for (int mebibytes : List.of(2, 5, 4, 3)) {
+      memory.maybeFlush(stores);
+      assertThat(stores).allMatch(store -> store.flushedOffset() == 0);
+      storeWith(mebibytes);
+    }
+
+    memory.maybeFlush(stores);
+
+    assertThat(stores).map(KeyValueStore::flushedOffset).containsExactly(0L, 1L, 1L, 0L);
+  }
+
   @Test
   void idleStoresGiveUpTheMemoryThatAWrittenOneNeeds() {
-    StoreOptions options =
-        new StoreOptions(
-            8 << 20,
-            LIMIT_BYTES,
-            8 << 20,
-            4,
-            4096,
-            List.of(StoreOptions.Compression.NONE),
-            10,
-            100,
-            2);
-    WriteMemory memory = new WriteMemory(LIMIT_BYTES);
-    List<KeyValueStore> stores = new ArrayList<>();
-    try (StoreResources shared = StoreResources.open(options)) {
-      for (int mebibytes : List.of(2, 5, 4, 3)) {
-        memory.maybeFlush(stores);
-        assertThat(stores).allMatch(store -> store.flushedOffset() == 0);
-        KeyValueStore idle = RocksDbStore.open(directory.resolve("" + mebibytes), options, shared);
-        stores.add(idle);
-        put(idle, mebibytes << 20);
-      }
-      KeyValueStore written = RocksDbStore.open(directory.resolve("written"), options, shared);
-      stores.add(written);
+    List.of(2, 4, 1).forEach(this::storeWith);
 
-      for (int i = 0; i < 300; i++) {
-        memory.maybeFlush(stores);
-        put(written, 100);
-      }
+    keepWriting(storeWith(0));
 
-      assertThat(stores).map(KeyValueStore::flushedOffset).containsExactly(0L, 1L, 1L, 0L, 0L);
-    } finally {
-      stores.forEach(KeyValueStore::close);
+    assertThat(stores).map(KeyValueStore::flushedOffset).containsExactly(0L, 1L, 0L, 0L);
+  }
+
+  @Test
+  void aStoreThatIsWrittenKeepsItsMemory() {
+    storeWith(2);
+
+    keepWriting(storeWith(7));
+
+    assertThat(stores).allMatch(store -> store.flushedOffset() == 0);
+  }
+
+  private KeyValueStore storeWith(int mebibytes) {
+    KeyValueStore store = RocksDbStore.open(directory.resolve("" + mebibytes), OPTIONS, shared);
+    stores.add(store);
+    put(store, mebibytes << 20);
+    return store;
+  }
+
+  private void keepWriting(KeyValueStore written) {
+    for (int i = 0; i < 300; i++) {
+      memory.maybeFlush(stores);
+      put(written, 100);
     }
   }
 
