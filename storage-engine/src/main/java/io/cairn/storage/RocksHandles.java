@@ -34,6 +34,9 @@ import org.rocksdb.WriteOptions;
  * needs: cursors, column families, database, options.
  */
 final class RocksHandles {
+  /** Beside a batch of this size, one more call of RocksDB costs nothing. */
+  private static final int LARGE_BATCH_BYTES = 128 << 10;
+
   /** RocksDB takes so many from its limit of open files for those that are not tables. */
   private static final int OTHER_FILES = 10;
 
@@ -221,6 +224,21 @@ final class RocksHandles {
         gaps.afterWrite();
         rows.afterWrite(batch, isWritten);
       }
+    }
+    if (batch.sizeBytes() >= LARGE_BATCH_BYTES) {
+      checkWriteMemory();
+    }
+  }
+
+  /**
+   * When the shared write memory is used up, RocksDB flushes the next store that is written,
+   * however little that holds. After a large batch, an empty write makes it this store.
+   */
+  private void checkWriteMemory() {
+    try {
+      refuseAfterBackgroundError();
+    } catch (RocksDBException stopped) {
+      // The batch is applied, and the next one meets the same error.
     }
   }
 
