@@ -42,7 +42,7 @@ class WriteMemoryTest {
 
   @Test
   void theFullestStoresAreFlushedBeforeTheMemoryIsUsedUp() {
-    for (int mebibytes : List.of(2, 5, 4, 3)) {
+    for (int mebibytes : List.of(1, 5, 4, 3)) {
       memory.maybeFlush(stores);
       assertThat(stores).allMatch(store -> store.flushedOffset() == 0);
       storeWith(mebibytes);
