@@ -29,6 +29,9 @@ final class CutPause {
 
   private int ticksLeft;
 
+  /** Counted apart from a cut's ticks, because the end of a cut must not end this pause. */
+  private int moveTicksLeft;
+
   /** The pause that waits for prepared transactions to end. */
   private @Nullable ReadBarrier unanswered;
 
@@ -42,7 +45,7 @@ final class CutPause {
 
   /** True while new writes must wait. */
   boolean isPausing() {
-    return ticksLeft > 0;
+    return ticksLeft > 0 || moveTicksLeft > 0;
   }
 
   /** True while nothing at all may be accepted, because the bound is named. */
@@ -66,9 +69,7 @@ final class CutPause {
 
   /** Pauses in the same way before this leader is moved. */
   void pauseWithoutCut() {
-    if (!isPausing()) {
-      ticksLeft = PAUSE_TICKS;
-    }
+    moveTicksLeft = PAUSE_TICKS;
   }
 
   /** Names the bound once no transaction is prepared. Returns true if it does so now. */
@@ -103,12 +104,13 @@ final class CutPause {
   }
 
   void onTick(Consumer<Effect> effects) {
-    if (isPausing() && --ticksLeft == 0) {
+    moveTicksLeft = Math.max(0, moveTicksLeft - 1);
+    if (ticksLeft > 0 && --ticksLeft == 0) {
       end(Refusal.LOCKED, effects);
     }
   }
 
-  /** Ends the pause, and refuses it if it has no answer yet. */
+  /** Ends the pause of a cut, and refuses it if it has no answer yet. */
   void end(Refusal refusal, Consumer<Effect> effects) {
     ticksLeft = 0;
     if (unanswered != null) {

@@ -6,6 +6,7 @@ import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.record.Operation;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class CutPauseTest {
@@ -15,12 +16,16 @@ class CutPauseTest {
   private final List<Long> recordEnds = new ArrayList<>();
   private final List<Long> bounds = new ArrayList<>();
 
-  /** A store applies whole records, so a scan could not read it at a bound within one. */
-  @Test
-  void aRecordEndsAtEachBoundAlsoWhileTheLogIsBusy() {
+  @BeforeEach
+  void lead() {
     step(new Input.MetadataChanged(TestMetadata.of(1, 1, 1, List.of(ONE), List.of(ONE)), 0, 0));
     sync();
     step(new Input.Applied(replica.status().logEndOffset()));
+  }
+
+  /** A store applies whole records, so a scan could not read it at a bound within one. */
+  @Test
+  void aRecordEndsAtEachBoundAlsoWhileTheLogIsBusy() {
     for (int i = 0; i <= ReplicaOptions.defaults().maxUnsyncedRecords(); i++) {
       write();
     }
@@ -33,6 +38,39 @@ class CutPauseTest {
     sync();
     sync();
     assertThat(recordEnds).containsAll(bounds);
+  }
+
+  @Test
+  void theEndOfACutDoesNotEndThePauseForAMove() {
+    step(new Input.Read(List.of(ReadBarrier.pause(1, "p"))));
+    step(new Input.Moving(replica.status().epoch()));
+    step(new Input.Read(List.of(ReadBarrier.resume(1, "r"))));
+
+    assertThatAWriteWaitsForTicks(10);
+  }
+
+  @Test
+  void aMoveGetsItsWholePauseAfterAnotherThatFailed() {
+    step(new Input.Moving(replica.status().epoch()));
+    tick(9);
+    step(new Input.Moving(replica.status().epoch()));
+
+    assertThatAWriteWaitsForTicks(10);
+  }
+
+  private void assertThatAWriteWaitsForTicks(int ticks) {
+    long endOffset = replica.status().logEndOffset();
+    write();
+    tick(ticks - 1);
+    assertThat(replica.status().logEndOffset()).isEqualTo(endOffset);
+    tick(1);
+    assertThat(replica.status().logEndOffset()).isEqualTo(endOffset + 1);
+  }
+
+  private void tick(int ticks) {
+    for (int i = 0; i < ticks; i++) {
+      step(new Input.Tick(0));
+    }
   }
 
   private void write() {
