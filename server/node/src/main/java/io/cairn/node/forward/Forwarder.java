@@ -55,6 +55,9 @@ public final class Forwarder implements ClearFinisher, AutoCloseable {
     public void close() {}
   }
 
+  private static final FailureStatus ABANDONED =
+      FailureStatus.ofRead(Failure.DEADLINE_EXCEEDED, "The caller no longer waits for the clear.");
+
   private final Surroundings around;
   private final Self self;
   private final FailStop failStop;
@@ -123,7 +126,7 @@ public final class Forwarder implements ClearFinisher, AutoCloseable {
 
   @Override
   @SuppressWarnings("FutureReturnValueIgnored") // its callback handles both endings
-  public void clear(
+  public Runnable clear(
       KeySelection keys,
       Consistency level,
       Caller<?> caller,
@@ -132,21 +135,23 @@ public final class Forwarder implements ClearFinisher, AutoCloseable {
     Relay open = relayOrNull(caller.principal());
     if (open == null) {
       onFailure.accept(asUnknown(around.answers().notAdmitted(Failure.SHUTTING_DOWN)));
-      return;
+      return () -> {};
     }
     long deadline = caller.deadlineNanos();
     long nanos =
         deadline == Long.MAX_VALUE ? ForwardedCall.DEFAULT_NANOS : deadline - System.nanoTime();
-    new ForwardedClear(around, open, keys, level, nanos)
+    ForwardedClear clear = new ForwardedClear(around, open, keys, level, nanos);
+    clear
         .clearFrom(Key.EMPTY)
         .whenComplete(
             (cleared, failure) -> {
               if (failure == null) {
                 onCleared.accept(cleared);
               } else {
-                onFailure.accept(asUnknown(statusOf(failure)));
+                onFailure.accept(asUnknown(clear.isCancelled() ? ABANDONED : statusOf(failure)));
               }
             });
+    return () -> clear.cancel(true);
   }
 
   /** Returns the relay for one more call of this caller; null if the node has stopped. */

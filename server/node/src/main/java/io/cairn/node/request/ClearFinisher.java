@@ -11,8 +11,12 @@ public interface ClearFinisher {
   /** True if another attempt may succeed after this refusal. */
   boolean mayOvercome(FailureStatus refusal);
 
-  /** Gives the result to one of the two consumers, on any thread. */
-  void clear(
+  /**
+   * Gives the result to one of the two consumers, on any thread.
+   *
+   * @return a task that stops further attempts, and makes the clear fail unless it has ended
+   */
+  Runnable clear(
       KeySelection keys,
       Consistency level,
       Caller<?> caller,

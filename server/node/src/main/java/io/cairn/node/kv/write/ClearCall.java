@@ -33,7 +33,8 @@ import org.jspecify.annotations.Nullable;
  * before the first shard that another node leads.
  *
  * <p>A shard that moves, splits or merges meanwhile refuses its part. The client could not repeat
- * the call without clearing the other shards twice, so this node finishes that part for it.
+ * the call without clearing the other shards twice, so this node finishes that part for it. It does
+ * so only while the client waits, because a later attempt could delete the client's new writes.
  */
 public final class ClearCall {
   private final Surroundings around;
@@ -48,6 +49,7 @@ public final class ClearCall {
   private boolean mayHaveChanged;
   private boolean mayFinish = true;
   private @Nullable FailureStatus failure;
+  private volatile Runnable stopFinishing = () -> {};
 
   public ClearCall(
       Surroundings around,
@@ -63,6 +65,7 @@ public final class ClearCall {
   }
 
   public void begin() {
+    caller.whenEnded(() -> stopFinishing.run());
     ScanRange whole = Ranges.of(request.getRange());
     for (ShardTable.Part part : around.shards().table().parts(whole)) {
       WriteResult.Refusal refusal = part.shard().status().readRefusalOrNull(Consistency.STRONG);
@@ -164,7 +167,7 @@ public final class ClearCall {
     }
     if (failure == null) {
       answer(List.of());
-    } else if (mayHaveChanged && mayFinish) {
+    } else if (mayHaveChanged && mayFinish && !caller.isGone()) {
       finish();
     } else {
       fail(failure);
@@ -178,18 +181,22 @@ public final class ClearCall {
             .map(ShardTable.Part::range)
             .map(range -> new KeySelection.Range(Key.of(range.start()), Key.of(range.end())))
             .toList();
-    finisher.clear(
-        KeySelection.of(ranges),
-        request.getConsistency(),
-        caller,
-        cleared -> {
-          answer(cleared.getSeenList());
-          caller.flush();
-        },
-        failed -> {
-          fail(failed);
-          caller.flush();
-        });
+    stopFinishing =
+        finisher.clear(
+            KeySelection.of(ranges),
+            request.getConsistency(),
+            caller,
+            cleared -> {
+              answer(cleared.getSeenList());
+              caller.flush();
+            },
+            failed -> {
+              fail(failed);
+              caller.flush();
+            });
+    if (caller.isGone()) {
+      stopFinishing.run(); // it has left before the task was set
+    }
   }
 
   /**
