@@ -92,6 +92,9 @@ public final class MemberLife {
 
   private int unansweredVacates;
 
+  /** True from a start of Raft until its files are discarded. */
+  private boolean mayRunRaft;
+
   /** The address of another process with this node id, if an answer in this tick has named one. */
   private String rival = "";
 
@@ -327,12 +330,21 @@ public final class MemberLife {
 
   /**
    * The record comes first: after a crash, a founder without files would found the quorum again.
+   *
+   * <p>While Raft runs, a delayed request for a seat can still succeed, even after the seat was
+   * vacated. So a member whose Raft has run vacates once more, now that it has stopped.
    */
   private void recordAndStart() {
     Decision decided = Invariant.checkPresent(decision, "a member records what it has decided");
     if (host.write(decided.record(), decided.randomId())) {
       record = decided.record();
-      if (!decided.record().joined() || host.discardRaft()) {
+      if (decided.record().joined() && !host.discardRaft()) {
+        return;
+      }
+      if (mayRunRaft) {
+        mayRunRaft = false;
+        enter(MemberState.VACATING);
+      } else {
         start();
       }
     }
@@ -341,6 +353,7 @@ public final class MemberLife {
   private void start() {
     boolean joins = Invariant.checkPresent(record, "a member starts with a record").joined();
     if (host.startRaft(joins)) {
+      mayRunRaft = true;
       enter(joins ? MemberState.JOINING : MemberState.SEATED);
       keepSeat();
     }

@@ -26,7 +26,7 @@ public enum MemberState {
         || switch (this) {
           case DISCOVERING, VACATING -> next == RECORDING;
           case CHECKING -> next == JOINING || next == SEATED || next == VACATING;
-          case RECORDING -> next == JOINING || next == SEATED;
+          case RECORDING -> next == JOINING || next == SEATED || next == VACATING;
           case JOINING -> next == SEATED || next == VACATING || next == REMOVED;
           case SEATED -> next == VACATING || next == REMOVED;
           case REMOVED -> next == VACATING || next == RECORDING;

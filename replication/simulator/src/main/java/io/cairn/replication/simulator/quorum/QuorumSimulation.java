@@ -146,7 +146,7 @@ final class QuorumSimulation {
   }
 
   /** Ratis votes only for members that it knows, so one that has missed a join is no help. */
-  private boolean isSound(SimulatedMember member) {
+  boolean isSound(SimulatedMember member) {
     return member.id != cutMember
         && raft.agreed().seats().contains(member.id)
         && member.log().seats().containsAll(raft.agreed().seats())

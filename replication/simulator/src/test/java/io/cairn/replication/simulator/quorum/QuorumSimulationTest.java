@@ -33,6 +33,30 @@ class QuorumSimulationTest {
   }
 
   @Test
+  void aLateRequestForASeatDoesNotUndoTheVacating() {
+    Set<String> events =
+        run(
+            0,
+            50,
+            (nodeId, simulation) ->
+                new SimulatedMember(nodeId, simulation) {
+                  @Override
+                  public boolean write(FoundingRecord record, String randomId) {
+                    // The member then holds a seat without voting, which counts as a lost disk.
+                    if (world.ids.stream()
+                            .allMatch(to -> to == id || world.isSound(world.member(to)))
+                        && world.ids.stream()
+                            .anyMatch(to -> world.raft.take(world.member(to), this))) {
+                      world.note(id, "late seat");
+                    }
+                    return super.write(record, randomId);
+                  }
+                });
+
+    assertThat(events).contains("late seat");
+  }
+
+  @Test
   void aSeedAlwaysTellsTheSameStory() {
     QuorumSimulation first = new QuorumSimulation(7, SimulatedMember::new);
     QuorumSimulation second = new QuorumSimulation(7, SimulatedMember::new);
