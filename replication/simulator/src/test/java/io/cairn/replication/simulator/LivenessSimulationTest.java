@@ -47,11 +47,15 @@ class LivenessSimulationTest {
     assertAllPass(LongStream.range(FIRST_SEED, FIRST_SEED + SEEDS).mapToObj(LivenessCase::seed));
   }
 
-  /** A lost answer to a Join, ties that strand a shard, a second failure, and sparse losses. */
+  /**
+   * A lost answer to a Join, ties that strand a shard, a second failure, sparse losses, and a
+   * leader that loses its followers' connections before any report says so.
+   */
   @Test
   void rareFaultsAreSurvived() {
     assertAllPass(
-        LongStream.of(857, 2300, 3091, 5476, 5683, 8604, 8870).mapToObj(LivenessCase::seed));
+        LongStream.of(857, 2300, 3091, 5476, 5683, 8604, 8870, 68275062707L)
+            .mapToObj(LivenessCase::seed));
   }
 
   @Test

@@ -90,6 +90,7 @@ final class PeerLink {
   }
 
   private static void onClosed(MemberWiring end, MemberWiring lost) {
+    end.links.to(lost.process.nodeId()).meter.onInterrupted(); // before a leader blames a follower
     end.process.hear(new Input.PeerDisconnected(lost.process.self()));
     end.member.onLost(lost.process.self());
   }
