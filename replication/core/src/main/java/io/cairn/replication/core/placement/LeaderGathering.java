@@ -5,6 +5,7 @@ import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 
 /**
  * Decides whether one node should lead all shards. Several leaders divide every batch, and each
@@ -33,7 +34,7 @@ public final class LeaderGathering {
   /** The time for which a leader has been short of processor time without a break. */
   private long strainedTicks;
 
-  /** The highest load under which a leader was strained, until the cool-down ends; otherwise 0. */
+  /** The highest load that one node led during a strain, until the cool-down ends; otherwise 0. */
   private long tooMuchLoad;
 
   /** The progress of the cool-down. */
@@ -69,7 +70,7 @@ public final class LeaderGathering {
     if (strainedTicks >= timeouts.strainTicks()) {
       loadedTicks = 0;
       // A few expensive calls, such as long scans, say nothing about the load that one can serve.
-      tooMuchLoad = Math.max(tooMuchLoad, isLoaded ? load : 0);
+      tooMuchLoad = Math.max(tooMuchLoad, isLoaded ? highestLedLoad(metadata, usages) : 0);
     }
     // Spreading ends the strain, so only a much lower load shows that one leader is enough again.
     calmTicks = isStrained || (isLoaded && 2 * load >= tooMuchLoad) ? 0 : calmTicks + passedTicks;
@@ -85,6 +86,22 @@ public final class LeaderGathering {
       return isLoaded && !isStrained ? Aim.KEEP : Aim.SPREAD;
     }
     return isLoaded && !isStrained ? Aim.GATHER : Aim.KEEP;
+  }
+
+  /**
+   * Returns the load of the node that leads the most. The cluster's load would overstate what one
+   * leader can serve while the leaders are spread.
+   */
+  private static long highestLedLoad(
+      ClusterMetadata metadata, Map<Integer, Placement.ShardUsage> usages) {
+    Map<Integer, Long> led = new TreeMap<>();
+    for (ShardMetadata shard : metadata.shards().values()) {
+      Placement.ShardUsage usage = usages.get(shard.shard());
+      if (usage != null && shard.hasLeader()) {
+        led.merge(shard.leader(), usage.load(), Long::sum);
+      }
+    }
+    return led.values().stream().max(Long::compare).orElse(0L);
   }
 
   private static boolean haveAllNodesAllShards(ClusterMetadata metadata) {

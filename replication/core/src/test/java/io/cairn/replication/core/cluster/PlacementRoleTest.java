@@ -117,6 +117,20 @@ class PlacementRoleTest {
     assertThat(leaders()).hasSize(1);
   }
 
+  /** Half of a peak that strains three leaders is still too much for one. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aPeakOfSpreadLeadersDoesNotRaiseTheLoadAtWhichTheyGather(boolean isNewController) {
+    movesIn(60, 6_000);
+    movesIn(300, 12_600);
+    if (isNewController) {
+      role.reset();
+    }
+    assertThat(movesIn(300, 39_000) + movesIn(3_700, 15_000)).isZero();
+    movesIn(3_700, 6_000);
+    assertThat(leaders()).hasSize(1);
+  }
+
   @Test
   void anHourlyPeakMovesNoLeaderAfterTheFirst() {
     int[] moves =
