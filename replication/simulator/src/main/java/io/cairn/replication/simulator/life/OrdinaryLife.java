@@ -1,6 +1,7 @@
 package io.cairn.replication.simulator.life;
 
 import io.cairn.replication.core.Timeouts;
+import io.cairn.replication.core.link.LinkReport;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.NodeChange;
 import io.cairn.replication.core.metadata.NodeMetadata;
@@ -330,6 +331,12 @@ public final class OrdinaryLife {
             + node.id()
             + " is not ready: "
             + (member == null ? "" : member.unreadyBecause());
+      }
+      // Such a report may yet move leaders, which must happen before time is skipped.
+      if (member.standAside().view().reports().values().stream()
+          .flatMap(report -> report.links().stream())
+          .anyMatch(link -> link.state() == LinkReport.State.CLIENT_UNREACHABLE)) {
+        return "node " + node.id() + " still has a report of a closed client port";
       }
       for (SimulatedNode other : nodes) {
         if (member.standAside().standsAside(other.id())
