@@ -9,7 +9,8 @@ public enum MemberState {
   /** The disk must not vote again. The member asks the controller to take its seat away. */
   VACATING,
   /**
-   * The member writes its founding record and starts Raft. It stays here while the disk is full.
+   * The member writes its founding record, and then starts Raft or, if Raft has run before, vacates
+   * once more. It stays here while the disk is full.
    */
   RECORDING,
   /** Raft runs, and the member asks the controller for a seat. */
