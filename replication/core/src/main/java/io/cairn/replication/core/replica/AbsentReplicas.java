@@ -19,7 +19,7 @@ final class AbsentReplicas {
   /** The long wait, in lag timeouts. A node that stops has left the metadata quorum by then. */
   private static final int PATIENCE_LAGS = 30;
 
-  /** A replica that has not joined may have failed. In this many lag timeouts that is known. */
+  /** A silent replica may be slow, or may have failed. In this many lag timeouts that is known. */
   private static final int DOUBT_LAGS = 4;
 
   private final Followers followers;
@@ -56,7 +56,7 @@ final class AbsentReplicas {
         hasReasonToDrop
             && (waitedTicks >= PATIENCE_LAGS * lagTicks
                 || (isAwaited && !areMostNodesGone(shard, metadata)));
-    return drops ? absent.stream().filter(this::answers).toList() : absent;
+    return drops ? absent.stream().filter(member -> mayAnswer(member, metadata)).toList() : absent;
   }
 
   /**
@@ -85,9 +85,15 @@ final class AbsentReplicas {
     return isInDoubt;
   }
 
-  /** True for a node that is stopping and still acknowledges, so that nobody waits for it. */
-  private boolean answers(IsrMember member) {
+  /**
+   * True if the member is worth waiting for, because the writes in flight would end below their
+   * level without it. Its node runs and may only be slow, or is stopping and still acknowledges.
+   */
+  private boolean mayAnswer(IsrMember member, ClusterMetadata metadata) {
     FollowerProgress follower = followers.progress(member.nodeId());
-    return follower.isJoined() && !follower.lagsTooLong();
+    boolean runs = metadata.isElectable(member) && !follower.isConnectionLost();
+    return runs
+        ? follower.lagTicks() <= DOUBT_LAGS * lagTicks
+        : follower.isJoined() && !follower.lagsTooLong();
   }
 }
