@@ -79,7 +79,10 @@ class LivenessSimulationTest {
             return false;
           }
         };
-    assertFinds(bug, closedPorts(), "the ISR has fallen below a majority");
+    assertFinds(
+        bug,
+        LongStream.range(0, LastingFault.GRAPHS).mapToObj(LivenessCase::graph),
+        "the ISR has fallen below a majority");
   }
 
   @Test
