@@ -11,6 +11,8 @@ import io.cairn.replication.simulator.world.Transcript;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -29,8 +31,9 @@ class OrdinaryLifeSimulationTest {
 
   @Tag("slow")
   @Tag("soak")
+  @Execution(ExecutionMode.CONCURRENT)
   @ParameterizedTest
-  @CsvSource({"3, 24, 12", "5, 40, 6", "30, 90, 1"})
+  @CsvSource({"30, 90, 1", "5, 40, 6", "3, 24, 12"})
   void weeksPassQuietly(int nodes, int shards, int seeds) {
     for (long seed = FIRST_SEED; seed < FIRST_SEED + seeds; seed++) {
       Chance chance = new Chance(~seed);
@@ -87,7 +90,8 @@ class OrdinaryLifeSimulationTest {
           }
         };
     Setup gated = new Setup(FIRST_SEED, 3, 3, 0, false, true);
-    assertThatThrownBy(() -> new OrdinaryLife(gated, bug, Transcript.none()).restart(2))
+    OrdinaryLife life = new OrdinaryLife(gated, bug, Transcript.none());
+    assertThatThrownBy(() -> List.of(1, 2, 3).forEach(life::restart))
         .hasMessageContaining("stands aside");
   }
 }

@@ -49,6 +49,12 @@ final class BadLinks {
   /** The time that a new process may take to connect. It gets no work meanwhile. */
   private static final int STARTING_TICKS = 200;
 
+  /**
+   * The part of that time which remains once the process is ready. A node that is needed becomes
+   * ready at once, and the others may only then learn of it, connect, and report that.
+   */
+  private static final int CONNECTING_TICKS = 60;
+
   /** A link that fails without a break for this much longer than any pause is really bad. */
   private static final int EXCUSED_TICKS = 100;
 
@@ -348,7 +354,8 @@ final class BadLinks {
     void tick(int ticks, boolean isAlive) {
       faultTicks = fault == null ? 0 : faultTicks + ticks;
       troubleTicks = fault == null && outsideTicks == 0 ? 0 : troubleTicks + ticks;
-      startingTicks = isAlive ? 0 : Math.max(0, startingTicks - ticks);
+      long remaining = isAlive ? Math.min(startingTicks, CONNECTING_TICKS) : startingTicks;
+      startingTicks = Math.max(0, remaining - ticks);
     }
 
     /** A paused process looks cut off, until it resumes and says since when it was paused. */

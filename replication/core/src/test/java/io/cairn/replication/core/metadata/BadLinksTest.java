@@ -29,8 +29,9 @@ class BadLinksTest {
   private int silent;
 
   @BeforeEach
-  void knowTheCluster() {
+  void startTheCluster() {
     detector.onController(cluster.metadata);
+    asideAfter(3, third(State.UP, 1, 0));
   }
 
   @Test
@@ -184,6 +185,20 @@ class BadLinksTest {
     assertThat(aliveAfter(5, third(State.UNREACHABLE, 1, 0))).containsExactly(1, 2);
     assertThat(rule.standsAside(3)).isFalse();
     assertThat(asideAfter(6, third(State.UNREACHABLE, 1, 0))).containsExactly(3);
+  }
+
+  /** In a new cluster, or if a shard needs it, a node is ready before all others have connected. */
+  @Test
+  void aNodeThatIsStillConnectingWhenItIsReadyIsNotBlamedYet() {
+    cluster.fail(3);
+    cluster.apply(cluster.register(3, 3, 2));
+    detector.onMetadata(cluster.metadata);
+    asideAfter(1, third(State.UNREACHABLE, 1, 0));
+    cluster.ready(3);
+    detector.onMetadata(cluster.metadata);
+
+    assertThat(asideAfter(2, third(State.UNREACHABLE, 1, 0))).isEmpty();
+    assertThat(asideAfter(1, third(State.UNREACHABLE, 1, 0))).containsExactly(3);
   }
 
   @Test
