@@ -46,7 +46,7 @@ final class BadLinks {
 
   private static final int SLOW_AFTER_TICKS = 40;
 
-  /** The time that a new process may take to connect. It gets no work meanwhile. */
+  /** The time that a new process may take to connect. */
   private static final int STARTING_TICKS = 200;
 
   /**
