@@ -181,7 +181,7 @@ final class SmallHeaps implements AutoCloseable {
             .allMatch(
                 node ->
                     node.getAlive()
-                        && node.getIncarnation() > incarnations.getOrDefault(node.getNodeId(), 0L))
+                        && node.getIncarnation() != incarnations.getOrDefault(node.getNodeId(), 0L))
         && view.getShardsList().stream()
             .allMatch(shard -> shard.getEpoch() > epochs.getOrDefault(shard.getShard(), 0L))
         && cluster.nodes().stream().allMatch(LocalNode::isReady);
