@@ -38,6 +38,9 @@ public record FailureStatus(
   /** {@code ErrorInfo.domain} of every answer of a Cairn node. */
   public static final String DOMAIN = "cairn";
 
+  private static final Metadata.Key<byte[]> DETAILS =
+      Metadata.Key.of("grpc-status-details-bin", Metadata.BINARY_BYTE_MARSHALLER);
+
   // Plain trailers, for clients that do not decode the details of a status
   private static final Metadata.Key<String> REASON = trailer("cairn-reason");
   private static final Metadata.Key<String> OUTCOME = trailer("cairn-outcome");
@@ -100,7 +103,10 @@ public record FailureStatus(
     return new FailureStatus(failure, message, writeOutcome, retryDelay, newMetadata);
   }
 
-  /** Returns the exception that a service passes to {@code StreamObserver.onError}. */
+  /**
+   * Returns the exception that a service passes to {@code StreamObserver.onError}. It has no stack
+   * trace, which is never sent, and would be the largest cost of a refusal.
+   */
   public StatusRuntimeException toException() {
     Metadata trailers = new Metadata();
     if (failure.isOnTheWire()) {
@@ -113,7 +119,22 @@ public record FailureStatus(
     if (leader != null) {
       trailers.put(LEADER, leader);
     }
-    return StatusProto.toStatusRuntimeException(withMessage(shortMessage()).toStatus(), trailers);
+    com.google.rpc.Status status = withMessage(shortMessage()).toStatus();
+    trailers.put(DETAILS, status.toByteArray());
+    return new Untraced(failure.code().toStatus().withDescription(status.getMessage()), trailers);
+  }
+
+  private static final class Untraced extends StatusRuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    Untraced(Status status, Metadata trailers) {
+      super(status, trailers);
+    }
+
+    @Override
+    public synchronized Throwable fillInStackTrace() {
+      return this;
+    }
   }
 
   private static Metadata.Key<String> trailer(String name) {

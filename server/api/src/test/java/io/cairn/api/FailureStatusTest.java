@@ -35,6 +35,12 @@ class FailureStatusTest {
         .isEqualTo(FailureStatus.ofRead(failure, "Another."));
   }
 
+  @Test
+  void aRefusalDoesNotPayForAStackTrace() {
+    assertThat(FailureStatus.ofRead(Failure.OVERLOADED, "Busy.").toException().getStackTrace())
+        .isEmpty();
+  }
+
   /** The client calls load() in the background, where an exception would go unnoticed. */
   @Test
   void loadsWhatAFailureNeeds() {
