@@ -4,9 +4,11 @@ import io.cairn.node.access.Access;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.metrics.LimitCounts;
 import io.cairn.node.peer.ConnectionLimit;
+import io.cairn.node.request.InputWait;
 import io.cairn.node.request.Lanes;
 import io.cairn.node.request.Malformed;
 import io.cairn.node.request.PartialRequests;
+import io.cairn.node.request.ReadAhead;
 import io.cairn.node.request.StreamResets;
 import io.cairn.node.thread.EventLoops;
 import io.cairn.node.thread.FailStop;
@@ -63,6 +65,7 @@ final class NettyTransport implements Transport {
             .addTransportFilter(access.connections())
             .addStreamTracerFactory(new StreamResets())
             .addStreamTracerFactory(partial)
+            .addStreamTracerFactory(new InputWait.Tracers())
             .bossEventLoopGroup(loops.group())
             .workerEventLoopGroup(loops.group())
             .channelFactory(listening(security))
@@ -83,7 +86,7 @@ final class NettyTransport implements Transport {
 
   private ChannelFactory<ServerChannel> listening(Security security) {
     ChannelFactory<ServerChannel> unlimited =
-        plain.watch(TlsFiles.listening(security.tlsOrNull(), "client"));
+        ReadAhead.on(plain.watch(TlsFiles.listening(security.tlsOrNull(), "client")));
     FileBudget budget = files;
     return budget == null ? unlimited : ConnectionLimit.of(unlimited, budget.clients());
   }

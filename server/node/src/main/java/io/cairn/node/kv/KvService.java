@@ -144,7 +144,7 @@ public final class KvService extends KvGrpc.KvImplBase {
 
   private <Q, R> void enter(PipelinedCall<Q, R> declared, Q request, StreamObserver<R> observer) {
     Call<Q, Caller<R>> call = declared.call();
-    gate.enter(call, request, new UnaryCaller<>(observer, call.timer()));
+    gate.enterOrShed(call, request, new UnaryCaller<>(observer, call.timer()));
   }
 
   @Override

@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 /** A limit that refuses or delays calls. Its label is the name of its setting, if it has one. */
 public enum Limit {
   DEADLINE("deadline"),
+  CONNECTION_QUEUE("connection-queue"),
   WRITE_QUEUE("write-queue"),
   READ_QUEUE("read-queue"),
   MAX_IN_FLIGHT("limits.max-in-flight"),

@@ -2,6 +2,7 @@ package io.cairn.node.request;
 
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.node.metrics.Limit;
 
 /**
  * The only entry point for requests that read or write data, whether they come as single calls or
@@ -9,6 +10,10 @@ import io.cairn.api.FailureStatus;
  * Admission}), and starts it. Any thread.
  */
 public final class Gate {
+  private static final FailureStatus SHED =
+      Limit.CONNECTION_QUEUE.refusal(
+          "Calls arrive faster than the node reads them: try again later.");
+
   private final Admission admission;
   private final Answers answers;
 
@@ -19,6 +24,15 @@ public final class Gate {
 
   Admission admission() {
     return admission;
+  }
+
+  /** Like {@link #enter}, but spends no work on a call that has waited too long to be decoded. */
+  public <Q, R> void enterOrShed(Call<Q, Caller<R>> call, Q request, UnaryCaller<R> caller) {
+    if (caller.isShed()) {
+      answers.refuse(call.access(), caller, SHED);
+    } else {
+      enter(call, request, caller);
+    }
   }
 
   public <Q, C extends Refusable> void enter(Call<Q, C> call, Q request, C caller) {

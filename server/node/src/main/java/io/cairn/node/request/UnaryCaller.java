@@ -19,15 +19,26 @@ public final class UnaryCaller<R> implements Caller<R> {
   private final Trace trace = Access.currentTrace();
   private final long arrivedNanos = System.nanoTime();
   private final long deadlineNanos;
+  private final boolean isShed;
 
   public UnaryCaller(StreamObserver<R> observer, Timer timer) {
     this.observer = (ServerCallStreamObserver<R>) observer;
     this.timer = timer;
     Deadline deadline = Context.current().getDeadline();
-    deadlineNanos =
-        deadline == null
-            ? Long.MAX_VALUE
-            : arrivedNanos + deadline.timeRemaining(TimeUnit.NANOSECONDS);
+    if (deadline == null) {
+      deadlineNanos = Long.MAX_VALUE;
+      isShed = false;
+    } else {
+      long timeoutNanos = deadline.timeRemaining(TimeUnit.NANOSECONDS);
+      InputWait wait = InputWait.ofCurrentCall();
+      deadlineNanos = arrivedNanos + timeoutNanos - wait.waitedNanos();
+      isShed = wait.refuses(timeoutNanos);
+    }
+  }
+
+  /** True if the call is to be refused because of its {@link InputWait}. */
+  boolean isShed() {
+    return isShed;
   }
 
   @Override

@@ -1,0 +1,163 @@
+package io.cairn.node.request;
+
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelFactory;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
+import io.grpc.netty.shaded.io.netty.channel.MaxMessagesRecvByteBufAllocator;
+import io.grpc.netty.shaded.io.netty.channel.ServerChannel;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Moves a connection's backlog out of its socket, where the node could not see how long it waits.
+ * gRPC counts a call's timeout from the moment at which it decodes the call. An event loop that has
+ * fallen behind would therefore serve calls whose clients have given up, and never catch up. See
+ * {@link InputWait} for what the node does with the wait.
+ *
+ * <p>Each pass of the loop reads two buffers but decodes only one, so that answers and other
+ * connections get their turn in between. A connection that the loop keeps up with has no queue.
+ */
+public final class ReadAhead extends ChannelInboundHandlerAdapter {
+  /** For all connections of an event loop. Beyond this, the rest stays in the sockets. */
+  static final int MAX_BYTES = 1 << 20;
+
+  private static final int BUFFERS_PER_PASS = 2;
+
+  private static final ThreadLocal<Loop> LOOP = ThreadLocal.withInitial(Loop::new);
+
+  private static final class Loop {
+    long queuedBytes;
+
+    /** The connection whose queue holds the buffer that is being decoded, if one does. */
+    @Nullable ReadAhead source;
+  }
+
+  private record Queued(ByteBuf buffer, long sinceNanos) {}
+
+  private final Executor afterPoll;
+  private final LongSupplier nanoTime;
+  private final Queue<Queued> queue = new ArrayDeque<>(1);
+
+  /** True if a buffer has been decoded in this pass of the loop. */
+  private boolean hasDecoded;
+
+  private boolean isPlanned;
+  private long standsSinceNanos;
+  private long decodedSinceNanos;
+
+  /**
+   * @param afterPoll runs a task on the event loop, but no task twice without a poll in between
+   */
+  ReadAhead(Executor afterPoll, LongSupplier nanoTime) {
+    this.afterPoll = afterPoll;
+    this.nanoTime = nanoTime;
+  }
+
+  /** Returns a factory of ports whose connections read ahead. */
+  public static ChannelFactory<ServerChannel> on(ChannelFactory<ServerChannel> ports) {
+    return () -> {
+      ServerChannel listening = ports.newChannel();
+      listening.pipeline().addFirst(new Acceptor());
+      return listening;
+    };
+  }
+
+  private static final class Acceptor extends ChannelInboundHandlerAdapter {
+    @Override
+    @SuppressWarnings("FutureReturnValueIgnored") // the pipeline catches what its handlers throw
+    public void channelRead(ChannelHandlerContext context, Object message) {
+      Channel accepted = (Channel) message;
+      MaxMessagesRecvByteBufAllocator reads = accepted.config().getRecvByteBufAllocator();
+      reads.maxMessagesPerRead(BUFFERS_PER_PASS);
+      // Netty polls before it looks for scheduled tasks again, but not between plain tasks.
+      Executor afterPoll = task -> accepted.eventLoop().schedule(task, 0, TimeUnit.NANOSECONDS);
+      accepted.pipeline().addFirst(new ReadAhead(afterPoll, System::nanoTime));
+      context.fireChannelRead(accepted);
+    }
+  }
+
+  /** Returns the wait of the input that this thread is decoding. */
+  static InputWait waitOfDecoded() {
+    ReadAhead source = LOOP.get().source;
+    if (source == null) {
+      return InputWait.NONE;
+    }
+    long nowNanos = source.nanoTime.getAsLong();
+    return new InputWait(nowNanos - source.decodedSinceNanos, nowNanos - source.standsSinceNanos);
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext context, Object message) {
+    if (!hasDecoded && queue.isEmpty()) {
+      hasDecoded = true;
+      context.fireChannelRead(message);
+      return;
+    }
+    ByteBuf buffer = (ByteBuf) message;
+    long nowNanos = nanoTime.getAsLong();
+    if (queue.isEmpty()) {
+      standsSinceNanos = nowNanos;
+    }
+    queue.add(new Queued(buffer, nowNanos));
+    Loop loop = LOOP.get();
+    loop.queuedBytes += buffer.capacity();
+    while (loop.queuedBytes > MAX_BYTES && !queue.isEmpty()) {
+      decodeOldest(context);
+    }
+  }
+
+  @Override
+  public void channelReadComplete(ChannelHandlerContext context) {
+    context.fireChannelReadComplete();
+    if (queue.isEmpty()) {
+      hasDecoded = false;
+    } else {
+      planTurn(context);
+    }
+  }
+
+  private void planTurn(ChannelHandlerContext context) {
+    if (!isPlanned) {
+      isPlanned = true;
+      afterPoll.execute(() -> onTurn(context));
+    }
+  }
+
+  private void onTurn(ChannelHandlerContext context) {
+    isPlanned = false;
+    if (!hasDecoded && !queue.isEmpty()) {
+      decodeOldest(context);
+      context.fireChannelReadComplete();
+    }
+    hasDecoded = false;
+    if (!queue.isEmpty()) {
+      planTurn(context);
+    }
+  }
+
+  private void decodeOldest(ChannelHandlerContext context) {
+    Queued oldest = queue.remove();
+    hasDecoded = true;
+    Loop loop = LOOP.get();
+    loop.queuedBytes -= oldest.buffer.capacity();
+    decodedSinceNanos = oldest.sinceNanos;
+    loop.source = this;
+    context.fireChannelRead(oldest.buffer);
+    loop.source = null;
+  }
+
+  /** A client may send its last requests and close at once. They are still carried out. */
+  @Override
+  public void channelInactive(ChannelHandlerContext context) {
+    while (!queue.isEmpty()) {
+      decodeOldest(context);
+    }
+    context.fireChannelInactive();
+  }
+}
