@@ -28,7 +28,7 @@ public final class Gate {
 
   /** Like {@link #enter}, but spends no work on a call that has waited too long to be decoded. */
   public <Q, R> void enterOrShed(Call<Q, Caller<R>> call, Q request, UnaryCaller<R> caller) {
-    if (caller.isShed()) {
+    if (caller.isShed(call.access())) {
       answers.refuse(call.access(), caller, SHED);
     } else {
       enter(call, request, caller);

@@ -7,9 +7,9 @@ import io.grpc.ServerStreamTracer;
 /**
  * How long a call had waited in its connection's {@link ReadAhead} when gRPC began its timeout.
  *
- * @param stoodNanos the time since that queue was last empty
+ * @param formerNanos how long the head of that queue had waited when this call joined it
  */
-public record InputWait(long waitedNanos, long stoodNanos) {
+public record InputWait(long waitedNanos, long formerNanos) {
   static final InputWait NONE = new InputWait(0, 0);
 
   private static final Context.Key<InputWait> CURRENT = Context.keyWithDefault("input-wait", NONE);
@@ -26,23 +26,31 @@ public record InputWait(long waitedNanos, long stoodNanos) {
       return new ServerStreamTracer() {
         @Override
         public Context filterContext(Context context) {
-          return context.withValue(CURRENT, wait);
+          return wait.addTo(context);
         }
       };
     }
+  }
+
+  Context addTo(Context context) {
+    return context.withValue(CURRENT, this);
   }
 
   static InputWait ofCurrentCall() {
     return CURRENT.get();
   }
 
+  /** True if the call has used up its whole timeout in the queue. */
+  boolean isLate(long timeoutNanos) {
+    return waitedNanos > Math.max(0, timeoutNanos);
+  }
+
   /**
-   * True if the call is to be refused, so that the event loop catches up. As in the other queues,
-   * it must have waited for half of its time. The backlog must also have lasted for all of that
-   * time, which a burst that can be served in time does not.
+   * True if the queue stands, by the same measure as the other queues: even the shorter of the two
+   * waits is more than half of the timeout. A pause lengthens only one of them, and so does a
+   * burst.
    */
-  boolean refuses(long timeoutNanos) {
-    long nanos = Math.max(0, timeoutNanos);
-    return stoodNanos > nanos && waitedNanos > nanos / 2;
+  boolean stands(long timeoutNanos) {
+    return Math.min(waitedNanos, formerNanos) > Math.max(0, timeoutNanos) / 2;
   }
 }

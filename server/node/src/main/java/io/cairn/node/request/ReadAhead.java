@@ -1,5 +1,6 @@
 package io.cairn.node.request;
 
+import com.google.common.base.Suppliers;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelFactory;
@@ -12,7 +13,7 @@ import java.util.Queue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Supplier;
 
 /**
  * Moves a connection's backlog out of its socket, where the node could not see how long it waits.
@@ -31,14 +32,16 @@ public final class ReadAhead extends ChannelInboundHandlerAdapter {
 
   private static final ThreadLocal<Loop> LOOP = ThreadLocal.withInitial(Loop::new);
 
+  private static final Supplier<InputWait> PROMPT = Suppliers.ofInstance(InputWait.NONE);
+
   private static final class Loop {
     long queuedBytes;
 
-    /** The connection whose queue holds the buffer that is being decoded, if one does. */
-    @Nullable ReadAhead source;
+    /** Measures the wait of the buffer that is being decoded. */
+    Supplier<InputWait> decoded = PROMPT;
   }
 
-  private record Queued(ByteBuf buffer, long sinceNanos) {}
+  private record Queued(ByteBuf buffer, long sinceNanos, long formerNanos) {}
 
   private final Executor afterPoll;
   private final LongSupplier nanoTime;
@@ -48,8 +51,6 @@ public final class ReadAhead extends ChannelInboundHandlerAdapter {
   private boolean hasDecoded;
 
   private boolean isPlanned;
-  private long standsSinceNanos;
-  private long decodedSinceNanos;
 
   /**
    * @param afterPoll runs a task on the event loop, but no task twice without a poll in between
@@ -84,12 +85,7 @@ public final class ReadAhead extends ChannelInboundHandlerAdapter {
 
   /** Returns the wait of the input that this thread is decoding. */
   static InputWait waitOfDecoded() {
-    ReadAhead source = LOOP.get().source;
-    if (source == null) {
-      return InputWait.NONE;
-    }
-    long nowNanos = source.nanoTime.getAsLong();
-    return new InputWait(nowNanos - source.decodedSinceNanos, nowNanos - source.standsSinceNanos);
+    return LOOP.get().decoded.get();
   }
 
   @Override
@@ -101,10 +97,8 @@ public final class ReadAhead extends ChannelInboundHandlerAdapter {
     }
     ByteBuf buffer = (ByteBuf) message;
     long nowNanos = nanoTime.getAsLong();
-    if (queue.isEmpty()) {
-      standsSinceNanos = nowNanos;
-    }
-    queue.add(new Queued(buffer, nowNanos));
+    Queued head = queue.peek();
+    queue.add(new Queued(buffer, nowNanos, head == null ? 0 : nowNanos - head.sinceNanos));
     Loop loop = LOOP.get();
     loop.queuedBytes += buffer.capacity();
     while (loop.queuedBytes > MAX_BYTES && !queue.isEmpty()) {
@@ -146,13 +140,13 @@ public final class ReadAhead extends ChannelInboundHandlerAdapter {
     hasDecoded = true;
     Loop loop = LOOP.get();
     loop.queuedBytes -= oldest.buffer.capacity();
-    decodedSinceNanos = oldest.sinceNanos;
-    loop.source = this;
+    loop.decoded =
+        () -> new InputWait(nanoTime.getAsLong() - oldest.sinceNanos, oldest.formerNanos);
     context.fireChannelRead(oldest.buffer);
-    loop.source = null;
+    loop.decoded = PROMPT;
   }
 
-  /** A client may send its last requests and close at once. They are still carried out. */
+  /** Input that has been read is still decoded, as it would be without the queue. */
   @Override
   public void channelInactive(ChannelHandlerContext context) {
     while (!queue.isEmpty()) {

@@ -19,7 +19,8 @@ public final class UnaryCaller<R> implements Caller<R> {
   private final Trace trace = Access.currentTrace();
   private final long arrivedNanos = System.nanoTime();
   private final long deadlineNanos;
-  private final boolean isShed;
+  private final boolean isLate;
+  private final boolean isBacklogged;
 
   public UnaryCaller(StreamObserver<R> observer, Timer timer) {
     this.observer = (ServerCallStreamObserver<R>) observer;
@@ -27,18 +28,24 @@ public final class UnaryCaller<R> implements Caller<R> {
     Deadline deadline = Context.current().getDeadline();
     if (deadline == null) {
       deadlineNanos = Long.MAX_VALUE;
-      isShed = false;
+      isLate = false;
+      isBacklogged = false;
     } else {
       long timeoutNanos = deadline.timeRemaining(TimeUnit.NANOSECONDS);
       InputWait wait = InputWait.ofCurrentCall();
-      deadlineNanos = arrivedNanos + timeoutNanos - wait.waitedNanos();
-      isShed = wait.refuses(timeoutNanos);
+      isLate = wait.isLate(timeoutNanos);
+      isBacklogged = wait.stands(timeoutNanos);
+      deadlineNanos = arrivedNanos + (isBacklogged ? 0 : timeoutNanos - wait.waitedNanos());
     }
   }
 
-  /** True if the call is to be refused because of its {@link InputWait}. */
-  boolean isShed() {
-    return isShed;
+  /**
+   * True if the call is to be refused because of its {@link InputWait}. A standing backlog sheds
+   * only work that costs more than a refusal. So a read may still be answered from memory, but has
+   * no time left for the disk.
+   */
+  boolean isShed(Call.Access access) {
+    return isLate || (isBacklogged && access == Call.Access.WRITE);
   }
 
   @Override

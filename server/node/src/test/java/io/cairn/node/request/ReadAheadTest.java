@@ -82,11 +82,11 @@ class ReadAheadTest {
     assertThat(connection.waits)
         .containsExactly(
             InputWait.NONE,
+            new InputWait(10, 0),
             new InputWait(10, 10),
-            new InputWait(10, 20),
-            new InputWait(20, 30),
+            new InputWait(20, 10),
             InputWait.NONE,
-            new InputWait(10, 10));
+            new InputWait(10, 0));
     assertThat(ReadAhead.waitOfDecoded()).isEqualTo(InputWait.NONE);
   }
 
@@ -107,10 +107,28 @@ class ReadAheadTest {
   }
 
   @Test
-  void onlyALongWaitInALastingBacklogRefusesACall() {
-    assertThat(new InputWait(501, 1_001).refuses(1_000)).isTrue();
-    assertThat(new InputWait(500, 60_000).refuses(1_000)).as("a busy connection").isFalse();
-    assertThat(new InputWait(900, 900).refuses(1_000)).as("a burst or a pause").isFalse();
-    assertThat(InputWait.NONE.refuses(-1)).isFalse();
+  void aLastingBacklogStandsIfItTakesHalfOfTheTimeout() {
+    Connection connection = connect();
+    IntStream.range(0, 5 * MOST_QUEUED).forEach(unused -> connection.pass(2));
+    InputWait last = connection.waits.get(connection.waits.size() - 1);
+
+    assertThat(last).isEqualTo(new InputWait(80, 80));
+    assertThat(last.stands(150)).isTrue();
+    assertThat(last.stands(160)).isFalse();
+    assertThat(last.isLate(80)).isFalse();
+    assertThat(last.isLate(79)).isTrue();
+    assertThat(InputWait.NONE.isLate(-1) || InputWait.NONE.stands(-1)).isFalse();
+  }
+
+  @Test
+  void aPauseDoesNotMakeABusyConnectionStand() {
+    Connection connection = connect();
+    IntStream.range(0, 500).forEach(unused -> connection.pass(2));
+    nowNanos += 800;
+    IntStream.range(0, 500).forEach(unused -> connection.pass(2));
+
+    assertThat(connection.waits)
+        .anyMatch(wait -> wait.waitedNanos() > 800)
+        .noneMatch(wait -> wait.stands(1_000) || wait.isLate(1_000));
   }
 }

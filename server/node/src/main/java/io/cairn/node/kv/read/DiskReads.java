@@ -128,6 +128,10 @@ public final class DiskReads implements Executor {
   public void add(DiskRead read) {
     long nowNanos = nanoTime.getAsLong();
     long deadlineNanos = read.deadlineNanos();
+    if (deadlineNanos != Long.MAX_VALUE && deadlineNanos - nowNanos <= 0) {
+      read.shed(Limit.DEADLINE);
+      return;
+    }
     boolean isRefused;
     boolean needsReader = false;
     synchronized (this) {

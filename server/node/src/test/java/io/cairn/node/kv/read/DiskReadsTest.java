@@ -133,8 +133,13 @@ class DiskReadsTest {
   @Test
   void aReadWhoseDeadlineHasPassedIsNotDone() {
     DiskReads reads = new DiskReads(readers::add, 1, () -> nowNanos);
-    reads.add(within("a", -1));
+    reads.add(within("late", -1));
+    assertThat(done).containsExactly("shed late DEADLINE");
+    done.clear();
+
+    reads.add(within("a", 1));
     reads.add(within("b", TimeUnit.HOURS.toNanos(1)));
+    nowNanos += 2;
     readers.remove().run();
     assertThat(done).containsExactlyInAnyOrder("shed a DEADLINE", "finish a", "read b", "finish b");
   }
