@@ -66,7 +66,8 @@ final class LeaderPlacement {
 
   /**
    * Transfers the leadership to the in-sync replica whose node has the least load from the shards
-   * it leads. A node that is full or stands aside comes last.
+   * it leads. A node that is full or stands aside comes last, and follows only a leader of its own
+   * kind: the failure detector would give the shard back to any other.
    */
   void handOver(ShardMetadata shard) {
     if (changes.size() >= MAX_TRANSFERS) {
@@ -74,6 +75,7 @@ final class LeaderPlacement {
     }
     Map<Integer, Long> led = ledLoad();
     successors(shard)
+        .filter(nodeId -> !facts.full().contains(nodeId) || facts.full().contains(shard.leader()))
         .min(
             Comparator.<Integer, Boolean>comparing(facts.full()::contains)
                 .thenComparing(nodeId -> led.getOrDefault(nodeId, 0L)))

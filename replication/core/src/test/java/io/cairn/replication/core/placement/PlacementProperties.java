@@ -369,6 +369,22 @@ class PlacementProperties {
         .hasSize(3);
   }
 
+  /** The failure detector would give the shard back, unless the drained node is unfit too. */
+  @Test
+  void aDrainedLeaderMakesWayForAnUnfitNodeOnlyIfItIsUnfitItself() {
+    start(1, "");
+    start(2, "");
+    apply(new ReplicaChange.CreateShard(0, List.of(1, 2), 0));
+    apply(new NodeChange.Leave(1, true));
+    full.add(2);
+    assertThat(plan().changes()).isEmpty();
+    assertThat(plan().obstacles())
+        .containsExactly("Node 1 leads shard 0, and no other replica that may lead is in sync.");
+
+    full.add(1);
+    assertThat(plan().changes()).containsExactly(new IsrChange.Transfer(0, shard(0).epoch(), 2));
+  }
+
   @Test
   void equallyQuietShardsTakeTurnsAtBeingMoved() {
     for (int nodeId = 1; nodeId <= 3; nodeId++) {
