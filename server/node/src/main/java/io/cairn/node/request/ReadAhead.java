@@ -1,6 +1,5 @@
 package io.cairn.node.request;
 
-import com.google.common.base.Suppliers;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelFactory;
@@ -14,6 +13,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Moves a connection's backlog out of its socket, where the node could not see how long it waits.
@@ -32,13 +32,11 @@ public final class ReadAhead extends ChannelInboundHandlerAdapter {
 
   private static final ThreadLocal<Loop> LOOP = ThreadLocal.withInitial(Loop::new);
 
-  private static final Supplier<InputWait> PROMPT = Suppliers.ofInstance(InputWait.NONE);
-
   private static final class Loop {
     long queuedBytes;
 
-    /** Measures the wait of the buffer that is being decoded. */
-    Supplier<InputWait> decoded = PROMPT;
+    /** Measures the wait of the buffer that is being decoded; null unless it was queued. */
+    @Nullable Supplier<InputWait> decoded;
   }
 
   private record Queued(ByteBuf buffer, long sinceNanos, long formerNanos) {}
@@ -85,7 +83,8 @@ public final class ReadAhead extends ChannelInboundHandlerAdapter {
 
   /** Returns the wait of the input that this thread is decoding. */
   static InputWait waitOfDecoded() {
-    return LOOP.get().decoded.get();
+    Supplier<InputWait> decoded = LOOP.get().decoded;
+    return decoded == null ? InputWait.NONE : decoded.get();
   }
 
   @Override
@@ -143,7 +142,7 @@ public final class ReadAhead extends ChannelInboundHandlerAdapter {
     loop.decoded =
         () -> new InputWait(nanoTime.getAsLong() - oldest.sinceNanos, oldest.formerNanos);
     context.fireChannelRead(oldest.buffer);
-    loop.decoded = PROMPT;
+    loop.decoded = null;
   }
 
   /** Input that has been read is still decoded, as it would be without the queue. */
