@@ -1,6 +1,7 @@
 package io.cairn.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assumptions.assumeThat;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
@@ -118,6 +119,29 @@ class LauncherTest {
 
     assertThat(Files.readString(begun)).as("by one process").isEqualTo("training\n");
     await().until(() -> run("bench", Map.of()).contains("fast"));
+  }
+
+  /**
+   * Linux can share the processors equally between sessions, whatever their processes' priority.
+   */
+  @Test
+  void theSessionThatMakesTheClassDataHasTheLowestPriority() throws Exception {
+    Path ours = Path.of("/proc/self/autogroup");
+    assumeThat(ours).exists();
+    String before = Files.readString(ours);
+    Path begun = folder.resolve("java/begun");
+    assertThat(new ProcessBuilder("mkfifo", begun.toString()).start().waitFor()).isZero();
+
+    run("version", Map.of());
+    Path pid = classData.resolve("java-17.jsa.training/pid");
+    await().until(() -> Files.exists(pid) && Files.size(pid) > 0);
+    String its = Files.readString(Path.of("/proc", Files.readString(pid).strip(), "autogroup"));
+    Files.readString(begun);
+    await().until(() -> run("bench", Map.of()).contains("fast"));
+
+    assumeThat(before).as("this process is scheduled by its session").isNotEmpty();
+    assertThat(its).endsWith(" nice 19\n");
+    assertThat(ours).hasContent(before);
   }
 
   @Test
