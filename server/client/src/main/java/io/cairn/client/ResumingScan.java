@@ -388,6 +388,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
   /** The node has no more of the range. */
   private void onEnd(ScanStream<Q, A, T> open) {
     current.close();
+    retries.onProgress();
     KeyRange rest = open.rest;
     OpenMoment moment = current.moment;
     if (moment != null) {
@@ -427,6 +428,10 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     open.rest = rpc.rest().apply(message);
     open.items = rpc.items().apply(message);
     open.taken = 0;
+    // Each new stream begins with a header. If that counted, a scan could begin again for ever.
+    if (open.hasAnswered || !open.items.isEmpty()) {
+      retries.onProgress();
+    }
     open.hasAnswered = true;
     hasMoment = options.oneMoment();
     OpenMoment moment = current.moment;
@@ -434,7 +439,6 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
       moment.onChunk();
     }
     open.call.request(1);
-    retries.onChunk();
   }
 
   private void onBroken(ScanStream<Q, A, T> broken, Status status, Metadata trailers)

@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** The failures of a scan since its last chunk, and the waits between its attempts. */
+/** The failures of a scan since it last made progress, and the waits between its attempts. */
 final class ScanRetries {
 
   private final ClientState client;
@@ -50,9 +50,9 @@ final class ScanRetries {
     timeouts++;
   }
 
-  void onChunk() {
+  /** The timeouts still count, because the next message may be as slow as the last one. */
+  void onProgress() {
     failures = 0;
-    timeouts = 0;
   }
 
   /** Learns from a failure, and waits for the next attempt. Returns false if there is none. */

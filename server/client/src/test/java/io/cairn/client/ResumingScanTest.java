@@ -83,6 +83,15 @@ class ResumingScanTest extends FakeClusterTest {
   }
 
   @Test
+  void theHeaderOfANewStreamIsNoProgress() {
+    node.scanFaults.addAll(Collections.nCopies(40, new FakeNode.ScanFault(1, Status.UNAVAILABLE)));
+
+    assertThatThrownBy(() -> scan(ScanOptions.all()))
+        .isInstanceOf(UnavailableException.class)
+        .hasMessageContaining("Tried ");
+  }
+
+  @Test
   void howLongTheCallerTakesDoesNotCountAsWaiting() {
     node.scanFaults.add(new FakeNode.ScanFault(0, Status.UNAVAILABLE));
     node.scanFaults.add(new FakeNode.ScanFault(3, Status.UNAVAILABLE));
