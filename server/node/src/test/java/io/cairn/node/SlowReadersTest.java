@@ -139,7 +139,7 @@ class SlowReadersTest extends OwnNodeTest {
 
     await()
         .untilAsserted(() -> assertThat(TestNodes.metric(node, "cairn_scans_open")).isEqualTo(8));
-    calls.forEach(call -> call.request(10));
+    calls.forEach(call -> call.request(Integer.MAX_VALUE));
     await().until(() -> ends.size() == 20);
     assertThat(ends)
         .containsOnly(Status.Code.OK, Status.Code.CANCELLED)

@@ -302,10 +302,15 @@ final class ScanCall {
     withheldShare.end();
     for (int message = 0; message < MESSAGES_PER_TURN; message++) {
       if (!sink.observer().isReady()) {
+        sink.stopWaiting();
         place.onIdle();
         return false;
       }
       place.onRead();
+      if (!sink.mayContinue(this::askForTurn)) {
+        sink.sendSignOfLife();
+        return false;
+      }
       boolean hasMore = fill(entries);
       if (!withheld.isEmpty()) {
         return deleteOverdue(entries);
@@ -458,6 +463,7 @@ final class ScanCall {
       return;
     }
     ended = true;
+    sink.stopWaiting();
     closeCursor();
     withheldShare.end();
     share.end();

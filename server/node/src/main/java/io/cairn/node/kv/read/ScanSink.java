@@ -68,6 +68,17 @@ public abstract class ScanSink<R> implements Refusable {
     observer.setOnCloseHandler(opened::end);
   }
 
+  /** Returns false if the next message must wait for memory, until {@code wake} runs. */
+  final boolean mayContinue(Runnable wake) {
+    return claim == null || claim.mayContinue(wake);
+  }
+
+  final void stopWaiting() {
+    if (claim != null) {
+      claim.leaveLine();
+    }
+  }
+
   /** Sets the memory that the sender holds for a message of a given size. */
   final void setHeldBytes(LongUnaryOperator ofMessage) {
     heldBytes = ofMessage;

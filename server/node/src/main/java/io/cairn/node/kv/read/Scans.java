@@ -28,7 +28,8 @@ public final class Scans {
     heldCursors = pool.heldCursors();
 
     openScans = new OpenScans(maxScans, System::nanoTime);
-    memory = new ScanMemory(3 * around.admission().mostBytes());
+    memory = new ScanMemory(3 * around.admission().mostBytes(), System::nanoTime);
+    around.shards().onTick(memory::onTick);
     openScans.yieldTo(around.admission());
     metrics.gauge("cairn.scans.open", "", "Scans that are open", openScans, OpenScans::count);
   }
