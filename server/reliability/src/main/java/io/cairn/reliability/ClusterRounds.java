@@ -77,7 +77,6 @@ final class ClusterRounds implements AutoCloseable {
    */
   ClusterReport run(List<String> names, boolean reshapes, boolean backsUp, Duration duration)
       throws Exception {
-    long begin = System.nanoTime();
     start(names);
     if (backsUp) {
       backups =
@@ -86,6 +85,7 @@ final class ClusterRounds implements AutoCloseable {
     }
     reshaper = reshapes ? new Reshaper(cluster, new Random(random.nextLong())) : null;
     Faults faults = shuffled(names, random);
+    long begin = System.nanoTime();
     while (report.good() && System.nanoTime() - begin < duration.toNanos()) {
       long faultsEnd = System.nanoTime() + FAULTS_OF_A_ROUND_NANOS;
       round(() -> System.nanoTime() < faultsEnd ? faults.next() : "");
