@@ -105,9 +105,11 @@ final class ClusterRounds implements AutoCloseable {
     };
   }
 
-  /** Runs one round with exactly these faults. The cluster begins at feature level 1. */
+  /** Runs one round with exactly these faults. For an upgrade, the cluster begins at level 1. */
   ClusterReport runOnce(List<String> names) throws Exception {
-    cluster.members().forEach(member -> member.runAtLevels("1-1"));
+    if (names.contains("upgrade")) {
+      cluster.members().forEach(member -> member.runAtLevels("1-1"));
+    }
     start(names);
     List<String> left = new ArrayList<>(names);
     round(() -> left.isEmpty() ? "" : left.remove(0));

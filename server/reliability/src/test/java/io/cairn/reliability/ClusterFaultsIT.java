@@ -27,6 +27,18 @@ class ClusterFaultsIT {
 
   @Test
   void noConfirmedStrongWriteIsLostAndWhatIsReadIsLinearizable() throws Exception {
+    assertHoldsThrough("kill-leader", "pause", "isolation");
+  }
+
+  /** The upgrade is first, so that the kills meet the journal that it has begun. */
+  @Test
+  @Tag("soak")
+  void theSameHoldsThroughAnUpgradeAndALostDisk() throws Exception {
+    assertHoldsThrough(
+        "upgrade", "kill-leader", "kill-follower", "pause", "isolation", "wiped-directory");
+  }
+
+  private void assertHoldsThrough(String... faults) throws Exception {
     ByteArrayOutputStream story = new ByteArrayOutputStream();
     Path cairn = Path.of("../cli/target/cairn/bin/cairn").toRealPath();
     Experiment experiment =
@@ -36,15 +48,7 @@ class ClusterFaultsIT {
             new Random(SEED),
             new PrintStream(story, true, StandardCharsets.UTF_8));
     try (ClusterRounds rounds = new ClusterRounds(experiment, 3, SEED, false)) {
-      ClusterReport report =
-          rounds.runOnce(
-              List.of(
-                  "upgrade", // first, so that the kills meet the shared journal
-                  "kill-leader",
-                  "kill-follower",
-                  "pause",
-                  "isolation",
-                  "wiped-directory"));
+      ClusterReport report = rounds.runOnce(List.of(faults));
 
       assertThat(report.good()).as("%s%n%s", report, story).isTrue();
       assertThat(report.failovers().count()).isEqualTo(1);

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.fail;
 
 import io.cairn.replication.simulator.world.Transcript;
 import java.lang.reflect.Field;
-import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestInfo;
@@ -29,37 +29,56 @@ class PlantedBugTest {
    */
   private static final int SEEDS = 2_000;
 
-  static List<Named<PlantedBug>> bugs() throws IllegalAccessException {
-    List<Named<PlantedBug>> bugs = new ArrayList<>();
-    for (Class<?> family :
-        List.of(
-            ReplicaBug.class,
-            AnswerBug.class,
-            ReadBug.class,
-            ConditionBug.class,
-            TransactionBug.class,
-            CommitBug.class,
-            ExpiryBug.class,
-            DiskBug.class,
-            PeerBug.class,
-            ClusterBug.class,
-            AbsenceBug.class,
-            SplitBug.class,
-            MergeBug.class,
-            OperatorBug.class,
-            CutBug.class,
-            FeedBug.class)) {
-      for (Field field : family.getDeclaredFields()) {
-        if (field.getType() == PlantedBug.class) {
-          bugs.add(Named.of(field.getName(), (PlantedBug) field.get(null)));
-        }
-      }
+  private static final List<Class<?>> FAMILIES =
+      List.of(
+          ReplicaBug.class,
+          AnswerBug.class,
+          ReadBug.class,
+          ConditionBug.class,
+          TransactionBug.class,
+          CommitBug.class,
+          ExpiryBug.class,
+          DiskBug.class,
+          PeerBug.class,
+          ClusterBug.class,
+          AbsenceBug.class,
+          SplitBug.class,
+          MergeBug.class,
+          OperatorBug.class,
+          CutBug.class,
+          FeedBug.class);
+
+  static Stream<Named<PlantedBug>> firstOfEachFamily() {
+    return FAMILIES.stream().flatMap(family -> bugsOf(family).limit(1));
+  }
+
+  static Stream<Named<PlantedBug>> others() {
+    return FAMILIES.stream().flatMap(family -> bugsOf(family).skip(1));
+  }
+
+  private static Stream<Named<PlantedBug>> bugsOf(Class<?> family) {
+    return Stream.of(family.getDeclaredFields())
+        .filter(field -> field.getType() == PlantedBug.class)
+        .map(field -> Named.of(field.getName(), valueOf(field)));
+  }
+
+  private static PlantedBug valueOf(Field field) {
+    try {
+      return (PlantedBug) field.get(null);
+    } catch (IllegalAccessException hidden) {
+      throw new LinkageError(field.toString(), hidden);
     }
-    return bugs;
+  }
+
+  @Tag("soak")
+  @ParameterizedTest
+  @MethodSource("others")
+  void soIsEveryOtherBug(PlantedBug bug, TestInfo test) {
+    isCaughtByItsCheck(bug, test);
   }
 
   @ParameterizedTest
-  @MethodSource("bugs")
+  @MethodSource("firstOfEachFamily")
   void isCaughtByItsCheck(PlantedBug bug, TestInfo test) {
     Set<String> otherwise = new LinkedHashSet<>();
     for (int seed = 1; seed <= SEEDS; seed++) {

@@ -24,14 +24,10 @@ class SweepIT {
         "standalone (FIRST_START|RESTART|JOURNAL_TURN) (NO_SPACE|IO_ERROR|CRASH)", 70, 12);
   }
 
-  @Test
-  void aMemberComesBackFromAFailedCopyOrDamagedFiles() throws Exception {
-    aNodeComesBack("member (INSTALL NO_SPACE|REPAIR CRASH|KILLED (DELETE|CUT_SHORT))", 50, 5);
-  }
-
   @ParameterizedTest
   @Tag("soak")
   @CsvSource({
+    "'member (INSTALL NO_SPACE|REPAIR CRASH|KILLED (DELETE|CUT_SHORT))', 50, 5",
     "'standalone (SPLIT NO_SPACE|MERGE CRASH|KILLED (DELETE|FLIP_ANY_BYTE))', 9, 25",
     "'(standalone PASSING .* IO_ERROR_ONCE|(member|all) PASSING COMPACTION IO_ERROR)', 100, 7"
   })
