@@ -31,7 +31,7 @@ class LauncherTest {
         case $1 in
           -XX:SharedArchiveFile=*) echo fast ;;
           -XX:AOTCache=*) echo faster ;;
-          -XX:MaxRAM=* | -XX:ActiveProcessorCount=* | -XX:TrimNative*) echo "$1" ;;
+          -XX:MaxRAM=* | -XX:ActiveProcessorCount=* | -XX:TrimNative* | -XX:-UseP*) echo "$1" ;;
           start) while [ -n "${UNTIL:-}" ] && [ ! -s "$UNTIL" ]; do :; done ;;
           io.cairn.cli.ClassDataArchive)
             mkdir "$2.training"
@@ -221,7 +221,10 @@ class LauncherTest {
         .doesNotContain("-XX");
 
     executable(slice + "cairn.service/memory.high", (512 << 20) + "\n");
-    assertThat(startOnLinux(Map.of())).contains("MaxRAM=512m", "TrimNative");
+    assertThat(startOnLinux(Map.of())).contains("MaxRAM=512m", "TrimNative", "-UseParallelGC");
+    assertThat(startOnLinux(Map.of("CAIRN_JAVA_OPTS", "-XX:+UseParallelGC")))
+        .as("the user has chosen a collector")
+        .doesNotContain("-UseParallelGC");
   }
 
   @Test
