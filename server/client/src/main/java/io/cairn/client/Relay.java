@@ -285,7 +285,8 @@ public final class Relay implements AutoCloseable {
   /**
    * Opens a scan. Its limit must not be negative.
    *
-   * @param onHeader takes each header and its {@code read}, on the thread that reads the scan
+   * @param onHeader takes each header and its {@code read}, on the thread that reads the scan. An
+   *     empty header means that the node is still at work.
    */
   public CloseableIterator<Entry> scan(
       ScanRequest request, boolean keysOnly, BiConsumer<ResponseHeader, Seen> onHeader) {

@@ -81,7 +81,8 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
   }
 
   /**
-   * @param onHeader takes the chunk that precedes the items of a shard, on the reading thread
+   * @param onHeader takes the chunk that precedes the items of a shard, and each empty one with
+   *     which the node says that it is still at work, on the reading thread
    */
   ResumingScan(
       ClientState client, ScanRpc<Q, A, T> rpc, ScanOptions options, Consumer<A> onHeader) {
@@ -428,9 +429,12 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     open.rest = rpc.rest().apply(message);
     open.items = rpc.items().apply(message);
     open.taken = 0;
-    // Each new stream begins with a header. If that counted, a scan could begin again for ever.
-    if (open.hasAnswered || !open.items.isEmpty()) {
+    // Each new stream has a header, and may have signs of life. If those counted as progress, a
+    // scan could begin again for ever.
+    if (!open.items.isEmpty()) {
       retries.onProgress();
+    } else if (open.hasAnswered && header.getEpoch() == 0 && open.rest == null) {
+      onHeader.accept(message);
     }
     open.hasAnswered = true;
     hasMoment = options.oneMoment();

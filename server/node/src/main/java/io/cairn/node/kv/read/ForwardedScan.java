@@ -148,7 +148,9 @@ final class ForwardedScan implements Runnable {
    */
   private void onHeader(ResponseHeader header, Seen read) {
     sink.flush();
-    if (read.hasStart()) {
+    if (header.getEpoch() == 0) {
+      sink.sendSignOfLife();
+    } else if (read.hasStart()) {
       KeySelection keys = KeySelection.of(List.of(Positions.span(read).keys()));
       for (Range range : keys.without(sink.announced()).ranges()) {
         sink.sendHeader(

@@ -23,17 +23,22 @@ final class ScanMemory {
   /** A client that has not taken a message within this time counts as stalled. */
   static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
+  /** After this time in line a scan goes ahead, even if that resets another one. */
+  static final long LONGEST_WAIT_NANOS = 2 * PATIENCE_NANOS;
+
   /** Scans in line are woken this often, so that they can tell their clients to keep waiting. */
   private static final long ROLL_CALL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   private record Message(long bytes, long number, long sentNanos) {}
+
+  private record Waiter(Runnable wake, long sinceNanos) {}
 
   private final long limitBytes;
   private final LongSupplier nanoTime;
 
   // Guarded by this
   private final Map<Claim, Message> newest = new HashMap<>();
-  private final Map<Claim, Runnable> line = new LinkedHashMap<>();
+  private final Map<Claim, Waiter> line = new LinkedHashMap<>();
   private long usedBytes;
   private long messages;
   private long rollCallNanos;
@@ -52,7 +57,7 @@ final class ScanMemory {
   }
 
   void onTick() {
-    List<Runnable> waiting;
+    List<Waiter> waiting;
     synchronized (this) {
       long nowNanos = nanoTime.getAsLong();
       if (line.isEmpty() || nowNanos - rollCallNanos < ROLL_CALL_NANOS) {
@@ -61,7 +66,7 @@ final class ScanMemory {
       rollCallNanos = nowNanos;
       waiting = List.copyOf(line.values());
     }
-    waiting.forEach(Runnable::run);
+    waiting.forEach(waiter -> waiter.wake.run());
   }
 
   private void wakeNext() {
@@ -70,7 +75,7 @@ final class ScanMemory {
       if (line.isEmpty() || !hasRoom()) {
         return;
       }
-      first = line.values().iterator().next();
+      first = line.values().iterator().next().wake;
     }
     first.run();
   }
@@ -81,7 +86,9 @@ final class ScanMemory {
       return true;
     }
     long nowNanos = nanoTime.getAsLong();
-    return newest.values().stream()
+    return newest.entrySet().stream()
+            .filter(entry -> entry.getKey().takesTurns)
+            .map(Map.Entry::getValue)
             .filter(message -> nowNanos - message.sentNanos < PATIENCE_NANOS)
             .mapToLong(Message::bytes)
             .sum()
@@ -90,12 +97,16 @@ final class ScanMemory {
 
   private synchronized boolean admit(Claim claim, Runnable wake) {
     release(claim);
-    boolean isFirst = line.isEmpty() || line.keySet().iterator().next().equals(claim);
-    if (claim.ended || (isFirst && hasRoom())) {
+    claim.takesTurns = true;
+    long nowNanos = nanoTime.getAsLong();
+    Waiter waiter = line.computeIfAbsent(claim, unused -> new Waiter(wake, nowNanos));
+    boolean isFirst = line.keySet().iterator().next().equals(claim);
+    if (claim.ended
+        || (isFirst && hasRoom())
+        || nowNanos - waiter.sinceNanos >= LONGEST_WAIT_NANOS) {
       line.remove(claim);
       return true;
     }
-    line.put(claim, wake);
     return false;
   }
 
@@ -130,7 +141,12 @@ final class ScanMemory {
   /** The memory of one stream. */
   final class Claim {
     private final Runnable reset;
-    private boolean ended; // guarded by the ScanMemory
+
+    // Guarded by the ScanMemory
+    private boolean ended;
+
+    /** False for a forwarded scan. It never waits in line, so it must not make others wait. */
+    private boolean takesTurns;
 
     private Claim(Runnable reset) {
       this.reset = reset;

@@ -80,6 +80,25 @@ class ScanMemoryTest {
   }
 
   @Test
+  void nobodyWaitsLongBehindManyStalledScans() {
+    List<Scan> scans = begin(100);
+
+    nowNanos += ScanMemory.LONGEST_WAIT_NANOS;
+    memory.onTick();
+    runTurns();
+
+    assertThat(scans).extracting(scan -> scan.sent).containsOnly(1);
+  }
+
+  @Test
+  void forwardedScansMakeNobodyWait() {
+    memory.open(() -> reset.add(-1)).onMessage(6 * MESSAGE_BYTES);
+
+    assertThat(begin(2)).extracting(scan -> scan.sent).containsOnly(1);
+    assertThat(reset).isEmpty();
+  }
+
+  @Test
   void aScanThatEndsOrGivesUpLetsTheNextOneGo() {
     List<Scan> scans = begin(7);
 
