@@ -27,7 +27,15 @@ class ClusterFaultsIT {
 
   @Test
   void noConfirmedStrongWriteIsLostAndWhatIsReadIsLinearizable() throws Exception {
-    assertHoldsThrough("kill-leader", "pause", "isolation");
+    assertHoldsThrough(
+        "kill-leader",
+        "pause",
+        "isolation",
+        "kill-follower",
+        "pause",
+        "isolation",
+        "pause",
+        "isolation");
   }
 
   /** The upgrade is first, so that the kills meet the journal that it has begun. */
