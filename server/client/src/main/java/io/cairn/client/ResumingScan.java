@@ -41,7 +41,8 @@ import org.jspecify.annotations.Nullable;
  * shards, it reads the parts of an {@link OpenMoment}.
  *
  * <p>A scan that the caller forgot to close ends when it is garbage collected. Until then it holds
- * up to 1 MB in the client, and counts towards its node's limit on scans.
+ * two chunks and the stream's flow-control window (up to 8 MiB) in the client, and counts towards
+ * its node's limit on scans.
  */
 final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
 
