@@ -118,6 +118,16 @@ final class GapIterator implements AutoCloseable {
     closeStretch();
   }
 
+  /** Makes the next step return this key, which the last one returned. */
+  void continueAt(byte[] key) {
+    closeStretch();
+    if (reverse) {
+      end = GapList.after(key);
+    } else {
+      start = key;
+    }
+  }
+
   private boolean stepInStretch() throws RocksDBException {
     if (reverse) {
       current().prev();

@@ -35,6 +35,7 @@ final class RocksDbCursor implements StoreCursor, OpenCursor {
   private long leastGapKeys = LEAST_GAP_KEYS;
 
   private boolean started;
+  private boolean hasSteppedBack;
   private boolean ended;
   private boolean freed;
 
@@ -93,8 +94,13 @@ final class RocksDbCursor implements StoreCursor, OpenCursor {
     boolean isFirst = !started;
     started = true;
     current = null;
+    boolean isRepeat = hasSteppedBack;
+    hasSteppedBack = false;
+    if (isRepeat) {
+      keys.continueAt(StoreFormat.lowerBound(key));
+    }
     ended = !keys.step();
-    if (usesCaches && keys.skipped() >= leastGapKeys) {
+    if (usesCaches && !isRepeat && keys.skipped() >= leastGapKeys) {
       leastGapKeys *= 2;
       byte[] left = isFirst ? null : StoreFormat.lowerBound(key);
       byte[] reached = ended ? null : keys.current().key();
@@ -155,6 +161,12 @@ final class RocksDbCursor implements StoreCursor, OpenCursor {
     if (valueScratch.length > KEPT_VALUE_BYTES) {
       valueScratch = new byte[FIRST_VALUE_BYTES];
     }
+  }
+
+  @Override
+  public void stepBack() {
+    record();
+    hasSteppedBack = true;
   }
 
   @Override

@@ -22,6 +22,14 @@ public interface StoreCursor extends AutoCloseable {
    */
   default void release() {}
 
+  /**
+   * Makes the next step read the current record again, from the same snapshot. With {@link
+   * #release}, a reader can thus pause before a large record without holding it.
+   */
+  default void stepBack() {
+    throw new UnsupportedOperationException("this cursor cannot step back");
+  }
+
   /** The applied offset of the snapshot. */
   long appliedOffset();
 

@@ -322,6 +322,22 @@ abstract class KeyValueStoreContract {
   }
 
   @Test
+  void cursorThatStepsBackReadsItsRecordAgainFromTheSameMoment() {
+    fill("a", "b");
+    try (StoreCursor cursor = store.scan(ScanRange.all())) {
+      for (String key : List.of("a", "b")) {
+        assertThat(cursor.next()).isTrue();
+        cursor.stepBack();
+        cursor.release();
+        apply(store, key, "changed", store.appliedOffset());
+        assertThat(cursor.next()).isTrue();
+        assertThat(text(cursor.record().value())).isEqualTo(key);
+      }
+      assertThat(cursor.next()).isFalse();
+    }
+  }
+
+  @Test
   void cursorStandsOnNothingBeforeTheFirstStepAndAfterClosing() {
     fill("a");
     StoreCursor cursor = store.scan(ScanRange.all());

@@ -203,6 +203,12 @@ class StoreCachesModelTest {
       try (StoreCursor cursor = store.scan(new ScanRange(key(first), key(end), reverse, false))) {
         while (cursor.next()) {
           int key = Integer.parseInt(text(cursor.key())) - 1000;
+          if (key % 3 == 0) {
+            cursor.stepBack();
+            cursor.release();
+            assertThat(cursor.next()).isTrue();
+            assertThat(cursor.key()).isEqualTo(key(key));
+          }
           assertThat(found.put(key, version(cursor.record()))).isZero();
         }
         assertThat(agrees(states.get(cursor.appliedOffset()), found)).isTrue();

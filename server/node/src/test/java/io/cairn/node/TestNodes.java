@@ -93,7 +93,7 @@ public final class TestNodes {
   }
 
   /** A channel on which the node can send little before the client asks for more. */
-  static ManagedChannel narrowChannel(CairnNode node) {
+  public static ManagedChannel narrowChannel(CairnNode node) {
     return NettyChannelBuilder.forAddress("127.0.0.1", node.ports().client())
         .usePlaintext()
         .flowControlWindow(64 << 10)

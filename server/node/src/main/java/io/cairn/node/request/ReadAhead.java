@@ -37,6 +37,9 @@ public final class ReadAhead extends ChannelInboundHandlerAdapter {
 
     /** Measures the wait of the buffer that is being decoded; null unless it was queued. */
     @Nullable Supplier<InputWait> decoded;
+
+    /** The connection whose input is being decoded. */
+    @Nullable Channel channel;
   }
 
   private record Queued(ByteBuf buffer, long sinceNanos, long formerNanos) {}
@@ -87,11 +90,14 @@ public final class ReadAhead extends ChannelInboundHandlerAdapter {
     return decoded == null ? InputWait.NONE : decoded.get();
   }
 
+  static @Nullable Channel decodedChannelOrNull() {
+    return LOOP.get().channel;
+  }
+
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) {
     if (!hasDecoded && queue.isEmpty()) {
-      hasDecoded = true;
-      context.fireChannelRead(message);
+      decode(context, message);
       return;
     }
     ByteBuf buffer = (ByteBuf) message;
@@ -136,13 +142,20 @@ public final class ReadAhead extends ChannelInboundHandlerAdapter {
 
   private void decodeOldest(ChannelHandlerContext context) {
     Queued oldest = queue.remove();
-    hasDecoded = true;
     Loop loop = LOOP.get();
     loop.queuedBytes -= oldest.buffer.capacity();
     loop.decoded =
         () -> new InputWait(nanoTime.getAsLong() - oldest.sinceNanos, oldest.formerNanos);
-    context.fireChannelRead(oldest.buffer);
+    decode(context, oldest.buffer);
     loop.decoded = null;
+  }
+
+  private void decode(ChannelHandlerContext context, Object input) {
+    hasDecoded = true;
+    Loop loop = LOOP.get();
+    loop.channel = context.channel();
+    context.fireChannelRead(input);
+    loop.channel = null;
   }
 
   /** Input that has been read is still decoded, as it would be without the queue. */

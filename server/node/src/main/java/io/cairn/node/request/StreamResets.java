@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Lets a server reset its scans, watches and pipelined streams. gRPC resets a stream whose context
  * times out, but gives a service no way to cancel that context. So this puts a context above it
- * that can be cancelled.
+ * that can be cancelled. It also adds the {@link Outflow}, which shows whether the stream moves.
  */
 public final class StreamResets extends ServerStreamTracer.Factory {
   private static final Context.Key<Context.CancellableContext> PARENT = Context.key("reset");
@@ -22,18 +22,20 @@ public final class StreamResets extends ServerStreamTracer.Factory {
           KvGrpc.getPipelineMethod().getFullMethodName(),
           ChangeFeedGrpc.getWatchMethod().getFullMethodName());
   private static final ServerStreamTracer PLAIN = new ServerStreamTracer() {};
-  private static final ServerStreamTracer RESETTABLE =
-      new ServerStreamTracer() {
-        @Override
-        public Context filterContext(Context context) {
-          Context.CancellableContext parent = context.withCancellation();
-          return parent.withValue(PARENT, parent);
-        }
-      };
 
   @Override
   public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
-    return METHODS.contains(method) ? RESETTABLE : PLAIN;
+    if (!METHODS.contains(method)) {
+      return PLAIN;
+    }
+    Outflow outflow = Outflow.ofNewStream();
+    return new ServerStreamTracer() {
+      @Override
+      public Context filterContext(Context context) {
+        Context.CancellableContext parent = context.withCancellation();
+        return outflow.addTo(parent.withValue(PARENT, parent));
+      }
+    };
   }
 
   /**

@@ -47,6 +47,11 @@ public final class Wakeups {
     return false;
   }
 
+  /** Makes the sender look at the stream again. Any thread. */
+  public void wake() {
+    sender.run();
+  }
+
   /** The new sender must then look at the stream once, because it may have missed a wake-up. */
   public void goTo(Runnable newSender) {
     sender = newSender;

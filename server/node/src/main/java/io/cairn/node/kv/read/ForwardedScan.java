@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The rest of a scan, read through the {@link Relay}. It has a thread, which waits while the client
- * takes no messages. Meanwhile the relay asks for none, so the other nodes wait too.
+ * takes no messages. Meanwhile the relay asks for none, so the other nodes wait too. While it waits
+ * for {@link ScanMemory}, it has no stream of the relay, because that holds several messages.
  */
 final class ForwardedScan implements Runnable {
 
@@ -87,6 +88,7 @@ final class ForwardedScan implements Runnable {
       failure = Answers.of(failed);
     } finally {
       endStart();
+      sink.stopWaiting();
       setThread(null);
       share.end();
       place.giveBack();
@@ -103,24 +105,46 @@ final class ForwardedScan implements Runnable {
 
   private void copy() {
     awaitClient();
-    long left = query.maxEntries() - sink.entries();
-    if (left > 0) {
+    if (sink.entries() < query.maxEntries()) {
       isStarting =
           Uninterruptibles.tryAcquireUninterruptibly(starts, START_SECONDS, TimeUnit.SECONDS);
-      try (CloseableIterator<Entry> entries =
-          relay.scan(rest(left), sink.keysOnly(), this::onHeader)) {
-        while (entries.hasNext()) {
-          Entry entry = entries.next();
-          sink.add(entry.getKey(), entry.getValue());
-          if (sink.isFull()) {
-            sink.flush();
-            endStart();
-            awaitClient();
-          }
+      do {
+        awaitMemory();
+      } while (!copyWhileThereIsMemory());
+    }
+    sink.flush();
+  }
+
+  /** Returns true at the end of the scan. */
+  private boolean copyWhileThereIsMemory() {
+    try (CloseableIterator<Entry> entries =
+        relay.scan(rest(query.maxEntries() - sink.entries()), sink.keysOnly(), this::onHeader)) {
+      while (entries.hasNext()) {
+        Entry entry = entries.next();
+        // Another stream would read another moment, so a scan of one moment cannot wait.
+        if (!sink.isOneMoment() && !sink.mayAdd(entry.getKey().size(), entry.getValue())) {
+          return false;
+        }
+        sink.add(entry.getKey(), entry.getValue());
+        if (sink.isFull()) {
+          sink.flush();
+          endStart();
+          awaitClient();
         }
       }
     }
+    return true;
+  }
+
+  private void awaitMemory() {
     sink.flush();
+    awaitClient();
+    while (!sink.mayContinue()) {
+      endStart();
+      sink.sendSignOfLife();
+      awaitNews();
+      awaitClient();
+    }
   }
 
   private void endStart() {
@@ -177,12 +201,17 @@ final class ForwardedScan implements Runnable {
         return;
       }
       endStart();
+      sink.stopWaiting();
       place.onIdle();
-      try {
-        news.acquire();
-      } catch (InterruptedException stopped) {
-        throw new AbandonedException();
-      }
+      awaitNews();
+    }
+  }
+
+  private void awaitNews() {
+    try {
+      news.acquire();
+    } catch (InterruptedException stopped) {
+      throw new AbandonedException();
     }
   }
 

@@ -307,7 +307,7 @@ final class ScanCall {
         return false;
       }
       place.onRead();
-      if (!sink.mayContinue(this::askForTurn)) {
+      if (!sink.mayContinue()) {
         sink.sendSignOfLife();
         return false;
       }
@@ -392,9 +392,11 @@ final class ScanCall {
     return true;
   }
 
-  /** Sends one message. Returns false if it was the last of the shard, or of the scan. */
+  /**
+   * Sends one message, unless it must wait for memory. Returns false if it was the last of the
+   * shard, or of the scan.
+   */
   private boolean fill(ShardCursor entries) {
-
     while (!sink.isFull() && !withheld.isFull()) {
       if (remaining == 0 || !entries.next()) {
         sink.flush();
@@ -402,9 +404,12 @@ final class ScanCall {
       }
       if (entries.isOverdue()) {
         withheld.leaveOut(entries.key());
-      } else {
+      } else if (sink.mayAdd(entries.key().length, entries.value())) {
         remaining--;
         withheld.add(entries.key(), entries.value(), sink);
+      } else {
+        entries.stepBack();
+        break;
       }
     }
     sink.flush();
@@ -417,6 +422,7 @@ final class ScanCall {
       withheld.releaseTo(sink);
       return true;
     }
+    sink.stopWaiting(); // it would hold up the line
     withheldShare = share.another();
     if (!withheldShare.tryGrowByValue(withheld.bytes())) {
       refuse(answers.notAdmitted(Failure.OVERLOADED));

@@ -1,14 +1,18 @@
 package io.cairn.node.kv.read;
 
+import io.cairn.node.request.Outflow;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Limits the memory of the scans' messages that clients have not taken yet. A message stays until
@@ -16,29 +20,31 @@ import java.util.function.LongSupplier;
  * limit, streams are reset, and the clients resume them.
  *
  * <p>Only stalled streams should be reset: scans that are being read would resume at once, and
- * reset each other again before any message arrives. So while new messages fill much of the memory,
- * further scans wait in line until those have been taken or have become old. Any thread.
+ * reset each other again before any message arrives. So a large message needs a reservation, and
+ * waits in line for it while the messages that are on their way fill the memory. Any thread.
  */
 final class ScanMemory {
-  /** A client that has not taken a message within this time counts as stalled. */
-  static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
+  /** A message up to this size needs no reservation. */
+  static final long SMALL_BYTES = 128 << 10;
 
-  /** After this time in line a scan goes ahead, even if that resets another one. */
-  static final long LONGEST_WAIT_NANOS = 2 * PATIENCE_NANOS;
+  /** A stream that has not moved for this time counts as stalled. */
+  static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** Scans in line are woken this often, so that they can tell their clients to keep waiting. */
-  private static final long ROLL_CALL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+  /**
+   * For this time a scan may send further messages without going to the end of the line. The scans
+   * in line are woken as often, so that they can tell their clients to keep waiting.
+   */
+  static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-  private record Message(long bytes, long number, long sentNanos) {}
-
-  private record Waiter(Runnable wake, long sinceNanos) {}
+  /** Heartbeats change a window too, but by much less. */
+  private static final int LEAST_MOVE_BYTES = 1 << 10;
 
   private final long limitBytes;
   private final LongSupplier nanoTime;
 
   // Guarded by this
-  private final Map<Claim, Message> newest = new HashMap<>();
-  private final Map<Claim, Waiter> line = new LinkedHashMap<>();
+  private final Set<Claim> holders = new HashSet<>();
+  private final Map<Claim, Runnable> line = new LinkedHashMap<>();
   private long usedBytes;
   private long messages;
   private long rollCallNanos;
@@ -52,86 +58,110 @@ final class ScanMemory {
   /**
    * @param reset frees the stream's messages. It runs on the thread of another scan.
    */
-  Claim open(Runnable reset) {
-    return new Claim(reset);
+  Claim open(Outflow outflow, Runnable reset) {
+    return new Claim(outflow, reset);
   }
 
   void onTick() {
-    List<Waiter> waiting;
+    List<Runnable> waiting;
     synchronized (this) {
       long nowNanos = nanoTime.getAsLong();
-      if (line.isEmpty() || nowNanos - rollCallNanos < ROLL_CALL_NANOS) {
+      if (nowNanos - rollCallNanos < TURN_NANOS) {
         return;
       }
       rollCallNanos = nowNanos;
+      for (Claim holder : holders) {
+        int window = holder.outflow.window().getAsInt();
+        if (Math.abs((long) window - holder.window) >= LEAST_MOVE_BYTES) {
+          holder.window = window;
+          holder.movedNanos = nowNanos;
+        }
+      }
       waiting = List.copyOf(line.values());
     }
-    waiting.forEach(waiter -> waiter.wake.run());
+    waiting.forEach(Runnable::run);
   }
 
   private void wakeNext() {
-    Runnable first;
+    Runnable wake;
     synchronized (this) {
-      if (line.isEmpty() || !hasRoom()) {
-        return;
+      wake = line.isEmpty() ? null : line.get(nextOrNull(new Moving()));
+    }
+    if (wake != null) {
+      wake.run();
+    }
+  }
+
+  private @Nullable Claim nextOrNull(Moving moving) {
+    return line.keySet().stream().filter(moving::leaveRoomFor).findFirst().orElse(null);
+  }
+
+  /** The bytes of the streams that are not stalled. */
+  private final class Moving {
+    private final Map<Object, Long> byConnection = new HashMap<>();
+    private long allBytes;
+
+    Moving() {
+      for (Claim holder : holders) {
+        if (!holder.isStalled()) {
+          byConnection.merge(holder.outflow.connection(), holder.bytes, Long::sum);
+          allBytes += holder.bytes;
+        }
       }
-      first = line.values().iterator().next().wake;
     }
-    first.run();
+
+    /**
+     * A connection may hold only as much as remains free, so slow links leave room for the others.
+     * The last quarter is for small messages, and for the large one that crosses the mark.
+     */
+    boolean leaveRoomFor(Claim claim) {
+      long ownBytes = byConnection.getOrDefault(claim.outflow.connection(), 0L);
+      return ownBytes < limitBytes - limitBytes / 4 - allBytes;
+    }
   }
 
-  /** The other half is for the messages that are being read from the disk, and for old ones. */
-  private boolean hasRoom() {
-    if (usedBytes < limitBytes / 2) {
+  /** Returns true if the claim may go ahead. Otherwise it is in line. */
+  private boolean admit(Claim claim, Runnable wake) {
+    if (claim.ended) {
       return true;
     }
-    long nowNanos = nanoTime.getAsLong();
-    return newest.entrySet().stream()
-            .filter(entry -> entry.getKey().takesTurns)
-            .map(Map.Entry::getValue)
-            .filter(message -> nowNanos - message.sentNanos < PATIENCE_NANOS)
-            .mapToLong(Message::bytes)
-            .sum()
-        < limitBytes / 2;
-  }
-
-  private synchronized boolean admit(Claim claim, Runnable wake) {
     release(claim);
-    claim.takesTurns = true;
     long nowNanos = nanoTime.getAsLong();
-    Waiter waiter = line.computeIfAbsent(claim, unused -> new Waiter(wake, nowNanos));
-    boolean isFirst = line.keySet().iterator().next().equals(claim);
-    if (claim.ended
-        || (isFirst && hasRoom())
-        || nowNanos - waiter.sinceNanos >= LONGEST_WAIT_NANOS) {
-      line.remove(claim);
-      return true;
+    Moving moving = new Moving();
+    line.putIfAbsent(claim, wake);
+    if (nowNanos - claim.turnEndNanos >= 0 || !moving.leaveRoomFor(claim)) {
+      if (!claim.equals(nextOrNull(moving))) {
+        return false;
+      }
+      claim.turnEndNanos = nowNanos + TURN_NANOS;
     }
-    return false;
+    line.remove(claim);
+    return true;
   }
 
   private void release(Claim claim) {
-    Message last = newest.remove(claim);
-    usedBytes -= last == null ? 0 : last.bytes;
+    holders.remove(claim);
+    usedBytes -= claim.bytes;
+    claim.bytes = 0;
   }
 
-  /** Returns the claims that must go: those that have held the most, for the longest time. */
+  /** Returns the claims that must go: stalled ones that have held the most for the longest time. */
   private synchronized List<Claim> charge(Claim claim, long bytes) {
     if (claim.ended) {
       return List.of();
     }
-    release(claim);
-    newest.put(claim, new Message(bytes, ++messages, nanoTime.getAsLong()));
-    usedBytes += bytes;
+    holders.add(claim);
+    usedBytes += bytes - claim.bytes;
+    claim.bytes = bytes;
+    claim.number = ++messages;
+    claim.movedNanos = nanoTime.getAsLong();
     List<Claim> evicted = new ArrayList<>();
-    while (usedBytes > limitBytes && newest.size() > 1) {
+    while (usedBytes > limitBytes && holders.size() > 1) {
       Claim worst =
           Collections.max(
-                  newest.entrySet(),
-                  Map.Entry.comparingByValue(
-                      Comparator.comparingDouble(
-                          message -> (double) message.bytes * (messages - message.number))))
-              .getKey();
+              holders,
+              Comparator.comparing(Claim::isStalled)
+                  .thenComparingDouble(one -> (double) one.bytes * (messages - one.number)));
       worst.forget();
       evicted.add(worst);
     }
@@ -140,25 +170,41 @@ final class ScanMemory {
 
   /** The memory of one stream. */
   final class Claim {
+    private final Outflow outflow;
     private final Runnable reset;
 
     // Guarded by the ScanMemory
     private boolean ended;
+    private long bytes;
+    private long number;
+    private int window;
+    private long movedNanos;
+    private long turnEndNanos = nanoTime.getAsLong();
 
-    /** False for a forwarded scan. It never waits in line, so it must not make others wait. */
-    private boolean takesTurns;
-
-    private Claim(Runnable reset) {
+    private Claim(Outflow outflow, Runnable reset) {
+      this.outflow = outflow;
       this.reset = reset;
+      window = outflow.window().getAsInt();
+    }
+
+    private boolean isStalled() {
+      return nanoTime.getAsLong() - movedNanos >= PATIENCE_NANOS;
     }
 
     /**
-     * Returns true if the scan may read its next message. Its client must have taken the last one.
+     * Reserves memory for the next message, in place of the last one, which the client has taken.
      *
      * @param wake runs when the scan should ask again
+     * @return false if the scan must wait
      */
-    boolean mayContinue(Runnable wake) {
-      boolean admitted = admit(this, wake);
+    boolean tryReserve(long wantedBytes, Runnable wake) {
+      boolean admitted;
+      List<Claim> evicted;
+      synchronized (ScanMemory.this) {
+        admitted = admit(this, wake);
+        evicted = admitted ? charge(this, wantedBytes) : List.of();
+      }
+      evicted.forEach(other -> other.reset.run());
       wakeNext();
       return admitted;
     }
@@ -171,9 +217,9 @@ final class ScanMemory {
       wakeNext();
     }
 
-    /** Charges a message in place of the last one, which the client has taken. */
-    void onMessage(long bytes) {
-      charge(this, bytes).forEach(other -> other.reset.run());
+    /** Charges a message in place of its reservation, or of the last one. */
+    void onMessage(long messageBytes) {
+      charge(this, messageBytes).forEach(other -> other.reset.run());
     }
 
     void end() {

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.cairn.api.FailureStatus;
 import io.cairn.api.Positions;
+import io.cairn.node.request.Outflow;
 import io.cairn.node.request.Refusable;
 import io.cairn.node.request.Wakeups;
 import io.cairn.replication.core.record.KeySelection;
@@ -37,6 +38,10 @@ public abstract class ScanSink<R> implements Refusable {
   private long gatheredBytes;
   private ScanMemory.@Nullable Claim claim;
   private LongUnaryOperator heldBytes = LongUnaryOperator.identity();
+  private boolean isReserved;
+
+  /** The memory for which the scan waits; 0 if it does not wait. */
+  private long wantedBytes;
 
   // The position, from which another node can continue
   private ByteString lastKey = ByteString.EMPTY;
@@ -62,15 +67,36 @@ public abstract class ScanSink<R> implements Refusable {
    */
   final void chargeTo(ScanMemory memory) {
     ScanMemory.Claim opened =
-        memory.open(() -> wakeups.reset("Other scans need the memory of this one."));
+        memory.open(
+            Outflow.ofCurrentCall(),
+            () -> wakeups.reset("Other scans need the memory of this one."));
     claim = opened;
     wakeups.whenCancelled(opened::end);
     observer.setOnCloseHandler(opened::end);
   }
 
-  /** Returns false if the next message must wait for memory, until {@code wake} runs. */
-  final boolean mayContinue(Runnable wake) {
-    return claim == null || claim.mayContinue(wake);
+  /**
+   * Returns false if this entry must wait for memory. The sender must then let go of it, and read
+   * it again once it {@link #mayContinue}.
+   */
+  final boolean mayAdd(int keyBytes, Value value) {
+    long bytes = gatheredBytes + entryBytes(keyBytes, value);
+    if (isReserved || heldBytes.applyAsLong(bytes) <= ScanMemory.SMALL_BYTES) {
+      return true;
+    }
+    wantedBytes = heldBytes.applyAsLong(Math.max(bytes, chunkBytes));
+    return mayContinue();
+  }
+
+  /**
+   * Returns false while the scan waits for memory. Its sender is woken when it should ask again.
+   */
+  final boolean mayContinue() {
+    if (wantedBytes > 0 && (claim == null || claim.tryReserve(wantedBytes, wakeups::wake))) {
+      wantedBytes = 0;
+      isReserved = true;
+    }
+    return wantedBytes == 0;
   }
 
   final void stopWaiting() {
@@ -190,8 +216,11 @@ public abstract class ScanSink<R> implements Refusable {
     addEntry(key, value);
     lastKey = key;
     entries++;
-    gatheredBytes +=
-        ENTRY_OVERHEAD_BYTES + (long) key.size() + (keysOnly() ? 0 : value.getData().size());
+    gatheredBytes += entryBytes(key.size(), value);
+  }
+
+  private long entryBytes(int keyBytes, Value value) {
+    return ENTRY_OVERHEAD_BYTES + (long) keyBytes + (keysOnly() ? 0 : value.getData().size());
   }
 
   /** Returns true if the message is to be sent before more is added. */
@@ -211,6 +240,7 @@ public abstract class ScanSink<R> implements Refusable {
         claim.onMessage(heldBytes.applyAsLong(gatheredBytes));
       }
       gatheredBytes = 0;
+      isReserved = false;
       observer.onNext(takeMessage());
     }
   }

@@ -32,6 +32,9 @@ final class ShardCursor implements AutoCloseable {
    */
   private boolean mustStep = true;
 
+  /** The current entry, if it is not from the store. */
+  private TailCopy.@Nullable Pending taken;
+
   private boolean storedAtRecord;
   private byte[] key = new byte[0];
   private @Nullable Value value;
@@ -87,7 +90,7 @@ final class ShardCursor implements AutoCloseable {
       }
       int order = newer == null ? 1 : storedAtRecord ? compare(newer.key(), stored.key()) : -1;
       if (order <= 0 && newer != null) {
-        pending.removeFirst();
+        taken = pending.removeFirst();
         mustStep = order == 0;
         value = newer.value();
         if (value != null) {
@@ -101,7 +104,17 @@ final class ShardCursor implements AutoCloseable {
     }
   }
 
+  /** Makes the next step return the current entry again. */
+  void stepBack() {
+    if (taken == null) {
+      stored.stepBack();
+    } else {
+      pending.addFirst(taken);
+    }
+  }
+
   private boolean takeStored() {
+    taken = null;
     key = stored.key();
     boolean deleted = tail != null && tail.isDeleted(key, Long.MIN_VALUE);
     if (!deleted) {
@@ -116,6 +129,7 @@ final class ShardCursor implements AutoCloseable {
   /** Frees the current entry, while the client does not read. */
   void release() {
     value = null;
+    taken = null;
     if (mustStep) {
       stored.release();
     }
