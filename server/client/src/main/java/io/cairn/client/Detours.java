@@ -124,13 +124,12 @@ final class Detours {
       return via;
     }
 
-    /** Finds out which other nodes answer, because a detour through a silent one costs seconds. */
+    /**
+     * Finds out which other nodes answer, because a silent one costs seconds, whether it is asked
+     * for a detour or for a newer map.
+     */
     void scout() {
-      ShardMap map = client.cluster().mapOrNull();
-      if (!client.isClosed()
-          && equals(outages.get(node))
-          && map != null
-          && map.aliveNodes().contains(node)) {
+      if (!client.isClosed() && equals(outages.get(node))) {
         client.nodes().all().stream()
             .filter(other -> other.hasForwarder() && !other.equals(node))
             .map(Node::pulse)

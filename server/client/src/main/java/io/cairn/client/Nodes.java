@@ -4,6 +4,7 @@ import com.google.common.collect.Maps;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -115,6 +116,15 @@ final class Nodes implements AutoCloseable {
   synchronized void prefer(Node node) {
     if (candidates.contains(node)) {
       preferred = node;
+    }
+  }
+
+  /** Unless the preferred node has answered since then, prefers the next one that has, if any. */
+  synchronized void preferOneHeardSince(long nanos) {
+    Set<Node> silent = new HashSet<>(candidates);
+    silent.removeIf(node -> node.pulse().wasHeardSince(nanos));
+    if (silent.contains(preferred)) {
+      leave(preferred, silent);
     }
   }
 

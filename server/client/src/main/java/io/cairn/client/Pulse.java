@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  */
 final class Pulse {
   /** A connection that was heard within this time needs no probe. */
-  private static final long QUIET_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+  static final long QUIET_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   /** A healthy connection on which writes wait is heard more often than this. */
   private static final long BEAT_NANOS = TimeUnit.MILLISECONDS.toNanos(900);

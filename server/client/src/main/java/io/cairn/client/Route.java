@@ -56,6 +56,10 @@ final class Route {
   private int lostNodes;
   private int pauses;
 
+  // Only for a call without keys
+  private long attemptedNanos;
+  private boolean hasMetSilence;
+
   private Route(ClientState client, List<byte[]> keys, boolean toLeader) {
     this.client = client;
     this.keys = keys;
@@ -137,12 +141,25 @@ final class Route {
       return node;
     }
     if (keys.isEmpty()) {
-      return client.nodes().preferred();
+      return anyNode();
     }
     attemptedShard = shard();
     return toLeader
         ? map().leaderOrNull(attemptedShard)
         : client.nodes().replica(map(), attemptedShard, lostNodes);
+  }
+
+  /**
+   * After a timeout, skips the nodes that have been silent meanwhile too, because each of them
+   * would double the wait. {@link Detours} has probed them.
+   */
+  private Node anyNode() {
+    if (hasMetSilence) {
+      client.nodes().preferOneHeardSince(attemptedNanos - Pulse.QUIET_NANOS);
+    }
+    hasMetSilence = false;
+    attemptedNanos = client.timer().nanoTime();
+    return client.nodes().preferred();
   }
 
   /** True if the call must be divided by shard, because its shards may have different leaders. */
@@ -226,6 +243,7 @@ final class Route {
 
   private long nodeFailedNanos(@Nullable Node node, FailureStatus failure) {
     if (node != null) {
+      hasMetSilence = node.hasForwarder() && failure.failure() == Failure.DEADLINE_EXCEEDED;
       client.nodes().leave(node);
       client.nodes().leaveAsReplica(node);
     }

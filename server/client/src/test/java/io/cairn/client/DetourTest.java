@@ -167,6 +167,30 @@ class DetourTest {
     assertThat(cluster.nodes.get(LEADER).applied).isOne();
   }
 
+  /** The map that opens the detour can come only from the node whose last one was of no use. */
+  @Test
+  void theSearchForANewerMapSkipsSilentNodes() throws IOException {
+    cluster.nodes.forEach(FakeNode::close);
+    cluster = ClientFixture.cluster(30, 1);
+    cluster.leadAll(LEADER);
+    AtomicInteger unanswered = new AtomicInteger();
+    for (FakeNode node : cluster.nodes) {
+      boolean isSeed = node.equals(cluster.nodes.get(0));
+      boolean leads = cluster.leads(node, 0);
+      node.listen(isSeed ? new Forwarder() : leads ? new Firewall() : new Silence(unanswered));
+    }
+    dropsCalls = true;
+    try (CairnClient client = client().build()) {
+      CompletableFuture<Long> put = client.async().put(bytes("a"), bytes("b"));
+      await().until(() -> unanswered.get() > 0);
+      setController(1);
+
+      put.join();
+    }
+
+    assertThat(cluster.nodes.get(LEADER).applied).isOne();
+  }
+
   private CairnClientBuilder client() {
     return CairnClient.builder().endpoints(cluster.nodes.get(0).address);
   }
@@ -195,6 +219,15 @@ class DetourTest {
         directPuts.incrementAndGet();
       }
       return next.startCall(call, headers);
+    }
+  }
+
+  private record Silence(AtomicInteger calls) implements ServerInterceptor {
+    @Override
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+        ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+      calls.incrementAndGet();
+      return new ServerCall.Listener<>() {};
     }
   }
 
