@@ -18,6 +18,7 @@ import io.grpc.Server;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,7 +43,7 @@ class OutflowTest {
   void eachStreamShowsItsOwnWindowAndItsConnection() throws Exception {
     try (EventLoops loops = new EventLoops("outflow", 1, new FailStop(failure -> {}))) {
       Server server =
-          NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
+          NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
               .bossEventLoopGroup(loops.group())
               .workerEventLoopGroup(loops.group())
               .channelFactory(ReadAhead.on(TlsFiles.listening(null, "client")))
@@ -76,7 +77,7 @@ class OutflowTest {
 
   private ManagedChannel channelTo(Server server) {
     ManagedChannel channel =
-        NettyChannelBuilder.forAddress("127.0.0.1", server.getPort())
+        NettyChannelBuilder.forAddress(server.getListenSockets().get(0))
             .usePlaintext()
             .flowControlWindow(64 << 10)
             .build();
