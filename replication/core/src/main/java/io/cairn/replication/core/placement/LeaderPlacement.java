@@ -13,7 +13,9 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.IntToDoubleFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -136,6 +138,10 @@ final class LeaderPlacement {
   /**
    * Balances the leader load across the nodes. If all shards are quiet, each node leads about the
    * same number. The busiest shards move first.
+   *
+   * <p>A busy machine takes over one shard at a time, because the calls of a whole batch would wait
+   * while it opens their log files. Its other shards count as moved, so that they do not go to
+   * another node meanwhile.
    */
   private void spread() {
     int most = metadata.level() >= FeatureLevel.SHARD_BATCH ? MAX_BATCHED_TRANSFERS : MAX_TRANSFERS;
@@ -146,6 +152,7 @@ final class LeaderPlacement {
       noise.merge(shard.leader(), (load(shard) - MIN_LOAD) / NOISE_DIVISOR, Long::sum);
       counts.merge(shard.leader(), 1, Integer::sum);
     }
+    Set<Integer> targets = new TreeSet<>();
     for (ShardMetadata shard : busiestFirst()) {
       long load = load(shard);
       int count = counts.getOrDefault(shard.leader(), 0);
@@ -158,7 +165,9 @@ final class LeaderPlacement {
                       + (count > counts.getOrDefault(nodeId, 0) + 1 ? 0 : margin),
               led);
       if (target != null && changes.size() < most) {
-        changes.add(new Transfer(shard.shard(), shard.epoch(), target));
+        if (targets.add(target) || !facts.busy().contains(target)) {
+          changes.add(new Transfer(shard.shard(), shard.epoch(), target));
+        }
         led.merge(shard.leader(), -load, Long::sum);
         led.merge(target, load, Long::sum);
         counts.merge(shard.leader(), -1, Integer::sum);

@@ -404,6 +404,27 @@ class PlacementProperties {
   }
 
   @Test
+  void aBusyMachineTakesOverOneShardAtATime() {
+    for (int nodeId = 1; nodeId <= 3; nodeId++) {
+      start(nodeId, "");
+    }
+    for (int number = 0; number < 12; number++) {
+      Key start = number == 0 ? Key.EMPTY : Key.of(new byte[] {(byte) number});
+      apply(new ReplicaChange.CreateShard(number, start, List.of(1, 2, 3), 0));
+    }
+    busy.addAll(Set.of(1, 2));
+    assertThat(plan().changes())
+        .extracting(change -> ((IsrChange.Transfer) change).target())
+        .containsExactlyInAnyOrder(2, 3, 3, 3, 3);
+
+    settle();
+    assertThat(metadata.shards().values()).filteredOn(shard -> shard.leader() == 2).hasSize(4);
+    assertThat(metadata.shards().values())
+        .as("the idle machine has not stood in for the busy one")
+        .allMatch(shard -> shard.epoch() <= 2);
+  }
+
+  @Test
   void busyShardsAreLedByDifferentNodes() {
     for (int nodeId = 1; nodeId <= 3; nodeId++) {
       start(nodeId, "");
