@@ -12,6 +12,7 @@ import io.cairn.peer.v1.Hello;
 import io.cairn.peer.v1.SnapshotHeader;
 import io.cairn.peer.v1.SnapshotPart;
 import io.cairn.replication.core.host.RepairHost;
+import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.IsrMember;
 import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.replication.core.metadata.NodeMetadata;
@@ -132,17 +133,14 @@ public final class SnapshotFetcher implements AutoCloseable {
 
   /**
    * Watches an unfinished copy, because the replica may get in sync with its own files, or move
-   * away. The metadata counts only once it knows this process: before, it may be an old version.
+   * away.
    */
   private void deleteWhenNeedless(int shard) throws IOException {
     Path files = directory.snapshot(shard);
     if (!unfinished.containsKey(shard) && !ReceivedSnapshot.isPartial(files)) {
       return;
     }
-    NodeMetadata self = quorum.current().nodes().get(hello.getNodeId());
-    if (self != null
-        && self.incarnation() == hello.getIncarnation()
-        && (isInSync(shard) || !isWanted(shard))) {
+    if (isRegistered() && (isInSync(shard) || !isWanted(shard))) {
       forget(shard);
     } else {
       later(shard, AGAIN_MILLIS, () -> deleteWhenNeedless(shard));
@@ -190,12 +188,19 @@ public final class SnapshotFetcher implements AutoCloseable {
   }
 
   private void attempt(int shard) throws IOException, InterruptedException {
-    if (isInSync(shard)) { // only an operator can force this
+    boolean isCurrent = isRegistered();
+    boolean isInSync = isInSync(shard);
+    boolean isWanted = isWanted(shard);
+    if (!isCurrent && (isInSync || !isWanted)) {
+      later(shard, AGAIN_MILLIS, () -> attempt(shard));
+      return;
+    }
+    if (isInSync) { // only an operator can force this
       LOG.warn("Shard {} is no longer copied, because this node was forced to lead it", shard);
       finish(shard, false);
       return;
     }
-    if (!isWanted(shard)) {
+    if (!isWanted) {
       LOG.info("Shard {} is no longer copied, because this node is not to hold it", shard);
       finish(shard, false);
       return;
@@ -321,10 +326,18 @@ public final class SnapshotFetcher implements AutoCloseable {
     }
   }
 
+  /** The metadata counts only once it knows this process: before, it may be an old version. */
+  private boolean isRegistered() {
+    NodeMetadata self = quorum.current().nodes().get(hello.getNodeId());
+    return self != null && self.incarnation() == hello.getIncarnation();
+  }
+
+  /** An ISR can still name this node with the disk that it had before. */
   private boolean isInSync(int shard) {
-    ShardMetadata agreed = quorum.current().shards().get(shard);
-    return agreed != null
-        && agreed.isr().stream().anyMatch(member -> member.nodeId() == hello.getNodeId());
+    ClusterMetadata metadata = quorum.current();
+    NodeMetadata self = metadata.nodes().get(hello.getNodeId());
+    ShardMetadata agreed = metadata.shards().get(shard);
+    return self != null && agreed != null && agreed.isr().stream().anyMatch(self::holds);
   }
 
   private boolean isWanted(int shard) {

@@ -59,6 +59,7 @@ class SnapshotFetcherTest {
   private final List<String> reopened = new CopyOnWriteArrayList<>();
 
   private final AtomicInteger opensOnAFullDisk = new AtomicInteger();
+  private long incarnation = 1;
 
   @Test
   void aShardIsOpenedWhenItsDiskHasSpaceAgain() throws IOException {
@@ -85,6 +86,25 @@ class SnapshotFetcherTest {
       agree(quorum, new ForceLeader(0, 1, 1));
 
       await().untilAsserted(() -> assertThat(reopened).containsExactly("0 false"));
+    }
+  }
+
+  /** A node with a new disk replays old versions, and the ISR may go on naming its old disk. */
+  @Test
+  void whatTheMetadataSaysOfTheOldDiskEndsNoCopy() throws IOException {
+    incarnation = 2;
+    try (SoleMetadata quorum = ledByTheOther();
+        DataDirectory directory = TestNodes.openDirectory(temporary.resolve("data"));
+        SnapshotFetcher fetcher = fetcher(directory, nodeId -> null, quorum, 1_000)) {
+      agree(quorum, new AlterIsr(0, 2, 1, 2, List.of(OTHER, new ProcessId(1, STORE, 1))));
+      fetcher.fetch(0);
+      fetcher.fetch(7);
+      failRepair(fetcher, quorum); // runs after both
+      assertThat(reopened).isEmpty();
+
+      long version = quorum.current().version();
+      agree(quorum, new Register(1, new UUID(1, 2), 2, List.of("a"), version, Release.UNKNOWN));
+      await().untilAsserted(() -> assertThat(reopened).containsExactly("7 false"));
     }
   }
 
@@ -218,7 +238,7 @@ class SnapshotFetcherTest {
         quorum,
         new Replicas(),
         new FailStop(failure -> reopened.add(failure.reason())),
-        Hello.newBuilder().setNodeId(1).setIncarnation(1).build(),
+        Hello.newBuilder().setNodeId(1).setIncarnation(incarnation).build(),
         new SnapshotFetcher.Limits(1, 0, waitMillis));
   }
 

@@ -65,7 +65,7 @@ public record NodeMetadata(
   }
 
   /** True if this node's store id is the one recorded for this ISR member. */
-  boolean holds(IsrMember member) {
+  public boolean holds(IsrMember member) {
     return nodeId == member.nodeId() && storeId.equals(member.storeId());
   }
 }
