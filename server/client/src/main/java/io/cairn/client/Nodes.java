@@ -119,10 +119,14 @@ final class Nodes implements AutoCloseable {
     }
   }
 
-  /** Unless the preferred node has answered since then, prefers the next one that has, if any. */
-  synchronized void preferOneHeardSince(long nanos) {
+  /**
+   * Unless the preferred node has answered since then, prefers the next one that has, if any.
+   *
+   * @param timedOut does not count, because it may have answered just before it fell silent
+   */
+  synchronized void preferOneHeardSince(long nanos, Node timedOut) {
     Set<Node> silent = new HashSet<>(candidates);
-    silent.removeIf(node -> node.pulse().wasHeardSince(nanos));
+    silent.removeIf(node -> !node.equals(timedOut) && node.pulse().wasHeardSince(nanos));
     if (silent.contains(preferred)) {
       leave(preferred, silent);
     }

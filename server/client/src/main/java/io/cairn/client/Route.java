@@ -58,7 +58,7 @@ final class Route {
 
   // Only for a call without keys
   private long attemptedNanos;
-  private boolean hasMetSilence;
+  private @Nullable Node timedOut;
 
   private Route(ClientState client, List<byte[]> keys, boolean toLeader) {
     this.client = client;
@@ -154,10 +154,10 @@ final class Route {
    * would double the wait. {@link Detours} has probed them.
    */
   private Node anyNode() {
-    if (hasMetSilence) {
-      client.nodes().preferOneHeardSince(attemptedNanos - Pulse.QUIET_NANOS);
+    if (timedOut != null) {
+      client.nodes().preferOneHeardSince(attemptedNanos - Pulse.QUIET_NANOS, timedOut);
     }
-    hasMetSilence = false;
+    timedOut = null;
     attemptedNanos = client.timer().nanoTime();
     return client.nodes().preferred();
   }
@@ -243,7 +243,8 @@ final class Route {
 
   private long nodeFailedNanos(@Nullable Node node, FailureStatus failure) {
     if (node != null) {
-      hasMetSilence = node.hasForwarder() && failure.failure() == Failure.DEADLINE_EXCEEDED;
+      timedOut =
+          node.hasForwarder() && failure.failure() == Failure.DEADLINE_EXCEEDED ? node : null;
       client.nodes().leave(node);
       client.nodes().leaveAsReplica(node);
     }

@@ -40,6 +40,7 @@ class DetourTest {
   private final AtomicInteger forwardedCalls = new AtomicInteger();
   private final AtomicInteger directPuts = new AtomicInteger();
   private final AtomicInteger putsToTimeOut = new AtomicInteger();
+  private final AtomicInteger droppedStatusCalls = new AtomicInteger();
 
   /** The probes of a leader that already counts as cut off. They have the request timeout. */
   private final AtomicInteger laterProbes = new AtomicInteger();
@@ -191,6 +192,20 @@ class DetourTest {
     assertThat(cluster.nodes.get(LEADER).applied).isOne();
   }
 
+  @Test
+  void aNodeThatAnsweredJustBeforeItFellSilentIsNotAskedAgain() {
+    try (CairnClient client =
+        CairnClient.builder().endpoints(cluster.nodes.get(LEADER).address).build()) {
+      client.put(bytes("a"), bytes("b")); // learns the other nodes
+      client.status();
+      dropsCalls = true;
+
+      client.status();
+    }
+
+    assertThat(droppedStatusCalls).hasValueLessThan(2);
+  }
+
   private CairnClientBuilder client() {
     return CairnClient.builder().endpoints(cluster.nodes.get(0).address);
   }
@@ -207,6 +222,9 @@ class DetourTest {
         ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
       boolean isPut = "Put".equals(call.getMethodDescriptor().getBareMethodName());
       if (dropsCalls) {
+        if ("Status".equals(call.getMethodDescriptor().getBareMethodName())) {
+          droppedStatusCalls.incrementAndGet();
+        }
         Deadline deadline = Context.current().getDeadline();
         if (isPut && putsToTimeOut.getAndDecrement() > 0) {
           call.close(Status.DEADLINE_EXCEEDED, new Metadata());
