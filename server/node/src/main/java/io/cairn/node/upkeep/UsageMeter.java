@@ -65,6 +65,9 @@ final class UsageMeter {
   /** The share of the time that all processes of the machine or container use, smoothed. */
   private double machineShare;
 
+  /** The measurements in that mean, so that a node that has just started does not seem idle. */
+  private int machineSamples;
+
   /**
    * The same for this process alone. It heeds a container's limit of less than whole processors.
    */
@@ -139,7 +142,8 @@ final class UsageMeter {
     double ownShare =
         Math.max(
             quotaShare, processors.perSecond() / 1e9 / Runtime.getRuntime().availableProcessors());
-    machineShare += (machineLoad.getAsDouble() - machineShare) / Rate.SECONDS;
+    machineSamples = Math.min(Rate.SECONDS, machineSamples + 1);
+    machineShare += (machineLoad.getAsDouble() - machineShare) / machineSamples;
     Map<Integer, Load> newer = new HashMap<>();
     Map<Integer, ShardUsage> shards = new HashMap<>();
     Map<Integer, Look> newerLooks = new HashMap<>();

@@ -18,17 +18,33 @@ import org.junit.jupiter.api.io.TempDir;
 
 class UsageMeterTest {
   @TempDir Path directory;
+  private double machineLoad;
 
   /** No shard is split for such a node to lead, because two shards cost more time than one. */
   @Test
   void aNodeIsBusyIfOtherProcessesUseMostOfItsMachineForAWhile() {
-    UsageMeter meter = new UsageMeter(new TestEngines(directory, TestStores.UNUSED), () -> 0.8);
-    meter.measure(List.of(), ClusterMetadata.empty());
-    assertThat(meter.usage().busy()).isFalse();
-    for (int second = 0; second < 3 * Rate.SECONDS; second++) {
+    UsageMeter meter = meter();
+    assertThat(isBusyAfter(meter, Rate.SECONDS, 0)).isFalse();
+    assertThat(isBusyAfter(meter, 1, 0.8)).isFalse();
+    assertThat(isBusyAfter(meter, 3 * Rate.SECONDS, 0.8)).isTrue();
+  }
+
+  /** It is about to get its share of the leaders, and must not get them all at once. */
+  @Test
+  void aNodeThatStartsOnABusyMachineSaysSoAtOnce() {
+    assertThat(isBusyAfter(meter(), 1, 0.8)).isTrue();
+  }
+
+  private UsageMeter meter() {
+    return new UsageMeter(new TestEngines(directory, TestStores.UNUSED), () -> machineLoad);
+  }
+
+  private boolean isBusyAfter(UsageMeter meter, int seconds, double load) {
+    machineLoad = load;
+    for (int second = 0; second < seconds; second++) {
       meter.measure(List.of(), ClusterMetadata.empty());
     }
-    assertThat(meter.usage().busy()).isTrue();
+    return meter.usage().busy();
   }
 
   @Test
