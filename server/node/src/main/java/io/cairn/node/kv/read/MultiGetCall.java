@@ -241,6 +241,9 @@ public final class MultiGetCall {
       part.epoch = status.epoch();
       part.ledAlone = status.leadsAlone();
       part.overdue = status.overdue();
+      if (level == Consistency.STRONG) {
+        part.overdue = OverdueKeys.forStrongRead(part.shard, part.overdue);
+      }
       WriteResult.Refusal refusal = status.readRefusalOrNull(level);
       if (refusal == null && isSession()) {
         part.session =

@@ -10,9 +10,11 @@ import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.replica.Guard;
 import io.cairn.replication.core.replica.Look;
+import io.cairn.replication.core.replica.PendingTail;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.WriteResult;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
@@ -25,6 +27,12 @@ import org.jspecify.annotations.Nullable;
  * bring such a key back, and the log remains the only record of what has expired.
  */
 final class OverdueKeys {
+  /** A STRONG read shows no key that expired this long ago. The manual promises a second. */
+  private static final long LATE_MILLIS = 900;
+
+  /** The end offset of a time before which a renewal may still be on its way into the log. */
+  private static final long UNPROVEN = -1;
+
   private final Shard shard;
   private final ReplyLane lane;
   private final Executor readers;
@@ -40,6 +48,20 @@ final class OverdueKeys {
   /** True if a key with this expiry time is not to be shown. */
   static boolean isOverdue(long expiryMillis, ReplicaStatus.Due overdue) {
     return expiryMillis != 0 && expiryMillis <= overdue.millis();
+  }
+
+  /**
+   * Returns the time by which a STRONG read finds keys overdue. The replica's own stands still
+   * while the node is paused or its commits stall. The read then goes by the clock, and {@link
+   * #delete} confirms that the keys are gone.
+   *
+   * @param known {@link ReplicaStatus#overdue} from before the read
+   */
+  static ReplicaStatus.Due forStrongRead(Shard shard, ReplicaStatus.Due known) {
+    long millis = shard.clock().at(System.nanoTime()) - LATE_MILLIS;
+    return known.millis() == 0 || known.millis() >= millis
+        ? known
+        : new ReplicaStatus.Due(known.epoch(), millis, UNPROVEN);
   }
 
   /**
@@ -65,7 +87,9 @@ final class OverdueKeys {
       then.accept(answers.ofUnread(failed));
       return;
     }
-    // The replica deletes each due key before it lets a guard decide.
+    ReplicaStatus.Due tick = shard.status().dueOrNull();
+    boolean awaitsTick = tick != null && tick.millis() < overdue.millis();
+    // The replica deletes each key that was due at its last tick before it lets a guard decide.
     Guard guard = new Guard(look, List.of(Operation.expire(keys.get(0))), newest -> null);
     OwnWrite.propose(
         shard,
@@ -73,11 +97,20 @@ final class OverdueKeys {
         guard,
         result -> {
           if (result instanceof WriteResult.NotMet decided && decided.epoch() == overdue.epoch()) {
-            if (IntStream.range(0, look.count())
-                .mapToObj(look::found)
-                .anyMatch(left -> left != null && left.isDue(overdue.millis()))) {
-              then.accept(
-                  answers.of(WriteResult.Refusal.LOCKED, shard)); // a transaction has read it
+            List<PendingTail.Entry> left =
+                IntStream.range(0, look.count())
+                    .mapToObj(look::found)
+                    .filter(Objects::nonNull)
+                    .toList();
+            if (left.stream().anyMatch(entry -> entry.isDue(overdue.millis()))) {
+              if (awaitsTick) {
+                delete(keys, overdue, then);
+              } else { // a transaction has read it
+                then.accept(answers.of(WriteResult.Refusal.LOCKED, shard));
+              }
+            } else if (!left.isEmpty() && overdue.endOffset() == UNPROVEN) {
+              // It may have been renewed in time, so the read must look again.
+              then.accept(answers.of(WriteResult.Refusal.NOT_SERVING, shard));
             } else {
               awaitCommit(decided, then);
             }

@@ -299,6 +299,9 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
   }
 
   private void onFound(long expiryMillis, long pendingOffset) {
+    if (expiryMillis != 0 && level == Consistency.STRONG) {
+      overdue = OverdueKeys.forStrongRead(shard, overdue);
+    }
     if (found != null && OverdueKeys.isOverdue(expiryMillis, overdue)) {
       found = null;
       if (session != null || level == Consistency.STRONG) {

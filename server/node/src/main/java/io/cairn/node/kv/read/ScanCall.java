@@ -364,7 +364,9 @@ final class ScanCall {
     Shard shard = next.shard();
     ReplicaStatus.Due overdue = shard.status().overdue();
     TailCopy tail = null;
-    if (view == View.PENDING_TOO) {
+    if (view == View.NEWEST) {
+      overdue = OverdueKeys.forStrongRead(shard, overdue);
+    } else if (view == View.PENDING_TOO) {
       tail = TailCopy.takeOrNull(shard, next.range(), share);
       if (tail == null) {
         refuse(answers.notAdmitted(Failure.OVERLOADED));
