@@ -24,6 +24,8 @@ class StalledExpiryTest extends OwnNodeTest {
   void strongReadsShowNoKeyThatExpiredASecondAgo() throws Exception {
     startFailing(Map.of());
     Shard shard = node.shards().get(0);
+    await("the new leader has established the time")
+        .until(() -> shard.status().overdue().millis() > 0);
     KvGrpc.KvFutureStub calls = KvGrpc.newFutureStub(channel);
     kv.put(put("lives", "v").toBuilder().setTtlMillis(3_600_000).build());
     for (String key : List.of("a", "b", "c")) {
