@@ -59,9 +59,13 @@ class ExpiryTest extends OwnNodeTest {
   @Test
   void aConditionDoesNotSeeAKeyWhoseTimeIsOver() {
     start();
+    long began = System.nanoTime();
     assertThat(store.putIfAbsent("owner", "ann", expireAfter(SOON))).isTrue();
-    assertThat(store.putIfAbsent("owner", "bob", expireAfter(LONG))).isFalse();
-    await().until(() -> store.putIfAbsent("owner", "bob", expireAfter(LONG)));
+    await()
+        .pollDelay(Duration.ZERO)
+        .until(() -> store.putIfAbsent("owner", "bob", expireAfter(LONG)));
+    assertThat(System.nanoTime() - began).isGreaterThanOrEqualTo(SOON.toNanos());
+    assertThat(store.putIfAbsent("owner", "cid", expireAfter(LONG))).isFalse();
     assertThat(store.replace("owner", "ann", "cid")).isFalse();
     assertThat(get(store, "owner").ttlMillis()).isPositive();
   }
