@@ -13,12 +13,14 @@ import io.cairn.node.kv.read.Lookup;
 import io.cairn.node.shard.Shard;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.replica.PendingTail;
+import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.storage.StoreBatch;
 import io.cairn.v1.Consistency;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -63,6 +65,37 @@ class OverdueKeysTest {
         assertThat(count(client, under("EVENTUAL").atOneMoment())).isEqualTo(KEYS / 100);
         assertThat(has(leader, key("EVENTUAL", 1))).isFalse();
       }
+    }
+  }
+
+  @Test
+  void strongReadsShowNoneWhileTheShardSplitsAndChangesItsLeader() {
+    try (TestCluster cluster =
+            TestCluster.started(directory, 3, TestCluster.withLongTimeouts(Map.of()));
+        CairnClient client = CairnClient.connect(TestNodes.address(cluster.node(1)))) {
+      TestCalls.put(cluster, "first", "opens the epoch");
+      int leader = cluster.leader();
+      long offset = cluster.node(leader).shards().get(0).status().logEndOffset();
+      for (int id = 1; id <= 3; id++) {
+        plant(cluster.node(id).shards().get(0), offset);
+      }
+      CompletableFuture<Void> changes =
+          CompletableFuture.runAsync(
+              () -> {
+                for (int i = 0; i < 6; i++) {
+                  int next = (leader + i) % 3 + 1;
+                  cluster.transfer(0, next);
+                  Shard shard = cluster.node(next).shards().get(0);
+                  await().until(() -> shard.status().role() == ReplicaStatus.Role.LEADER);
+                }
+                cluster.split(0, "STRONG");
+              });
+      for (int i = 1; !changes.isDone(); i = (i + 1) % KEYS) {
+        assertThat(client.exists(key("STRONG", i), ConsistencyLevel.STRONG))
+            .as("key %d", i)
+            .isEqualTo(i % 100 == 0);
+      }
+      changes.join();
     }
   }
 

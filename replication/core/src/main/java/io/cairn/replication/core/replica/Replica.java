@@ -192,6 +192,7 @@ public final class Replica {
       clock.continueFrom(inherited.clock());
     } else if (input instanceof Input.LogSpaceChanged changed) {
       log.onSpace(changed.space());
+      status.isLogFull(changed.space() == LogSpace.EXHAUSTED);
     } else if (input instanceof Input.Moving moving) {
       if (leader != null && status.epoch() == moving.epoch()) {
         leader.onMoving(effects);
@@ -395,8 +396,7 @@ public final class Replica {
     } else if (follower != null) {
       follower.onTick(nowNanos, effects);
     }
-    boolean isWritable = !status.lacksInSync() && log.space() != LogSpace.EXHAUSTED;
-    overdue.onTick(nowNanos, log.retryWindow.endOffset(), isWritable);
+    overdue.onTick(nowNanos, log.retryWindow.endOffset(), status.isWritable());
     maybeTrim(effects);
   }
 

@@ -102,6 +102,7 @@ public final class ReplicaStatus {
   private volatile long freshSinceNanos = NEVER_FRESH;
   private volatile boolean holdsShard;
   private volatile boolean lacksInSync;
+  private volatile boolean isLogFull;
   private volatile boolean isolated;
   private volatile List<Integer> isr = List.of();
   private volatile List<Follower> followers = List.of();
@@ -258,6 +259,11 @@ public final class ReplicaStatus {
     return lacksInSync;
   }
 
+  /** False while no key can be deleted, for lack of in-sync replicas or of disk space. */
+  public boolean isWritable() {
+    return !lacksInSync && !isLogFull;
+  }
+
   /** True if the cluster has agreed that this node holds the shard. False for a learner. */
   public boolean holdsShard() {
     return holdsShard;
@@ -336,6 +342,10 @@ public final class ReplicaStatus {
 
   void lacksInSync(boolean value) {
     lacksInSync = value;
+  }
+
+  void isLogFull(boolean value) {
+    isLogFull = value;
   }
 
   void leadsAlone(boolean value) {

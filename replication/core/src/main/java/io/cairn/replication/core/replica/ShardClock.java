@@ -44,7 +44,7 @@ public final class ShardClock {
   private long tickMillis;
   private long tickNanos;
   private Mark mark;
-  private boolean isGuess = true;
+  private volatile boolean isGuess = true;
 
   /** The time that another replica has sent since the last tick; 0 for none. */
   private long heardMillis;
@@ -109,7 +109,8 @@ public final class ShardClock {
     inputNanos = nanos;
   }
 
-  boolean isGuess() {
+  /** True until a restarted replica has established the time. No key expires by a guess. */
+  public boolean isGuess() {
     return isGuess;
   }
 

@@ -11,6 +11,7 @@ import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.ShardTable;
 import io.cairn.replication.core.position.Frontier.Span;
 import io.cairn.replication.core.record.KeySelection;
+import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.storage.ScanRange;
 import io.cairn.storage.StoreCursor;
 import io.cairn.v1.HoldRequest;
@@ -154,8 +155,8 @@ final class HoldCall implements StreamObserver<HoldRequest>, PauseTurns.Waiter {
       return;
     }
     shard.countReads(1, range.start());
-    ShardCursor cursor =
-        new ShardCursor(range.reverse(), stored, shard, shard.status().overdue(), null);
+    ReplicaStatus.Due overdue = OverdueKeys.forStrongRead(shard, shard.status().overdue());
+    ShardCursor cursor = new ShardCursor(range.reverse(), stored, shard, overdue, null);
     cursor.stopClockAt(leaders.beganNanos());
     atEnd.add(node.cursors.add(request.getMoment(), range, new HeldCursors.Held(cursor, read)));
     unopenedCursors--;

@@ -52,16 +52,18 @@ final class OverdueKeys {
 
   /**
    * Returns the time by which a STRONG read finds keys overdue. The replica's own stands still
-   * while the node is paused or its commits stall. The read then goes by the clock, and {@link
-   * #delete} confirms that the keys are gone.
+   * while the node is paused or its commits stall, and a new epoch begins without one. The read
+   * then goes by the clock, and {@link #delete} confirms that the keys are gone.
    *
    * @param known {@link ReplicaStatus#overdue} from before the read
    */
   static ReplicaStatus.Due forStrongRead(Shard shard, ReplicaStatus.Due known) {
+    long epoch = shard.status().epoch();
+    if (!shard.status().isWritable() || shard.clock().isGuess()) {
+      return known;
+    }
     long millis = shard.clock().at(System.nanoTime()) - LATE_MILLIS;
-    return known.millis() == 0 || known.millis() >= millis
-        ? known
-        : new ReplicaStatus.Due(known.epoch(), millis, UNPROVEN);
+    return known.millis() >= millis ? known : new ReplicaStatus.Due(epoch, millis, UNPROVEN);
   }
 
   /**
@@ -88,7 +90,7 @@ final class OverdueKeys {
       return;
     }
     ReplicaStatus.Due tick = shard.status().dueOrNull();
-    boolean awaitsTick = tick != null && tick.millis() < overdue.millis();
+    boolean awaitsTick = tick == null || tick.millis() < overdue.millis();
     // The replica deletes each key that was due at its last tick before it lets a guard decide.
     Guard guard = new Guard(look, List.of(Operation.expire(keys.get(0))), newest -> null);
     OwnWrite.propose(
