@@ -4,7 +4,7 @@
   <parent>
     <groupId>io.cairn.compare</groupId>
     <artifactId>compare</artifactId>
-    <version>0.6.0</version>
+    <version>0.7.0</version>
   </parent>
   <artifactId>compare-harness</artifactId>
   <name>Cairn compared: the load, the rounds, the report</name>
@@ -12,7 +12,7 @@
   <dependencies>
     <dependency>
       <!-- Only for the package io.cairn.rig.load. A peer's client must not get Cairn's libraries. -->
-      <groupId>io.cairn</groupId><artifactId>cairn-server-rig</artifactId><version>0.6.0</version>
+      <groupId>io.cairn</groupId><artifactId>cairn-server-rig</artifactId><version>0.7.0</version>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>${picocli.version}</version><optional>true</optional></dependency>
