@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -39,14 +40,7 @@ public final class Driver {
 
   @Command(
       name = "kill",
-      aliases = {
-        "power-cut-ext4",
-        "power-cut-xfs",
-        "failed-sync",
-        "restarts",
-        "small-heaps",
-        "overload"
-      })
+      aliases = {"power-cut-ext4", "power-cut-xfs", "failed-sync", "restarts", "small-heaps"})
   int withRuns(
       @Parameters(paramLabel = "RUNS") int runs,
       @Parameters(paramLabel = "SEED", arity = "0..1") Optional<Long> givenSeed)
@@ -63,7 +57,6 @@ public final class Driver {
           case "failed-sync" -> print(name, FailedSyncs.run(experiment, runs));
           case "restarts" -> Restarts.run(experiment, runs);
           case "small-heaps" -> SmallHeaps.run(experiment, runs);
-          case "overload" -> Overload.run(experiment.cairn(), experiment.directory());
           default -> throw new IllegalArgumentException("unknown experiment " + name);
         };
     return good ? 0 : 1;
@@ -72,6 +65,11 @@ public final class Driver {
   private static boolean print(String name, Report report) {
     System.out.println(name + ": " + report);
     return report.good();
+  }
+
+  @Command
+  int overload(@Parameters(paramLabel = "CASES") Pattern cases) throws Exception {
+    return Overload.run(cairn.toRealPath(), folder(), cases) ? 0 : 1;
   }
 
   @Command

@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.regex.Pattern;
 
 /**
  * Offers a node on a slow disk three times the gets and puts that it can do, with a deadline of 1
@@ -42,6 +43,8 @@ public final class Overload {
   private static final Duration DEADLINE = Duration.ofSeconds(1);
   private static final int UNDER_WAY = 40_000;
   private static final int SECONDS = 12;
+  private static final String CLIENT = ", Java client";
+  private static final String PLAIN = ", plain";
 
   /** Beyond this capacity a stub of grpc-java would overload itself; see {@link WireCalls}. */
   private static final int MOST_OF_STUB = 1_000;
@@ -61,7 +64,11 @@ public final class Overload {
    * @param valueBytes 0 for gets
    * @param saturating so many calls under way keep the disk busy
    */
-  private record Load(String name, int diskMillis, int valueBytes, int saturating) {}
+  private record Load(String name, int diskMillis, int valueBytes, int saturating) {
+    boolean has(String caller, Pattern cases) {
+      return cases.matcher(name + caller).find();
+    }
+  }
 
   private static final List<Load> LOADS =
       List.of(
@@ -77,8 +84,14 @@ public final class Overload {
     this.node = node;
   }
 
-  /** Returns true if the node passed under every load. */
-  public static boolean run(Path cairn, Path folder) throws IOException, InterruptedException {
+  /** Runs the cases in whose names the pattern is found. Returns true if all of them pass. */
+  public static boolean run(Path cairn, Path folder, Pattern cases)
+      throws IOException, InterruptedException {
+    List<Load> loads =
+        LOADS.stream().filter(load -> load.has(CLIENT, cases) || load.has(PLAIN, cases)).toList();
+    if (loads.isEmpty()) {
+      throw new IllegalArgumentException("No case matches '" + cases + "'; try 'Java client'.");
+    }
     Path data = folder.resolve("data");
     FaultyDisk disk = FaultyDisk.create(folder.resolve("disk"), data);
     try (LocalNode node =
@@ -91,10 +104,10 @@ public final class Overload {
       overload.documents.load(patient);
       boolean passed = true;
       overload.warmUp(patient);
-      for (Load load : LOADS) {
+      for (Load load : loads) {
         disk.delayReads(load.valueBytes == 0 ? load.diskMillis : 0);
         disk.delaySyncs(load.valueBytes == 0 ? 0 : load.diskMillis);
-        passed &= overload.holds(load, patient);
+        passed &= overload.holds(load, patient, cases);
       }
       return passed;
     }
@@ -122,7 +135,8 @@ public final class Overload {
         (number, answer) -> kinds.get((int) (number % kinds.size())).start(number, answer));
   }
 
-  private boolean holds(Load load, CairnClient patient) throws IOException, InterruptedException {
+  private boolean holds(Load load, CairnClient patient, Pattern cases)
+      throws IOException, InterruptedException {
     byte[] value = Documents.value(load.valueBytes);
     double capacity =
         Lanes.runFor(load.saturating, Duration.ofSeconds(SECONDS / 2), calls(patient, value))
@@ -130,11 +144,13 @@ public final class Overload {
     try (CairnClient hasty =
             CairnClient.builder().endpoints(node.address()).deadline(DEADLINE).build();
         WireCalls wire = new WireCalls(node.address(), DEADLINE)) {
-      boolean clientHolds = holds(load.name + ", Java client", capacity, calls(hasty, value));
+      boolean clientHolds =
+          !load.has(CLIENT, cases) || holds(load.name + CLIENT, capacity, calls(hasty, value));
       boolean plainHolds =
-          capacity < MOST_OF_STUB
-              ? holds(load.name + ", plain stub", capacity, plainCalls(value))
-              : holds(load.name + ", plain calls", capacity, wireCalls(wire, value));
+          !load.has(PLAIN, cases)
+              || (capacity < MOST_OF_STUB
+                  ? holds(load.name + PLAIN + " stub", capacity, plainCalls(value))
+                  : holds(load.name + PLAIN + " calls", capacity, wireCalls(wire, value)));
       return clientHolds && plainHolds;
     }
   }
