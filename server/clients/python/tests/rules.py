@@ -424,21 +424,86 @@ class ToThread(Case):
         self.cancel_during_the_put(self.take)
         self.await_release()
 
-    def test_a_lock_is_released_if_its_task_is_cancelled_as_it_would_wake_up(self):
+    def test_a_lock_is_released_if_the_loop_is_busy_after_the_cancellation(self):
         async def work():
-            pool, task = ThreadPoolExecutor(1), asyncio.current_task()
-            gate = threading.Event()
-            pool.submit(gate.wait)
-            result = self.loop.run_in_executor(pool, self.take)
+            waiter = asyncio.create_task(asyncio.to_thread(self.take))
+            await soon(lambda: self.node.calls["Put"])
+            waiter.cancel()
             gate.set()
-            pool.shutdown()  # the result is now on its way to the loop
-            self.loop.call_soon(task.cancel)
-            with self.assertRaises(asyncio.CancelledError):
-                await result
-            self.assertFalse(result.cancelled())
+            until(lambda: b"lock" in self.data or self.node.calls["Delete"])
+            self.store.get("a")
 
+        gate = threading.Event()
+        self.node.before["Put"] = lambda *_: gate.wait()
         self.loop.run_until_complete(work())
         self.await_release()
+
+    async def cancel_as_it_would_wake_up(self):
+        pool, task = ThreadPoolExecutor(1), asyncio.current_task()
+        gate = threading.Event()
+        pool.submit(gate.wait)
+        result = self.loop.run_in_executor(pool, self.take)
+        gate.set()
+        pool.shutdown()  # the result is now on its way to the loop
+        self.loop.call_soon(task.cancel)
+        with self.assertRaises(asyncio.CancelledError):
+            await result
+        self.assertFalse(result.cancelled())
+        return result
+
+    def test_a_lock_is_released_if_its_task_is_cancelled_as_it_would_wake_up(self):
+        self.loop.run_until_complete(self.cancel_as_it_would_wake_up())
+        self.await_release()
+
+    def test_a_job_that_is_awaited_again_returns_a_lock_that_stays_held(self):
+        async def work(is_late):
+            self.node.calls["Put"].clear()
+            holder = self.take()
+            job = self.pool.submit(self.take)
+            first = asyncio.wrap_future(job)
+            await soon(lambda: len(self.node.calls["Put"]) > 1)
+            first.cancel()
+            if is_late:  # the wait has had time to notice the cancellation
+                await soon(lambda: job.done() or len(self.node.calls["Put"]) > 12)
+            holder.release()
+            self.assertTrue((await asyncio.wrap_future(job)).held)
+
+        for is_late in (False, True):
+            with self.connect() as self.store:
+                self.take = functools.partial(self.store.lock, "lock", ttl=3600)
+                self.loop.run_until_complete(work(is_late))
+                self.assert_held()
+
+    def test_a_lock_that_goes_to_a_callback_of_the_job_stays_held(self):
+        async def work():
+            job = self.pool.submit(self.take)
+            first = asyncio.wrap_future(job)
+            job.add_done_callback(lambda done: tokens.append(done.result().token))
+            del job
+            first.cancel()
+            await asyncio.sleep(0)
+            gate.set()
+            await soon(lambda: tokens)
+
+        gate, tokens = threading.Event(), []
+        self.node.before["Put"] = lambda *_: gate.wait()
+        self.loop.run_until_complete(work())
+        self.assert_held()
+
+    def test_a_future_that_is_awaited_again_returns_a_lock_that_stays_held(self):
+        async def work():
+            return await (await self.cancel_as_it_would_wake_up())
+
+        lock = self.loop.run_until_complete(work())
+        self.assert_held()
+        self.assertTrue(lock.held)
+
+    def test_a_lock_that_a_cache_has_kept_stays_held_after_a_cancellation(self):
+        self.store.get("a")
+        take = functools.cache(self.take)
+        self.cancel_during_the_put(take)
+        self.assertTrue(take().held)
+        self.assert_held()
 
     def test_a_lock_that_a_task_drops_stays_held(self):
         async def work():
@@ -500,7 +565,7 @@ class Cancellation(Case):
                 await soon(lambda: not self.node.open_calls("Watch", "Scan"))
                 while self.own_tasks() - {"cairn-connection"}:
                     await asyncio.sleep(0.01)
-                self.assertNotIn(b"lock", self.data)
+                self.assertFalse({b"lock", b"second"} & self.data.keys())
             self.assertEqual(self.own_tasks(), set())
             return was_cancelled
 
@@ -525,6 +590,13 @@ class Cancellation(Case):
         async def work(store):
             async with store.lock("lock", ttl=3600) as lock:
                 await store.transact(lambda tx: tx.put("c", "1"), lock=lock)
+
+        self.cancel_at_each_await(work)
+
+    def test_two_locks(self):
+        async def work(store):
+            async with store.lock("lock", ttl=3600), store.lock("second", ttl=3600):
+                pass
 
         self.cancel_at_each_await(work)
 

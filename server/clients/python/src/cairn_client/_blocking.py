@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import sys
 import threading
+import weakref
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Generic
 
@@ -288,8 +289,10 @@ class Client(Generic[T]):
         """Waits for a lock. Fails with LOCK_BUSY if another holder still has it after `wait`."""
         recipient = Recipient(sys._getframe().f_back)
         lease = run(self._client._lease(name, ttl, wait, threading.Event(), recipient.is_cancelled))
-        recipient.on_cancellation(lease.abandon)
-        return Lock(lease)
+        lock = Lock(lease)
+        # Even after a cancellation, a cache or a finished future may still pass the lock on.
+        recipient.on_cancellation(lambda: weakref.finalize(lock, lease.abandon))
+        return lock
 
     def watch(
         self,

@@ -30,7 +30,7 @@ _HOLDER = re.compile(rb"(process[ ,]\d[\w ,.:-]{0,400})[ ,][0-9a-f]{16}\Z")
 class Lock:
     """A held lock, which a background task renews. Not reentrant.
 
-    Keep a reference to it: a lock that the program drops is released.
+    Keep a reference to it until you release it, or the garbage collector may release it.
     """
 
     token: int
