@@ -1,4 +1,4 @@
-import type { RetryBudget } from './budget';
+import { type RetryBudget } from './budget';
 import type { Connection } from './connection';
 import { CairnError } from './errors';
 import type { Route } from './route';

@@ -2,6 +2,7 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.Attempts = exports.TRANSIENT = void 0;
 const promises_1 = require("node:timers/promises");
+const budget_1 = require("./budget");
 const errors_1 = require("./errors");
 const FIRST_ATTEMPT_MILLIS = 2000;
 /** A short timeout is not divided, because then no attempt might be long enough. */
@@ -45,6 +46,9 @@ class Attempts {
         this.#callMillis = timeoutMillis;
         this.#deadline = performance.now() + timeoutMillis;
         this.#attemptMillis = Math.min(FIRST_ATTEMPT_MILLIS, Math.max(LEAST_ATTEMPT_MILLIS, timeoutMillis / 3));
+        // A busy node would do a retry's work twice. The last third is for a failover.
+        if (budget?.isSpent)
+            this.#attemptMillis = Math.max(this.#attemptMillis, timeoutMillis / 1.5);
     }
     get leftMillis() {
         return Math.max(0, this.#deadline - performance.now());
@@ -88,10 +92,11 @@ class Attempts {
         this.#failures++;
         if (TRY_EACH_NODE.includes(reason) || isWrongCertificate(error))
             this.#refusals++;
+        let pauseMillis = (Math.min(500, 10 * 2 ** this.#failures) * (1 + Math.random())) / 2;
         if (this.#budget && reason === 'OVERLOADED') {
             this.#wasOverloaded = true;
             if (!this.#budget.onRefusal())
-                throw this.#final(error);
+                pauseMillis = (0, budget_1.slowPauseMillis)(this.#callMillis, this.leftMillis);
         }
         if (!repeatable || this.#refusals > endpoints.length)
             throw this.#final(error);
@@ -100,8 +105,7 @@ class Attempts {
             this.#attemptMillis *= 2;
         if (reason !== 'DEADLINE_EXCEEDED')
             this.#cause = error;
-        const pauseMillis = (Math.min(500, 10 * 2 ** this.#failures) * (1 + Math.random())) / 2;
-        if (pauseMillis >= this.leftMillis)
+        if (pauseMillis <= 0 || pauseMillis >= this.leftMillis)
             throw this.#final(this.#cause ?? error);
         await (0, promises_1.setTimeout)(pauseMillis);
     }

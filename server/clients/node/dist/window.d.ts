@@ -1,6 +1,8 @@
 /**
  * Limits the calls in flight, and queues the others. Without it, a `Promise.all` over many keys
- * would make attempts time out behind each other, and their retries would multiply the load.
+ * would make attempts time out behind each other, and their retries would multiply the load. Fresh
+ * calls overtake those that have waited for half of their time, or else a lasting overload would
+ * make every call late.
  */
 export declare class Window {
     #private;

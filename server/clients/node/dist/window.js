@@ -6,7 +6,9 @@ const MAX_CALLS = 128;
 const MAX_BYTES = 4 << 20;
 /**
  * Limits the calls in flight, and queues the others. Without it, a `Promise.all` over many keys
- * would make attempts time out behind each other, and their retries would multiply the load.
+ * would make attempts time out behind each other, and their retries would multiply the load. Fresh
+ * calls overtake those that have waited for half of their time, or else a lasting overload would
+ * make every call late.
  */
 class Window {
     #timeoutMillis;
@@ -54,14 +56,14 @@ class Window {
                 clearTimeout(timer);
                 resolve(leftMillis());
             };
-            const waiter = { bytes, admit };
+            const waiter = { bytes, freshUntil: queuedAt + leftMillis() / 2, admit };
             const maybeExpire = () => {
                 const millis = Math.ceil(leftMillis());
                 if (millis > 0) {
                     timer = setTimeout(maybeExpire, millis);
                 }
                 else {
-                    waiter.admit = undefined;
+                    this.#remove(waiter);
                     reject(notSent());
                 }
             };
@@ -70,18 +72,34 @@ class Window {
         });
     }
     #enqueue(waiter) {
-        if (this.#first && this.#last)
+        waiter.previous = this.#last;
+        if (this.#last)
             this.#last.next = waiter;
         else
             this.#first = waiter;
         this.#last = waiter;
     }
+    #remove({ previous, next }) {
+        if (previous)
+            previous.next = next;
+        else
+            this.#first = next;
+        if (next)
+            next.previous = previous;
+        else
+            this.#last = previous;
+    }
     #leave(bytes) {
         this.#calls--;
         this.#bytes -= bytes;
-        while (this.#first && (!this.#first.admit || this.#tryEnter(this.#first.bytes))) {
-            this.#first.admit?.();
-            this.#first = this.#first.next;
+        while (this.#first && this.#last) {
+            const now = performance.now();
+            const overtakes = this.#first.freshUntil < now && now < this.#last.freshUntil;
+            const waiter = overtakes ? this.#last : this.#first;
+            if (!this.#tryEnter(waiter.bytes))
+                return;
+            this.#remove(waiter);
+            waiter.admit();
         }
     }
 }

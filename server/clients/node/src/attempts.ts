@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { RetryBudget } from './budget';
+import { type RetryBudget, slowPauseMillis } from './budget';
 import type { Connection } from './connection';
 import { CairnError, clientClosed } from './errors';
 import type { Route } from './route';
@@ -51,6 +51,8 @@ export class Attempts {
       FIRST_ATTEMPT_MILLIS,
       Math.max(LEAST_ATTEMPT_MILLIS, timeoutMillis / 3),
     );
+    // A busy node would do a retry's work twice. The last third is for a failover.
+    if (budget?.isSpent) this.#attemptMillis = Math.max(this.#attemptMillis, timeoutMillis / 1.5);
   }
 
   get leftMillis(): number {
@@ -93,16 +95,17 @@ export class Attempts {
     this.#connection = undefined;
     this.#failures++;
     if (TRY_EACH_NODE.includes(reason) || isWrongCertificate(error)) this.#refusals++;
+    let pauseMillis = (Math.min(500, 10 * 2 ** this.#failures) * (1 + Math.random())) / 2;
     if (this.#budget && reason === 'OVERLOADED') {
       this.#wasOverloaded = true;
-      if (!this.#budget.onRefusal()) throw this.#final(error);
+      if (!this.#budget.onRefusal())
+        pauseMillis = slowPauseMillis(this.#callMillis, this.leftMillis);
     }
     if (!repeatable || this.#refusals > endpoints.length) throw this.#final(error);
     // A node refuses an attempt whose time is too short for its queue.
     if (reason === 'DEADLINE_EXCEEDED' || reason === 'OVERLOADED') this.#attemptMillis *= 2;
     if (reason !== 'DEADLINE_EXCEEDED') this.#cause = error;
-    const pauseMillis = (Math.min(500, 10 * 2 ** this.#failures) * (1 + Math.random())) / 2;
-    if (pauseMillis >= this.leftMillis) throw this.#final(this.#cause ?? error);
+    if (pauseMillis <= 0 || pauseMillis >= this.leftMillis) throw this.#final(this.#cause ?? error);
     await sleep(pauseMillis);
   }
 

@@ -2,26 +2,33 @@ const FULL_TENTHS = 1000;
 const RETRY_TENTHS = 950;
 /** An overload is over after this time without a refusal. */
 const QUIET_MILLIS = 2000;
-/** Shorter, because no retry is pausing then. */
+/** Shorter, or a part of each later burst would keep the budget spent. */
 const QUIET_IF_SPENT_MILLIS = 250;
+const SLOW_PAUSE_MILLIS = 1000;
+const LAST_ATTEMPT_MILLIS = 100;
 
 /**
- * Stops the retries of OVERLOADED calls, so that they do not keep a node overloaded. As in gRPC's
- * retry throttling, a failure costs a token, a success earns a tenth, and retries stop while five
- * tokens are missing. Only a call that fails in the end counts as a failure, so a burst whose
+ * Slows the retries of OVERLOADED calls, so that they do not keep a node overloaded. As in gRPC's
+ * retry throttling, a failure costs a token, a success earns a tenth, and the budget is spent while
+ * five tokens are missing. Only a call that fails in the end counts as a failure, so a burst whose
  * retries succeed costs nothing.
  */
 export class RetryBudget {
   #tenths = FULL_TENTHS;
   #refusedAt = 0;
 
-  /** Returns true if the call may be retried. */
+  /** Returns true if the call may be retried after the usual pause. */
   onRefusal(): boolean {
     const now = performance.now();
     const quiet = this.#tenths > RETRY_TENTHS ? QUIET_MILLIS : QUIET_IF_SPENT_MILLIS;
     if (now - this.#refusedAt > quiet) this.#tenths = FULL_TENTHS;
     this.#refusedAt = now;
     return this.#tenths > RETRY_TENTHS;
+  }
+
+  get isSpent(): boolean {
+    const isQuiet = performance.now() - this.#refusedAt > QUIET_IF_SPENT_MILLIS;
+    return this.#tenths <= RETRY_TENTHS && !isQuiet;
   }
 
   onFailure(): void {
@@ -31,4 +38,13 @@ export class RetryBudget {
   onSuccess(): void {
     this.#tenths = Math.min(FULL_TENTHS, this.#tenths + 1);
   }
+}
+
+/**
+ * Returns the pause while the budget is spent; not positive if too little time is left. The last
+ * pause ends just before the deadline, because the overload may end at any time.
+ */
+export function slowPauseMillis(timeoutMillis: number, leftMillis: number): number {
+  if (timeoutMillis <= SLOW_PAUSE_MILLIS) return 0;
+  return Math.min(SLOW_PAUSE_MILLIS * (1 + Math.random()), leftMillis - LAST_ATTEMPT_MILLIS);
 }

@@ -5,14 +5,18 @@ const MAX_BYTES = 4 << 20;
 
 interface Waiter {
   bytes: number;
-  /** Undefined once the call has timed out. */
-  admit?: () => void;
+  /** When half of its time is up. */
+  freshUntil: number;
+  admit: () => void;
+  previous?: Waiter;
   next?: Waiter;
 }
 
 /**
  * Limits the calls in flight, and queues the others. Without it, a `Promise.all` over many keys
- * would make attempts time out behind each other, and their retries would multiply the load.
+ * would make attempts time out behind each other, and their retries would multiply the load. Fresh
+ * calls overtake those that have waited for half of their time, or else a lasting overload would
+ * make every call late.
  */
 export class Window {
   readonly #timeoutMillis: number;
@@ -65,13 +69,13 @@ export class Window {
         clearTimeout(timer);
         resolve(leftMillis());
       };
-      const waiter: Waiter = { bytes, admit };
+      const waiter: Waiter = { bytes, freshUntil: queuedAt + leftMillis() / 2, admit };
       const maybeExpire = () => {
         const millis = Math.ceil(leftMillis());
         if (millis > 0) {
           timer = setTimeout(maybeExpire, millis);
         } else {
-          waiter.admit = undefined;
+          this.#remove(waiter);
           reject(notSent());
         }
       };
@@ -81,17 +85,29 @@ export class Window {
   }
 
   #enqueue(waiter: Waiter): void {
-    if (this.#first && this.#last) this.#last.next = waiter;
+    waiter.previous = this.#last;
+    if (this.#last) this.#last.next = waiter;
     else this.#first = waiter;
     this.#last = waiter;
+  }
+
+  #remove({ previous, next }: Waiter): void {
+    if (previous) previous.next = next;
+    else this.#first = next;
+    if (next) next.previous = previous;
+    else this.#last = previous;
   }
 
   #leave(bytes: number): void {
     this.#calls--;
     this.#bytes -= bytes;
-    while (this.#first && (!this.#first.admit || this.#tryEnter(this.#first.bytes))) {
-      this.#first.admit?.();
-      this.#first = this.#first.next;
+    while (this.#first && this.#last) {
+      const now = performance.now();
+      const overtakes = this.#first.freshUntil < now && now < this.#last.freshUntil;
+      const waiter = overtakes ? this.#last : this.#first;
+      if (!this.#tryEnter(waiter.bytes)) return;
+      this.#remove(waiter);
+      waiter.admit();
     }
   }
 }

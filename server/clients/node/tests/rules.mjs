@@ -66,6 +66,39 @@ describe('a bundle without node_modules', () => {
   });
 });
 
+describe('an overload', () => {
+  test('delays a call that has time, once the retry budget is spent', async (t) => {
+    const node = await Node.start(t);
+    const store = connect(t, node);
+    await store.get('a');
+    let attempts = 0;
+    node.Get = () => (attempts++, Promise.reject(refusal('OVERLOADED')));
+    const reason = () => store.get('a', { timeoutMillis: 200 }).catch((error) => error.reason);
+    await until(async () => {
+      attempts = 0;
+      return (await parallel(6, reason)).every((each) => each === 'OVERLOADED') && attempts === 6;
+    });
+    node.Get = () => (delete node.Get, Promise.reject(refusal('OVERLOADED')));
+    equal(await store.get('a'), 'node');
+  });
+
+  test('lets a fresh call overtake one that has waited for half of its time', async (t) => {
+    const node = await Node.start(t);
+    const store = connect(t, node);
+    const held = [];
+    node.Get = ({ key }) => new Promise((answer) => held.push({ key: String(key), answer }));
+    const get = (key, timeoutMillis) => store.get(key, { timeoutMillis }).catch(ignore);
+    void parallel(128, () => get('first'));
+    await until(() => held.length >= 128);
+    void get('old', 1000);
+    await get('brief', 501);
+    void get('fresh');
+    for (const { answer } of held.slice(0, 1)) answer();
+    await until(() => held.some(({ key }) => key !== 'first'));
+    equal(held.find(({ key }) => key !== 'first').key, 'fresh');
+  });
+});
+
 describe('batches', () => {
   test('do not depend on the timeout', async (t) => {
     const node = await Node.start(t);

@@ -20,6 +20,7 @@ from unittest import mock
 
 import cairn_client
 from cairn_client import CairnError
+from cairn_client import _wire as wire
 from interfaces import IS_ASYNCIO, connect
 from standins import Balancer, Node, refuse
 
@@ -215,6 +216,34 @@ class Timeouts(Case):
         until(lambda: watch.poll(0.01))
 
 
+class Overload(Case):
+    def setUp(self):
+        super().setUp()
+        self.node.before["Get"] = lambda _, context: refuse(context, "OVERLOADED")
+        self.store = self.connect()
+        self.store.exists("a")
+
+    def spend_budget(self):
+        """Returns once a call with a short timeout has failed without a retry."""
+
+        def is_not_retried():
+            before = len(self.node.calls["Get"])
+            calls = [self.pool.submit(self.store.get, "a", timeout=0.2) for _ in range(6)]
+            reasons = {call.exception().reason for call in calls}
+            return reasons == {"OVERLOADED"} and len(self.node.calls["Get"]) == before + 6
+
+        until(is_not_retried)
+
+    def test_a_spent_budget_delays_a_call_that_has_time(self):
+        def refuse_once(_, context):
+            del self.node.before["Get"]
+            refuse(context, "OVERLOADED")
+
+        self.spend_budget()
+        self.node.before["Get"] = refuse_once
+        self.assertEqual(self.store.get("a"), "1")
+
+
 class ManyKeys(Case):
     def test_multi_get_stays_within_the_limits(self):
         def limit(request, context):
@@ -326,6 +355,7 @@ class Blocking(Case):
         """)
 
     def test_an_asyncio_client_outlives_a_loop_that_is_closed_with_its_tasks_pending(self):
+        self.node.hanging.update(("Get", "Pipeline"))
         self.run_program("""if True:
             import asyncio, sys, unittest, cairn_client.aio
 
@@ -334,9 +364,12 @@ class Blocking(Case):
                 loop = asyncio.new_event_loop()
                 kept.append(loop.run_until_complete(store.lock(name, ttl=3600)))
                 kept.append(loop.run_until_complete(store.watch()))
+                kept += [loop.create_task(store.get("a")) for _ in range(600)]  # they fill a queue
+                loop.run_until_complete(asyncio.sleep(0))
                 with unittest.TestCase().assertRaisesRegex(RuntimeError, "another event loop"):
                     asyncio.run(store.get("a"))
                 loop.close()
+            assert asyncio.run(store.exists("a"))
             asyncio.run(store.close())
         """)
         self.assertEqual(self.data.keys(), {b"a", b"b"})
@@ -677,6 +710,65 @@ class Cancellation(Case):
                 calls = asyncio.gather(*(store.get("a") for _ in range(20)), return_exceptions=True)
                 await soon(lambda: self.node.calls["Pipeline"])
             self.assertEqual({error.reason for error in await calls}, {"CLIENT_CLOSED"})
+
+        asyncio.run(work())
+
+
+@unittest.skipUnless(IS_ASYNCIO, "for the asyncio client")
+class ManyCalls(Case):
+    """The node answers no put of "slow" until the test lets it."""
+
+    WINDOW = 512
+
+    def setUp(self):
+        super().setUp()
+        self.store = cairn_client.aio.connect(self.node.address, timeout=PATIENCE)
+        self.gate = threading.Event()
+        self.addCleanup(self.gate.set)
+        self.sent, self.renewals = [], []
+        self.node.before["Put"] = lambda request, _: self.hold([request])
+        self.node.before["Pipeline"] = lambda request, _: self.hold(
+            [wire.PutRequest.FromString(each.put) for each in request.operations]
+        )
+
+    def hold(self, puts):
+        self.renewals += [put for put in puts if put.condition.value]
+        if slow := [put for put in puts if put.key == b"slow"]:
+            self.sent += slow
+            self.gate.wait()
+
+    async def fill(self, count):
+        await self.store.put("a", "1")
+        calls = [asyncio.create_task(self.store.put("slow", str(each))) for each in range(count)]
+        await soon(lambda: len({put.value for put in self.sent}) >= self.WINDOW)
+        return calls
+
+    def test_calls_queue_but_not_those_of_a_lock_or_of_another_kind(self):
+        async def work():
+            async with self.store as store:
+                calls = await self.fill(2 * self.WINDOW)
+                while not self.renewals:  # a slow machine may lose a lock
+                    async with store.lock("lock", ttl=1) as lock:
+                        await soon(lambda: self.renewals or not lock.held)
+                    self.data.pop(b"lock", None)
+                self.assertTrue(await store.get("a") and await store.put("b", "", level="eventual"))
+                with self.fails("DEADLINE_EXCEEDED"):
+                    await store.put("slow", "", timeout=0.01)
+                self.assertEqual(len({put.value for put in self.sent}), self.WINDOW)
+                self.gate.set()
+                self.assertTrue(all(await asyncio.gather(*calls)))
+
+        asyncio.run(work())
+
+    def test_cancelled_calls_leave_their_places(self):
+        async def work():
+            async with self.store:
+                for _ in range(2):
+                    self.sent.clear()
+                    calls = await self.fill(2 * self.WINDOW)
+                    for call in calls:
+                        call.cancel()
+                    await asyncio.wait(calls)
 
         asyncio.run(work())
 

@@ -4,7 +4,7 @@ import math
 import random
 from time import monotonic
 
-from ._budget import RetryBudget
+from ._budget import RetryBudget, slow_pause
 from ._connection import Connection
 from ._errors import CairnError, client_closed
 from ._nodes import Nodes
@@ -45,6 +45,7 @@ class Attempts:
     def __init__(self, nodes: Nodes, timeout: float, budget: RetryBudget | None = None) -> None:
         self._nodes = nodes
         self._budget = budget
+        self._call_timeout = timeout
         self._deadline = monotonic() + timeout
         # The time for the next attempt. It starts short, so that a hung node cannot use it all.
         self.timeout = _first_attempt(timeout)
@@ -91,9 +92,11 @@ class Attempts:
         self._failures += 1
         if error.reason in _TRY_EACH_NODE or self._is_wrong_certificate(error):
             self._refusals += 1
+        pause = min(0.5, 0.01 * 2 ** min(self._failures, 6)) * random.uniform(0.5, 1)
         if self._budget and error.reason == "OVERLOADED":
             self._was_overloaded = True
-            repeatable &= self._budget.on_refusal()
+            if not self._budget.on_refusal():
+                pause = slow_pause(self._call_timeout, self.left())
         if not repeatable or self._refusals > len(self._nodes.endpoints):
             raise self._final(error) from None
         # A node refuses an attempt whose time is too short for its queue.
@@ -101,8 +104,7 @@ class Attempts:
             self.timeout *= 2
         if error.reason != "DEADLINE_EXCEEDED":
             self._cause = error
-        pause = min(0.5, 0.01 * 2 ** min(self._failures, 6)) * random.uniform(0.5, 1)
-        if pause >= self.left():
+        if not 0 < pause < self.left():
             raise self._final(self._cause or error) from None
         self._resume_at = monotonic() + pause
         self.timeout = min(self.timeout, self.left())

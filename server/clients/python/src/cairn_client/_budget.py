@@ -1,20 +1,23 @@
 """The budget for retries at an overloaded cluster."""
 
+import random
 import threading
 from time import monotonic
 
 _FULL_TENTHS = 1000
 _RETRY_TENTHS = 950
 _QUIET_SECONDS = 2.0  # an overload is over after this time without a refusal
-_QUIET_IF_SPENT_SECONDS = 0.25  # shorter, because no retry is pausing then
+_QUIET_IF_SPENT_SECONDS = 0.25  # shorter, or a part of each later burst would keep it spent
+_SLOW_PAUSE_SECONDS = 1.0
+_LAST_ATTEMPT_SECONDS = 0.1
 
 
 class RetryBudget:
-    """Stops the retries of OVERLOADED calls, so that they do not keep a node overloaded.
+    """Slows the retries of OVERLOADED calls, so that they do not keep a node overloaded.
 
-    As in gRPC's retry throttling, a failure costs a token, a success earns a tenth, and retries
-    stop while five tokens are missing. Only a call that fails in the end counts as a failure, so a
-    burst whose retries succeed costs nothing. Thread-safe.
+    As in gRPC's retry throttling, a failure costs a token, a success earns a tenth, and the budget
+    is spent while five tokens are missing. Only a call that fails in the end counts as a failure,
+    so a burst whose retries succeed costs nothing. Thread-safe.
     """
 
     def __init__(self) -> None:
@@ -23,7 +26,7 @@ class RetryBudget:
         self._refused_at = 0.0
 
     def on_refusal(self) -> bool:
-        """Returns True if the call may be retried."""
+        """Returns True if the call may be retried after the usual pause."""
         with self._mutex:
             now = monotonic()
             quiet = _QUIET_SECONDS if self._tenths > _RETRY_TENTHS else _QUIET_IF_SPENT_SECONDS
@@ -46,3 +49,13 @@ class RetryBudget:
         if self._tenths < _FULL_TENTHS:
             with self._mutex:
                 self._tenths = min(_FULL_TENTHS, self._tenths + 1)
+
+
+def slow_pause(timeout: float, left: float) -> float:
+    """Returns the pause while the budget is spent; not positive if too little time is left.
+
+    The last pause ends just before the deadline, because the overload may end at any time.
+    """
+    if timeout <= _SLOW_PAUSE_SECONDS:
+        return 0
+    return min(_SLOW_PAUSE_SECONDS * random.uniform(1, 2), left - _LAST_ATTEMPT_SECONDS)

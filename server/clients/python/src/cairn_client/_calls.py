@@ -1,12 +1,14 @@
 """Reads and idempotent writes, in terms of wire messages."""
 
 import itertools
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
+from functools import partial
 from time import monotonic
 from typing import TypeVar
 
 from google.protobuf.message import Message
 
+from . import _forks as forks
 from . import _wire as wire
 from ._arguments import EVENTUAL, SESSION, STRONG, Duration, seconds
 from ._attempts import Attempts
@@ -15,6 +17,7 @@ from ._connection import Connection, R
 from ._errors import CairnError
 from ._nodes import Nodes
 from ._range import Range
+from ._window import ClientTimeout, Window
 
 Write = wire.PutRequest | wire.DeleteRequest | wire.IncrementRequest | wire.SetExpiryRequest
 Read = TypeVar("Read", wire.GetResponse, wire.ExistsResponse)
@@ -30,10 +33,13 @@ class Calls:
 
     def __init__(self, nodes: Nodes, timeout: float) -> None:
         self.nodes = nodes
-        self.timeout = timeout
+        self.timeout: float = ClientTimeout(timeout)
         self._offsets = nodes.offsets
         self._budget = RetryBudget()
         self._sequence = itertools.count(1)
+        # By kind and level. In an outage one kind of call may hang while the others still work.
+        self._windows: dict[tuple[bool, int], Window] = {}
+        self._loop: object = None
 
     def __del__(self) -> None:
         self.nodes.is_closed = True  # the program has dropped the client, so its connections end
@@ -88,32 +94,54 @@ class Calls:
         keys = Range.through(first, last, self.nodes.limits.max_key_bytes)
         return self._offsets.for_session(keys)
 
+    async def _queue(
+        self,
+        request: Message,
+        timeout: float,
+        send: Callable[[Attempts], Awaitable[R]],
+        *,
+        is_write: bool,
+    ) -> R:
+        forks.require_usable()
+        runtime = self.nodes.runtime
+        if (loop := runtime.enter()) is not self._loop:  # a closed loop's calls never leave
+            self._loop, self._windows = loop, {}
+        kind = is_write, getattr(request, "consistency", STRONG)
+        window = self._windows.get(kind) or self._windows.setdefault(kind, Window(runtime))
+        return await window.run(
+            request.ByteSize(), timeout, lambda left: send(Attempts(self.nodes, left, self._budget))
+        )
+
     async def _repeat(self, request: Message, response: type[R], timeout: float) -> R:
-        attempts = Attempts(self.nodes, timeout, self._budget)
-        while True:
-            try:
-                connection = await attempts.connect()
-                answer = await connection.call(request, response, attempts.timeout)
-            except CairnError as error:
-                attempts.on_failure(error)
-            else:
-                self._budget.on_success()
-                return answer
+        async def send(attempts: Attempts) -> R:
+            while True:
+                try:
+                    connection = await attempts.connect()
+                    answer = await connection.call(request, response, attempts.timeout)
+                except CairnError as error:
+                    attempts.on_failure(error)
+                else:
+                    self._budget.on_success()
+                    return answer
+
+        return await self._queue(request, timeout, send, is_write=False)
 
     async def write(
-        self, request: Write, response: type[Written], timeout: float, *, has_budget: bool = True
+        self, request: Write, response: type[Written], timeout: float, *, is_urgent: bool = False
     ) -> Written:
-        key = request.key
-        attempts = Attempts(self.nodes, timeout, self._budget if has_budget else None)
-        answer = await self._apply_once(key, request, response, attempts)
-        self._offsets.on_response(key, answer.header, True)
+        """An urgent write bypasses the queue and the budget, so a busy client keeps its locks."""
+        send = partial(self._apply_once, request.key, request, response)
+        if is_urgent:
+            answer = await send(Attempts(self.nodes, timeout))
+        else:
+            answer = await self._queue(request, timeout, send, is_write=True)
+        self._offsets.on_response(request.key, answer.header, True)
         return answer
 
     async def commit(self, request: wire.TxnRequest, timeout: float) -> wire.TxnResponse:
         if request.writes:
-            attempts = Attempts(self.nodes, timeout, self._budget)
-            key = _deciding_key(request)
-            answer = await self._apply_once(key, request, wire.TxnResponse, attempts)
+            send = partial(self._apply_once, _deciding_key(request), request, wire.TxnResponse)
+            answer = await self._queue(request, timeout, send, is_write=True)
         else:
             answer = await self._repeat(request, wire.TxnResponse, timeout)
         for seen in answer.seen:

@@ -189,7 +189,9 @@ class Lease:
         request = self._put(wire.Condition(absent=True))
         request.await_delete_millis = int(wait_at_node * 1000)
         try:
-            answer = await self._calls.write(request, wire.PutResponse, self._calls.timeout)
+            answer = await self._calls.write(
+                request, wire.PutResponse, self._calls.timeout, is_urgent=True
+            )
         except CairnError as error:
             if error.outcome != "NOT_APPLIED":
                 await self._delete(min(_CLEANUP_SECONDS, self._calls.timeout))
@@ -205,7 +207,7 @@ class Lease:
             sent = monotonic()
             try:
                 request, left = self._put(self._ownership()), max(0.001, self._held_until - sent)
-                answer = await self._calls.write(request, wire.PutResponse, left, has_budget=False)
+                answer = await self._calls.write(request, wire.PutResponse, left, is_urgent=True)
             except CairnError:
                 due = min(monotonic() + self._ttl / 10, self._held_until)
                 continue
@@ -225,7 +227,7 @@ class Lease:
     async def _delete(self, timeout: float) -> None:
         request = wire.DeleteRequest(key=self._key, condition=self._ownership())
         with contextlib.suppress(CairnError):  # the key expires by itself
-            await self._calls.write(request, wire.DeleteResponse, timeout, has_budget=False)
+            await self._calls.write(request, wire.DeleteResponse, timeout, is_urgent=True)
 
 
 def _new_owner() -> bytes:

@@ -47,8 +47,8 @@ class Channel(Protocol):
 
 
 class Runtime(Protocol):
-    def enter(self) -> None:
-        """Raises RuntimeError if the caller cannot use this runtime."""
+    def enter(self) -> object:
+        """Returns the event loop, if any. Raises RuntimeError if the caller cannot use it."""
 
     def channel(self, target: str, tls: Any, options: Any) -> Channel: ...
 

@@ -112,7 +112,7 @@ class Tasks:
         self._loop: asyncio.AbstractEventLoop | None = None
         self._tasks: set[asyncio.Task[None]] = set()
 
-    def enter(self) -> None:
+    def enter(self) -> object:
         loop = asyncio.get_running_loop()
         if loop is not self._loop:
             if self._tasks and self._loop and not self._loop.is_closed():
@@ -121,6 +121,7 @@ class Tasks:
             for task in stranded:  # their ends close the connections of the old loop
                 with contextlib.suppress(RuntimeError):
                     cast(Work, task.get_coro()).close()
+        return loop
 
     def channel(self, target: str, tls: Any, options: Any) -> Channel:
         return Channel(target, tls, options)

@@ -34,7 +34,7 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
 
   private static final String BY_CALLER = "The caller cancelled the call.";
 
-  /** A call that waits for a leader makes its last attempt this long before its deadline. */
+  /** A call that waits out an election or an overload tries last this long before its deadline. */
   private static final long LAST_ATTEMPT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final ClientState client;
@@ -428,7 +428,8 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
     if (node != null) {
       client.detours().onFailure(node, failure);
     }
-    if (!isWithinBudget(node, failure) || !mayRetry(failure)) {
+    boolean isWithinBudget = isWithinBudget(node, failure);
+    if (!mayRetry(failure)) {
       if (client.isLastHop() && Failures.isLost(failure)) {
         client.cluster().refresh(); // for the next call
       }
@@ -436,10 +437,13 @@ final class Call<Q, A, R extends @Nullable Object> extends CompletableFuture<R> 
       return;
     }
     long pauseNanos = route.pauseNanos(node, failure);
-    if (route.awaitsLeader() && leftNanos() > 2 * LAST_ATTEMPT_NANOS) {
+    if (!isWithinBudget) {
+      pauseNanos = RetryBudget.slowPauseNanos(deadlineNanos - startNanos, client.random());
+      pauseNanos = Math.min(pauseNanos, leftNanos() - LAST_ATTEMPT_NANOS);
+    } else if (route.awaitsLeader() && leftNanos() > 2 * LAST_ATTEMPT_NANOS) {
       pauseNanos = Math.min(pauseNanos, leftNanos() - LAST_ATTEMPT_NANOS);
     }
-    if (pauseNanos < leftNanos()) {
+    if (pauseNanos < leftNanos() && (isWithinBudget || pauseNanos > 0)) {
       client.waiting().retryLater(this, pauseNanos);
     } else {
       fail(failure, cause);

@@ -241,17 +241,40 @@ class RetryTest extends FakeClusterTest {
   }
 
   @Test
-  void retriesStopWhileTheyAreInVain() {
+  void retriesSlowDownWhileTheyAreInVain() {
     exhaustBudget();
-
-    node.faults.add(FakeNode.refuse(Failure.OVERLOADED));
-    assertThat(thrownBy(() -> client.put(KEY, VALUE))).hasMessage("The node says OVERLOADED.");
+    assertThat(pauseAfterARefusal()).isBetween(Duration.ofSeconds(1), Duration.ofSeconds(2));
 
     for (int i = 0; i < 20; i++) {
       client.put(KEY, VALUE);
     }
+    assertThat(pauseAfterARefusal()).isLessThan(Duration.ofMillis(100));
+  }
+
+  @Test
+  void aSpentBudgetDelaysACallNoLongerThanUntilJustBeforeItsDeadline() throws IOException {
+    useDeadline(Duration.ofMillis(1_200));
+    exhaustBudget();
+
+    assertThat(pauseAfterARefusal()).hasMillis(1_100);
+  }
+
+  @Test
+  void aSpentBudgetEndsACallThatHasNoTimeForTheLongPause() throws IOException {
+    useDeadline(Duration.ofSeconds(1));
+    exhaustBudget();
+
     node.faults.add(FakeNode.refuse(Failure.OVERLOADED));
-    client.put(KEY, VALUE);
+    assertThat(thrownBy(() -> client.put(KEY, VALUE))).hasMessage("The node says OVERLOADED.");
+  }
+
+  private void useDeadline(Duration time) throws IOException {
+    fixture.close();
+    use(
+        new ClientFixture(
+            1,
+            new ClientOptions(
+                ConsistencyLevel.STRONG, time, time, 30, 10, pipelining, Duration.ZERO)));
   }
 
   @Test
@@ -276,8 +299,7 @@ class RetryTest extends FakeClusterTest {
   void theBudgetIsFullAgainAfterAQuietTime() {
     exhaustBudget();
     fixture.timer.advance(TimeUnit.SECONDS.toNanos(3));
-    node.faults.add(FakeNode.refuse(Failure.OVERLOADED));
-    client.put(KEY, VALUE);
+    assertThat(pauseAfterARefusal()).isLessThan(Duration.ofMillis(100));
   }
 
   /** Otherwise a part of every later batch would fail, and keep the budget spent. */
@@ -285,8 +307,7 @@ class RetryTest extends FakeClusterTest {
   void aPauseBetweenTwoBatchesEndsAnOverload() {
     exhaustBudget();
     fixture.timer.advance(TimeUnit.MILLISECONDS.toNanos(300));
-    node.faults.add(FakeNode.refuse(Failure.OVERLOADED));
-    client.put(KEY, VALUE);
+    assertThat(pauseAfterARefusal()).isLessThan(Duration.ofMillis(100));
   }
 
   @Test
@@ -296,6 +317,13 @@ class RetryTest extends FakeClusterTest {
       client.put(KEY, VALUE);
     }
     assertThat(node.applied).isEqualTo(50);
+  }
+
+  private Duration pauseAfterARefusal() {
+    long beganNanos = fixture.timer.nanoTime();
+    node.faults.add(FakeNode.refuse(Failure.OVERLOADED));
+    client.put(KEY, VALUE);
+    return Duration.ofNanos(fixture.timer.nanoTime() - beganNanos);
   }
 
   private void exhaustBudget() {
@@ -408,7 +436,7 @@ class RetryTest extends FakeClusterTest {
           fixture.timer.advance(TimeUnit.SECONDS.toNanos(14));
           FakeNode.refuse(Failure.SEEN_OFFSET_TOO_OLD).strike(apply, caller);
         });
-    node.describeFaults.add(node.silence());
+    node.describeFaults.addAll(Collections.nCopies(9, node.silence())); // a probe may take one
 
     CairnException thrown = thrownBy(() -> client.put(KEY, VALUE));
 
