@@ -66,7 +66,7 @@ public final class BackupDirectory implements AutoCloseable {
   /** Java has no type for a full disk, and services have different codes. */
   private static final Pattern FULL =
       Pattern.compile(
-          "(?i)no space|not enough space|quota|storage cap|StorageFull|Insufficient ?Storage");
+          "(?i)no space|not enough space|quota|storage cap|StorageFull|Insufficient ?Storage|Code: 507");
 
   /** The content of a hold. A full disk usually still takes an empty file. */
   private static final byte[] EMPTY = {};

@@ -11,6 +11,7 @@ import io.cairn.backup.files.DirectoryTarget;
 import io.cairn.backup.files.FakeBucket;
 import io.cairn.backup.files.Gap;
 import io.cairn.backup.files.Origin;
+import io.cairn.backup.files.RefusingBucket;
 import io.cairn.backup.files.Run;
 import io.cairn.backup.files.RunWriter;
 import io.cairn.backup.files.StoredChange;
@@ -28,11 +29,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import javax.net.ServerSocketFactory;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The rules of a directory, by a clock that the test sets. It begins with one backup. */
@@ -353,6 +356,32 @@ class BackupDirectoryTest {
       bucket.refuse("more", "QuotaExceeded");
       IOException full = catchIOException(() -> objects.create("more", new byte[1]));
       assertThat(directory.makeRoom(full, Duration.ZERO, List::of)).isTrue();
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "AT_ONCE, 400, XMinioAdminBucketQuotaExceeded, 8000000, true",
+    "AT_ONCE, 507, XMinioStorageFull, 100, true",
+    "IN_CHUNKS, 403, QuotaExceeded, 8000000, true",
+    "AFTER_CONTINUE, 403, QuotaExceeded, 8000000, true",
+    "WITHOUT_TEXT, 507, InsufficientStorage, 8000000, true",
+    "AT_ONCE, 403, AccessDenied, 8000000, false",
+    "WITHOUT_TEXT, 400, InvalidRequest, 8000000, false"
+  })
+  void aBucketThatRefusesAPartUnreadGetsRoomOnlyIfItIsFull(
+      RefusingBucket.Manner manner, int status, String code, int partBytes, boolean isFull)
+      throws Exception {
+    String second = backUp();
+    now = now.plus(YEAR);
+    try (RefusingBucket bucket =
+            new RefusingBucket(ServerSocketFactory.getDefault(), manner, status, code);
+        Target objects = Target.open(bucket.address(), FakeBucket.CREDENTIALS)) {
+      IOException refused = catchIOException(() -> objects.create("more", new byte[partBytes]));
+      assertThat(refused).hasMessageContaining("Status Code: " + status);
+      assertThat(directory.makeRoom(refused, DAY, List::of)).isEqualTo(isFull);
+      assertThat(directory.makeRoom(refused, DAY, List::of)).isFalse();
+      assertThat(directory.runs()).extracting(Run::name).contains(second);
     }
   }
 

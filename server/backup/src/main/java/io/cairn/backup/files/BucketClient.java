@@ -29,6 +29,8 @@ import software.amazon.awssdk.awscore.defaultsmode.DefaultsMode;
 import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
+import software.amazon.awssdk.http.SdkHttpClient;
+import software.amazon.awssdk.http.urlconnection.ProxyConfiguration;
 import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
 import software.amazon.awssdk.profiles.Profile;
 import software.amazon.awssdk.profiles.ProfileFile;
@@ -123,19 +125,24 @@ final class BucketClient {
     return environment.getOrDefault(name, "");
   }
 
-  private UrlConnectionHttpClient.Builder http() throws IOException {
-    UrlConnectionHttpClient.Builder http = UrlConnectionHttpClient.builder();
+  private SdkHttpClient.Builder<UrlConnectionHttpClient.Builder> http() throws IOException {
     URI endpoint = address.endpoint();
-    if (endpoint != null && LOOPBACK.contains(endpoint.getHost())) {
-      http.proxyConfiguration(
-          proxy -> proxy.useEnvironmentVariablesValues(false).useSystemPropertyValues(false));
-    }
+    boolean isRemote = endpoint == null || !LOOPBACK.contains(endpoint.getHost());
+    ProxyConfiguration proxy =
+        ProxyConfiguration.builder()
+            .useEnvironmentVariablesValues(isRemote)
+            .useSystemPropertyValues(isRemote)
+            .build();
+    UrlConnectionHttpClient.Builder http =
+        UrlConnectionHttpClient.builder().proxyConfiguration(proxy);
     Optional<String> authorities = setting("ca", "ca_bundle", "AWS_CA_BUNDLE");
-    if (authorities.isPresent() && (endpoint == null || endpoint.getScheme().equals("https"))) {
-      TrustManager[] trust = trustAlso(Path.of(authorities.get()));
+    boolean isTls = endpoint == null || endpoint.getScheme().equals("https");
+    TrustManager[] trust =
+        authorities.isPresent() && isTls ? trustAlso(Path.of(authorities.get())) : null;
+    if (trust != null) {
       http.tlsTrustManagersProvider(() -> trust);
     }
-    return http;
+    return defaults -> new EarlyRefusals(http.buildWithDefaults(defaults), proxy, trust);
   }
 
   /** Java's own authorities stay trusted, because the file may have been named for another tool. */

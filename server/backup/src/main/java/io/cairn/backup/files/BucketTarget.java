@@ -11,11 +11,11 @@ import java.nio.file.NoSuchFileException;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.Iterator;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.core.ResponseBytes;
@@ -80,9 +80,9 @@ final class BucketTarget implements Target {
    * Uses a list, because a get of a missing object is denied if the right to list names a prefix.
    */
   private boolean exists(String name) {
-    String key = prefix + name;
-    return s3.listObjectsV2(list -> list.bucket(bucket).prefix(key)).contents().stream()
-        .anyMatch(object -> object.key().equals(key));
+    String folder = name.substring(0, name.lastIndexOf('/') + 1);
+    return listFolder(folder, list -> list.prefix(prefix + name), "", Integer.MAX_VALUE)
+        .containsKey(name);
   }
 
   /** Returns false if the name is taken. */
@@ -182,24 +182,49 @@ final class BucketTarget implements Target {
 
   @Override
   public NavigableMap<String, Long> list(String run, String after, int limit) throws IOException {
-    NavigableMap<String, Long> sizes = new TreeMap<>();
-    ListObjectsV2Request request =
-        ListObjectsV2Request.builder()
-            .bucket(bucket)
-            .prefix(prefix + run + "/")
-            .startAfter(after.isEmpty() ? null : prefix + after)
-            .build();
+    String start = after.isEmpty() ? null : prefix + after;
     try {
-      Iterator<S3Object> objects = s3.listObjectsV2Paginator(request).contents().iterator();
-      while (sizes.size() < limit && objects.hasNext()) {
-        S3Object object = objects.next();
+      return listFolder(run + "/", list -> list.startAfter(start), after, limit);
+    } catch (SdkException failed) {
+      throw failure(run, "listed", failed);
+    }
+  }
+
+  /**
+   * Lists the first files of a folder whose names sort after a name. Amazon's directory buckets
+   * list only whole folders, and in no order, so neither a shortcut nor the order is relied on.
+   *
+   * @param shortcut lets the service skip files that the caller does not need
+   */
+  private NavigableMap<String, Long> listFolder(
+      String folder, Consumer<ListObjectsV2Request.Builder> shortcut, String after, int limit) {
+    ListObjectsV2Request whole =
+        ListObjectsV2Request.builder().bucket(bucket).prefix(prefix + folder).build();
+    try {
+      return firstFiles(whole.toBuilder().applyMutation(shortcut).build(), after, limit);
+    } catch (S3Exception refused) {
+      return firstFiles(whole, after, limit);
+    }
+  }
+
+  private NavigableMap<String, Long> firstFiles(
+      ListObjectsV2Request list, String after, int limit) {
+    NavigableMap<String, Long> sizes = new TreeMap<>();
+    boolean isSorted = true;
+    for (ListObjectsV2Response page : s3.listObjectsV2Paginator(list)) {
+      for (S3Object object : page.contents()) {
         String name = object.key().substring(prefix.length());
+        isSorted &= sizes.higherKey(name) == null;
         if (name.compareTo(after) > 0) {
           sizes.put(name, object.size());
         }
+        if (sizes.size() > limit) {
+          sizes.pollLastEntry();
+        }
       }
-    } catch (SdkException failed) {
-      throw failure(run, "listed", failed);
+      if (isSorted && sizes.size() == limit) {
+        break;
+      }
     }
     return sizes;
   }

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.cairn.backup.files.FakeBucket.Conditions;
+import io.cairn.backup.files.FakeBucket.Quirk;
+import io.cairn.backup.files.RefusingBucket.Manner;
 import io.cairn.node.tls.TestCertificate;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
@@ -11,6 +13,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import javax.net.ServerSocketFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -18,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import software.amazon.awssdk.services.s3.S3Client;
 
 /** Services that differ from Amazon's, and the settings for them. */
@@ -57,6 +63,33 @@ class BucketVendorsTest {
     }
   }
 
+  @ParameterizedTest
+  @MethodSource
+  void aLongRunIsWrittenAndCheckedInADirectoryBucket(Set<Quirk> quirks) throws IOException {
+    try (FakeBucket bucket = new FakeBucket(Conditions.IGNORED);
+        Target target = Target.open(bucket.address(), environment)) {
+      bucket.listWith(quirks);
+      RunWriter run = RunWriter.begin(target, 0);
+      run.flush(RunWriter.NO_CURSOR);
+      String part = Run.partName(run.name(), 1);
+      for (int file = 0; file < 5000; file++) { // these sort after the part
+        bucket.objects().put(run.name() + "/x" + file, new byte[0]);
+      }
+      assertThat(target.list(run.name(), part, 2).keySet())
+          .containsExactly(run.name() + "/x0", run.name() + "/x1");
+      assertThatThrownBy(() -> target.create(part, new byte[1]))
+          .isInstanceOf(FileAlreadyExistsException.class);
+      run.checkInTurn();
+      run.checkInTurn();
+      bucket.objects().remove(part);
+      assertThatThrownBy(run::checkInTurn).hasMessageContaining("is missing");
+    }
+  }
+
+  static Stream<Set<Quirk>> aLongRunIsWrittenAndCheckedInADirectoryBucket() {
+    return Stream.concat(Stream.of(Quirk.values()).map(Set::of), Stream.of(Set.of(Quirk.values())));
+  }
+
   @Test
   void theRegionComesFromAddressEnvironmentOrProfile() throws IOException {
     try (FakeBucket bucket = new FakeBucket(Conditions.HONOURED)) {
@@ -94,6 +127,19 @@ class BucketVendorsTest {
       Files.delete(config);
       environment.put("AWS_CA_BUNDLE", pem.toString());
       assertThat(signature(bucket, "")).isNotEmpty();
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"AT_ONCE", "AFTER_CONTINUE"})
+  void anEarlyRefusalIsReadOverTls(Manner manner) throws Exception {
+    TestCertificate authority = TestCertificate.authority("shop");
+    Path pem = Files.writeString(config.resolveSibling("ca.pem"), authority.pem());
+    ServerSocketFactory sockets = FakeBucket.tls(authority.sign("bucket")).getServerSocketFactory();
+    try (RefusingBucket bucket = new RefusingBucket(sockets, manner, 403, "AccessDenied");
+        Target target = Target.open(bucket.address() + "&ca=" + pem, environment)) {
+      assertThatThrownBy(() -> target.create(Run.partName(RUN, 1), new byte[8 << 20]))
+          .hasMessageContaining("cannot be written: AccessDenied");
     }
   }
 

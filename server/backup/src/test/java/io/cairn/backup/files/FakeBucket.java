@@ -42,6 +42,13 @@ public final class FakeBucket implements AutoCloseable {
     BAD_REQUEST
   }
 
+  /** The ways in which the lists of Amazon's directory buckets differ. */
+  public enum Quirk {
+    REFUSES_START_AFTER,
+    DEMANDS_WHOLE_FOLDERS,
+    UNSORTED
+  }
+
   public static final Map<String, String> CREDENTIALS =
       Map.of("AWS_ACCESS_KEY_ID", "test", "AWS_SECRET_ACCESS_KEY", "secret");
 
@@ -57,6 +64,7 @@ public final class FakeBucket implements AutoCloseable {
   private final NavigableMap<String, byte[]> objects = new ConcurrentSkipListMap<>();
   private final Map<String, String> refusals = new ConcurrentSkipListMap<>();
   private volatile String lastSignature = "";
+  private volatile Set<Quirk> quirks = Set.of();
 
   public FakeBucket(Conditions conditions) throws IOException {
     this(HttpServer.create(), conditions);
@@ -71,6 +79,12 @@ public final class FakeBucket implements AutoCloseable {
   }
 
   static FakeBucket withTls(TestCertificate own) throws IOException, GeneralSecurityException {
+    HttpsServer server = HttpsServer.create();
+    server.setHttpsConfigurator(new HttpsConfigurator(tls(own)));
+    return new FakeBucket(server, Conditions.HONOURED);
+  }
+
+  static SSLContext tls(TestCertificate own) throws IOException, GeneralSecurityException {
     Certificate[] chain = {
       CertificateFactory.getInstance("X.509")
           .generateCertificate(new ByteArrayInputStream(own.pem().getBytes(UTF_8)))
@@ -82,9 +96,7 @@ public final class FakeBucket implements AutoCloseable {
     keys.init(store, new char[0]);
     SSLContext context = SSLContext.getInstance("TLS");
     context.init(keys.getKeyManagers(), null, null);
-    HttpsServer server = HttpsServer.create();
-    server.setHttpsConfigurator(new HttpsConfigurator(context));
-    return new FakeBucket(server, Conditions.HONOURED);
+    return context;
   }
 
   public String address() {
@@ -100,6 +112,10 @@ public final class FakeBucket implements AutoCloseable {
   /** Answers each get and put of an object with this error code. */
   public void refuse(String key, String code) {
     refusals.put(key, code);
+  }
+
+  public void listWith(Set<Quirk> chosen) {
+    quirks = chosen;
   }
 
   /** Returns the number of requests since the last call. */
@@ -138,10 +154,22 @@ public final class FakeBucket implements AutoCloseable {
   private Answer list(String query) {
     String prefix = parameter(query, "prefix");
     String token = parameter(query, "continuation-token");
-    String after = token.isEmpty() ? parameter(query, "start-after") : token;
+    String start = parameter(query, "start-after");
+    if (quirks.contains(Quirk.REFUSES_START_AFTER) && !start.isEmpty()) {
+      return Answer.error(501, "NotImplemented");
+    }
+    if (quirks.contains(Quirk.DEMANDS_WHOLE_FOLDERS) && !prefix.matches("|.*/")) {
+      return Answer.error(400, "InvalidRequest");
+    }
+    NavigableMap<String, byte[]> listed = objects.tailMap(start, false);
+    if (quirks.contains(Quirk.UNSORTED)) {
+      listed = listed.descendingMap();
+    }
+    String after = token;
     boolean hasDelimiter = !parameter(query, "delimiter").isEmpty();
     Set<String> entries = new LinkedHashSet<>();
-    for (Map.Entry<String, byte[]> object : objects.tailMap(after, false).entrySet()) {
+    for (Map.Entry<String, byte[]> object :
+        (token.isEmpty() ? listed : listed.tailMap(token, false)).entrySet()) {
       String key = object.getKey();
       if (!key.startsWith(prefix)) {
         continue;
