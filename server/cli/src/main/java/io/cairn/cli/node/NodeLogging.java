@@ -6,22 +6,13 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.PatternLayout;
-import ch.qos.logback.classic.joran.JoranConfigurator;
 import ch.qos.logback.classic.spi.Configurator;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
-import ch.qos.logback.core.joran.spi.JoranException;
 import ch.qos.logback.core.spi.ContextAwareBase;
-import ch.qos.logback.core.status.Status;
 import io.cairn.api.Printable;
-import java.io.File;
-import java.net.MalformedURLException;
-import java.net.URI;
-import java.net.URISyntaxException;
-import java.net.URL;
 import java.util.Locale;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.bridge.SLF4JBridgeHandler;
 
 /**
@@ -53,52 +44,16 @@ public final class NodeLogging extends ContextAwareBase implements Configurator 
   @Override
   public ExecutionStatus configure(LoggerContext context) {
     String file = System.getProperty(CONFIG_FILE_PROPERTY);
-    String problem = file == null ? null : readOrProblem(context, file);
-    if (file == null || problem != null) {
+    if (file == null) {
       useDefaults(context);
-    }
-    if (problem != null) {
-      context
-          .getLogger(NodeLogging.class)
-          .warn("{} ({}) cannot be used, and is ignored: {}", CONFIG_FILE_PROPERTY, file, problem);
+    } else {
+      ConfiguredLog.addTo(context, file);
     }
     return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
   }
 
-  /**
-   * Returns null, or why the file cannot be used. Left to itself, Logback would log everything to
-   * stdout if the file is missing, and nothing at all if it is broken.
-   */
-  private static @Nullable String readOrProblem(LoggerContext context, String file) {
-    JoranConfigurator reader = new JoranConfigurator();
-    reader.setContext(context);
-    try {
-      reader.doConfigure(locate(file));
-    } catch (JoranException | MalformedURLException | URISyntaxException unusable) {
-      reader.addError(unusable.getMessage());
-    }
-    for (Status status : context.getStatusManager().getCopyOfStatusList()) {
-      if (status.getLevel() == Status.ERROR) {
-        context.reset();
-        context.getStatusManager().clear();
-        Throwable cause = status.getThrowable();
-        return status.getMessage() + (cause == null ? "" : " " + cause.getMessage());
-      }
-    }
-    return null;
-  }
-
-  /** Like Logback, accepts a URL, a resource on the class path, or a path. */
-  private static URL locate(String file) throws MalformedURLException, URISyntaxException {
-    if (file.matches("[a-z]{2,}:.*")) {
-      return new URI(file).toURL();
-    }
-    URL resource = NodeLogging.class.getClassLoader().getResource(file);
-    return resource != null ? resource : new File(file).toURI().toURL();
-  }
-
   /** The example conf/logback-json.xml has the same levels. */
-  private static void useDefaults(LoggerContext context) {
+  static void useDefaults(LoggerContext context) {
     LayoutWrappingEncoder<ILoggingEvent> encoder = new LayoutWrappingEncoder<>();
     encoder.setContext(context);
     encoder.setLayout(layout(context));
