@@ -114,7 +114,9 @@ final class RatisMember implements AutoCloseable {
       throw e;
     }
     succession = new Succession(division, standsAside);
-    rpc = new GrpcFactory(parameters).newRaftClientRpc(clientId, properties);
+    rpc =
+        new GrpcFactory(parameters)
+            .newRaftClientRpc(clientId, RatisSettings.clientProperties(options));
     known.forEach(peer -> places.put(peer.nodeId(), peer));
     // Must happen before the server reads its disk, because Ratis keeps the first address that it
     // learns for a member.

@@ -24,10 +24,14 @@ import org.apache.ratis.util.TimeDuration;
 
 /** Converts our options to settings of Ratis. */
 final class RatisSettings {
-  /** Far more than the size of the metadata and all pending changes. */
+  /**
+   * The most that a log entry, a batch of entries or a chunk of a snapshot has. Earlier releases
+   * cannot read larger entries, and take messages of only 8 MB.
+   */
   private static final SizeInBytes BUFFER_BYTES = SizeInBytes.valueOf("1MB");
 
-  private static final SizeInBytes MESSAGE_BYTES = SizeInBytes.valueOf("8MB");
+  /** A leader of release 0.6 or earlier sends its snapshot in chunks of 16 MB. */
+  private static final SizeInBytes MESSAGE_BYTES = SizeInBytes.valueOf("17MB");
 
   private static final TimeDuration FIRST_ELECTION_MIN =
       TimeDuration.valueOf(150, TimeUnit.MILLISECONDS);
@@ -55,6 +59,13 @@ final class RatisSettings {
     // The timeout of one attempt. A proposal makes several, because the leader may have been
     // replaced.
     RaftClientConfigKeys.Rpc.setRequestTimeout(properties, time(options.timing().electionMax()));
+    return properties;
+  }
+
+  /** The answer to a proposal is the whole metadata in one message, however large that is. */
+  static RaftProperties clientProperties(RatisOptions options) {
+    RaftProperties properties = properties(options);
+    GrpcConfigKeys.setMessageSizeMax(properties, SizeInBytes.valueOf(Integer.MAX_VALUE));
     return properties;
   }
 
@@ -93,6 +104,7 @@ final class RatisSettings {
     RaftServerConfigKeys.Log.setSegmentSizeMax(properties, segmentBytes);
     RaftServerConfigKeys.Log.setPreallocatedSize(properties, segmentBytes);
     RaftServerConfigKeys.Log.Appender.setBufferByteLimit(properties, BUFFER_BYTES);
+    RaftServerConfigKeys.Log.Appender.setSnapshotChunkSizeMax(properties, BUFFER_BYTES);
     RaftServerConfigKeys.Log.setWriteBufferSize(
         properties, SizeInBytes.valueOf(BUFFER_BYTES.getSize() + 1_024));
     RaftServerConfigKeys.Log.setPurgeGap(properties, Math.min(1_024, storage.snapshotEvery()));
