@@ -13,6 +13,7 @@ import io.cairn.v1.KeyRange;
 import io.cairn.v1.KeysRequest;
 import io.cairn.v1.KvGrpc;
 import io.cairn.v1.MultiGetRequest;
+import io.cairn.v1.SetExpiryRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -30,13 +31,16 @@ class StalledExpiryTest extends OwnNodeTest {
     Shard shard = node.shards().get(0);
     KvGrpc.KvFutureStub calls = KvGrpc.newFutureStub(channel);
     kv.put(put("lives", "v").toBuilder().setTtlMillis(3_600_000).build());
-    for (String key : List.of("a", "b", "c", "d")) {
+    for (String key : List.of("a", "b", "c", "d", "x", "y")) {
       kv.put(put(key, "v").toBuilder().setTtlMillis(1_000).build());
     }
     long lateMillis = shard.clock().at(System.nanoTime()) + 2_000;
     CountDownLatch release = new CountDownLatch(1);
     engines.holdForces(release);
     var write = calls.put(put("stalls", "v"));
+    var renewal =
+        calls.setExpiry(
+            SetExpiryRequest.newBuilder().setKey(bytes("y")).setTtlMillis(3_600_000).build());
     await().until(() -> shard.clock().at(System.nanoTime()) > lateMillis);
 
     var get = calls.get(GetRequest.newBuilder().setKey(bytes("a")).build());
@@ -44,6 +48,7 @@ class StalledExpiryTest extends OwnNodeTest {
     var several = calls.multiGet(MultiGetRequest.newBuilder().addKeys(bytes("c")).build());
     KeyRange.Builder fromD = KeyRange.newBuilder().setStart(bytes("d")).setEnd(bytes("m"));
     var scan = kv.keys(KeysRequest.newBuilder().setRange(fromD).build());
+    HeldMoment snapshot = new HeldMoment(channel, "x", "z");
     assertThat(TestNodes.get(kv, "lives")).as("this read does not wait").isEqualTo("v");
     release.countDown();
 
@@ -54,5 +59,10 @@ class StalledExpiryTest extends OwnNodeTest {
     scan.forEachRemaining(message -> scanned.addAll(message.getKeysList()));
     assertThat(scanned).containsExactly(bytes("lives"));
     write.get();
+
+    try (HeldMoment taken = snapshot.taken()) {
+      kv.put(put("x", "written again"));
+      assertThat(taken.keys()).isEqualTo(renewal.get().getNotMet() ? List.of() : List.of("y"));
+    }
   }
 }

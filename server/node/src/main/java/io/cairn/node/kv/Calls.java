@@ -3,6 +3,7 @@ package io.cairn.node.kv;
 import com.google.protobuf.ByteString;
 import io.cairn.api.FailureStatus;
 import io.cairn.node.config.NodeConfig;
+import io.cairn.node.forward.Forwarder;
 import io.cairn.node.forward.Forwards;
 import io.cairn.node.kv.commit.CommandCalls;
 import io.cairn.node.kv.commit.Commits;
@@ -20,7 +21,6 @@ import io.cairn.node.request.Admission;
 import io.cairn.node.request.Call;
 import io.cairn.node.request.Call.Access;
 import io.cairn.node.request.Checks;
-import io.cairn.node.request.ClearFinisher;
 import io.cairn.node.request.PipelinePath;
 import io.cairn.node.request.PipelinedCall;
 import io.cairn.node.request.ScanQuery;
@@ -81,14 +81,14 @@ final class Calls implements PipelinePath.Table {
       NodeMetrics metrics,
       NodeConfig config,
       Commits commits,
-      ClearFinisher finisher,
+      Forwarder forwarder,
       LongPredicate holdsLease) {
     limits = config.limits();
     Checks checks = new Checks(limits);
     Call.Check<List<Integer>> lists = named -> ShardLists.problemOrNull(named, around.shards());
     DiskReads diskReads = pool.diskReads();
     CommandCalls commands = new CommandCalls(around, diskReads, commits, holdsLease, config);
-    Scans scans = new Scans(around, pool, metrics, limits.maxScans());
+    Scans scans = new Scans(forwarder, pool, metrics, limits.maxScans());
     long scanBytes = Admission.CALL_BYTES + 2L * limits.scanChunkBytes();
 
     get =
@@ -212,7 +212,7 @@ final class Calls implements PipelinePath.Table {
                     (Admission.CALL_BYTES + (long) request.getSerializedSize())
                         * around.shards().all().size(),
                 (request, bytes, caller) ->
-                    new ClearCall(around, finisher, request, bytes, caller).begin()),
+                    new ClearCall(around, forwarder, request, bytes, caller).begin()),
             PipelineOperation::getClear,
             PipelineAnswer.Builder::setClear);
     scan =

@@ -41,6 +41,9 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler, Writ
   private static final Object TICK = new Object();
   private static final long PROMPT_NANOS = Shards.TICK_MILLIS * 1_000_000L;
 
+  /** Ticks are this far apart only if the process or the ticker has stood still. */
+  private static final long STALE_TICK_NANOS = 10 * PROMPT_NANOS;
+
   /** One object, so that a round wakes the replica once. */
   final Runnable wakeUp = this::wake;
 
@@ -82,6 +85,7 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler, Writ
   private @Nullable Object current;
 
   private long turnNanos;
+  private long tickedNanos = System.nanoTime();
   private boolean hasConfirmed;
   private volatile boolean answersPromptly;
 
@@ -154,6 +158,9 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler, Writ
       }
     }
     current = null;
+    if (began - tickedNanos > STALE_TICK_NANOS && !(reads.isEmpty() && proposals.isEmpty())) {
+      onTick(); // keys expire by the last tick, and no call may see a time that is long past
+    }
     if (!reads.isEmpty()) {
       replica.step(new Input.Read(reads), effects);
       reads = new ArrayList<>();
@@ -225,7 +232,8 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler, Writ
 
   private void onTick() {
     tickIsDue.set(false);
-    replica.step(new Input.Tick(System.nanoTime()), effects);
+    tickedNanos = System.nanoTime();
+    replica.step(new Input.Tick(tickedNanos), effects);
     stalls.onTick(turnNanos);
     if (replica.pendingTail().takeWasCopied()) {
       applyRule.onRead();

@@ -8,19 +8,24 @@ import io.cairn.client.CairnClient;
 import io.cairn.client.ConsistencyLevel;
 import io.cairn.client.KeyRange;
 import io.cairn.client.ScanOptions;
+import io.cairn.node.HeldMoment;
 import io.cairn.node.TestNodes;
 import io.cairn.node.kv.read.Lookup;
 import io.cairn.node.shard.Shard;
+import io.cairn.replication.core.metadata.MergeChange;
+import io.cairn.replication.core.metadata.ShardKeys.MergePlan;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.replica.PendingTail;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.storage.StoreBatch;
 import io.cairn.v1.Consistency;
+import io.grpc.ManagedChannel;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -97,6 +102,56 @@ class OverdueKeysTest {
       }
       changes.join();
     }
+  }
+
+  @Test
+  void aSnapshotReadOutlastsASplitAMergeAnotherLeaderAndNewValues() {
+    try (TestCluster cluster =
+            TestCluster.started(directory, 3, TestCluster.withLongTimeouts(Map.of()));
+        CairnClient client = cluster.patientClient(1, 2, 3)) {
+      TestCalls.put(cluster, "first", "opens the epoch");
+      int leader = cluster.leader();
+      long offset = cluster.node(leader).shards().get(0).status().logEndOffset();
+      for (int id = 1; id <= 3; id++) {
+        plant(cluster.node(id).shards().get(0), offset);
+      }
+      ManagedChannel channel = TestNodes.channel(cluster.node(leader));
+      try (HeldMoment split = new HeldMoment(channel, "STRONG/", "STRONG0").taken();
+          HeldMoment merged = new HeldMoment(channel, "EVENTUAL/", "EVENTUAL0").taken();
+          HeldMoment handedOver = new HeldMoment(channel, "SESSION/", "SESSION0").taken()) {
+        cluster.split(0, "STRONG/12000");
+        for (int i = 3_001; i <= 3_010; i++) { // more than fits in one response
+          client.put(key("STRONG", i), new byte[500_000]);
+        }
+        client.delete(key("STRONG", 3_100));
+        assertThat(split.keys()).isEqualTo(living("STRONG"));
+
+        long committed = cluster.node(leader).shards().get(0).status().highWatermark();
+        MergePlan plan = MergePlan.of(cluster.metadataOf(1), cluster.metadataOf(0), committed);
+        cluster.propose(new MergeChange.PlanMerge(1, plan));
+        await().until(() -> cluster.metadata().isMerged(1));
+        assertThat(merged.keys()).isEqualTo(living("EVENTUAL"));
+
+        cluster.transfer(0, leader % 3 + 1);
+        Shard next = cluster.node(leader % 3 + 1).shards().get(0);
+        await().until(() -> next.status().role() == ReplicaStatus.Role.LEADER);
+        client.put(key("SESSION", 1), new byte[1]);
+        assertThat(handedOver.keys()).isEqualTo(living("SESSION"));
+
+        assertThat(List.of(key("STRONG", KEYS - 1), key("EVENTUAL", 1), key("SESSION", 2)))
+            .as("what a snapshot has left out cannot return")
+            .noneMatch(key -> has(next, key));
+        assertThat(client.exists(key("SESSION", 1))).isTrue();
+      } finally {
+        channel.shutdownNow();
+      }
+    }
+  }
+
+  private static List<String> living(String prefix) {
+    return IntStream.range(0, KEYS / 100)
+        .mapToObj(i -> new String(key(prefix, 100 * i), UTF_8))
+        .toList();
   }
 
   /** Each hundredth key expires in the far future, and the others have expired long ago. */

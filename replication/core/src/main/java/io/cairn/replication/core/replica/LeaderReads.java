@@ -111,7 +111,7 @@ final class LeaderReads {
       effects.accept(new Effect.FailRead(barrier, WriteResult.Refusal.NOT_LEADER));
       return;
     }
-    long offset = applied ? status.logEndOffset() - 1 : barrier.offset();
+    long offset = applied ? snapshotEndOffset() - 1 : barrier.offset();
     // The operation that decided a condition may not be in a record yet.
     Invariant.check(
         offset < retryWindow.endOffset(),
@@ -128,6 +128,15 @@ final class LeaderReads {
     } else {
       waiting.addUnconfirmedRead(followers.round() + 1, offset, barrier);
     }
+  }
+
+  /**
+   * A write from before the last tick may have renewed a key that is due now. So a read of the
+   * store waits for it, even if a stalled log has not taken it yet.
+   */
+  private long snapshotEndOffset() {
+    ReplicaStatus.Due tick = status.dueOrNull();
+    return Math.max(status.logEndOffset(), tick == null ? 0 : tick.endOffset());
   }
 
   /**

@@ -31,7 +31,7 @@ public record ReadBarrier(
     COMMITTED,
     /**
      * For a read that has not looked up its keys yet. Waits until the store has all that was in the
-     * log when the barrier came.
+     * log when the barrier came, and all that was accepted before the last tick.
      */
     APPLIED,
     /**

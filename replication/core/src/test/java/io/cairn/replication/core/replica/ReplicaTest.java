@@ -158,6 +158,29 @@ class ReplicaTest {
     assertThat(replica.waitsForStore()).isFalse();
   }
 
+  /** Such a write may have renewed a key that the scan would otherwise take for expired. */
+  @Test
+  void aScanWaitsForAWriteThatAStalledLogHasNotTakenSinceTheLastTick() {
+    ReplicaOptions options = ReplicaOptions.defaults();
+    Replica replica = leader(options);
+    for (int i = 0; i <= options.maxUnsyncedRecords(); i++) {
+      replica.step(new Input.Propose(List.of(proposal("k", Consistency.STRONG)), 0, 0), none -> {});
+    }
+    long logEnd = replica.status().logEndOffset();
+    ReadBarrier scan = ReadBarrier.applied("scan");
+    List<Effect> effects = new ArrayList<>();
+
+    replica.step(new Input.Tick(0), effects::add);
+    replica.step(new Input.Read(List.of(scan)), effects::add);
+    replica.step(new Input.LogDurable(0, logEnd, 0), effects::add);
+    replica.step(new Input.Applied(logEnd), effects::add);
+    assertThat(effects).doesNotContain(new Effect.CompleteRead(scan));
+
+    replica.step(new Input.LogDurable(0, logEnd + 1, 0), effects::add);
+    replica.step(new Input.Applied(logEnd + 1), effects::add);
+    assertThat(effects).contains(new Effect.CompleteRead(scan));
+  }
+
   @Test
   void recordsAreChained() {
     Replica replica = leader(ReplicaOptions.defaults());

@@ -155,7 +155,8 @@ final class HoldCall implements StreamObserver<HoldRequest>, PauseTurns.Waiter {
       return;
     }
     shard.countReads(1, range.start());
-    ReplicaStatus.Due overdue = OverdueKeys.forStrongRead(shard, shard.status().overdue());
+    ReplicaStatus.Due overdue =
+        OverdueKeys.forSnapshot(shard, leaders.beganNanos(), read.getOffset());
     ShardCursor cursor = new ShardCursor(range.reverse(), stored, shard, overdue, null);
     cursor.stopClockAt(leaders.beganNanos());
     atEnd.add(node.cursors.add(request.getMoment(), range, new HeldCursors.Held(cursor, read)));

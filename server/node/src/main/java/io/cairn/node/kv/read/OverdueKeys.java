@@ -51,19 +51,30 @@ final class OverdueKeys {
   }
 
   /**
-   * Returns the time by which a STRONG read finds keys overdue. The replica's own stands still
-   * while the node is paused or its commits stall, and a new epoch begins without one. The read
-   * then goes by the clock, and {@link #delete} confirms that the keys are gone.
+   * Returns the time by which a STRONG get finds keys overdue. The replica's own stands still while
+   * the node is paused or its commits stall, and a new epoch begins without one. The read then goes
+   * by the clock, and {@link #delete} confirms that the keys are gone.
    *
    * @param known {@link ReplicaStatus#overdue} from before the read
    */
   static ReplicaStatus.Due forStrongRead(Shard shard, ReplicaStatus.Due known) {
+    ReplicaStatus.Due late = forSnapshot(shard, System.nanoTime(), UNPROVEN);
+    return known.millis() >= late.millis() ? known : late;
+  }
+
+  /**
+   * Returns the time by which keys are overdue in a snapshot that the leader has granted. It is
+   * final: a replica's last tick is never as old as {@link #LATE_MILLIS} when it takes a read, the
+   * snapshot has all writes from before that tick, and later ones find these keys expired. So what
+   * happens to a key after the snapshot does not matter.
+   *
+   * @param askedNanos a time before the leader was asked for the snapshot
+   */
+  static ReplicaStatus.Due forSnapshot(Shard shard, long askedNanos, long endOffset) {
     long epoch = shard.status().epoch();
-    if (!shard.status().isWritable() || shard.clock().isGuess()) {
-      return known;
-    }
-    long millis = shard.clock().at(System.nanoTime()) - LATE_MILLIS;
-    return known.millis() >= millis ? known : new ReplicaStatus.Due(epoch, millis, UNPROVEN);
+    return !shard.status().isWritable() || shard.clock().isGuess()
+        ? ReplicaStatus.NOTHING_OVERDUE
+        : new ReplicaStatus.Due(epoch, shard.clock().at(askedNanos) - LATE_MILLIS, endOffset);
   }
 
   /**
@@ -89,8 +100,6 @@ final class OverdueKeys {
       then.accept(answers.ofUnread(failed));
       return;
     }
-    ReplicaStatus.Due tick = shard.status().dueOrNull();
-    boolean awaitsTick = tick == null || tick.millis() < overdue.millis();
     // The replica deletes each key that was due at its last tick before it lets a guard decide.
     Guard guard = new Guard(look, List.of(Operation.expire(keys.get(0))), newest -> null);
     OwnWrite.propose(
@@ -105,11 +114,8 @@ final class OverdueKeys {
                     .filter(Objects::nonNull)
                     .toList();
             if (left.stream().anyMatch(entry -> entry.isDue(overdue.millis()))) {
-              if (awaitsTick) {
-                delete(keys, overdue, then);
-              } else { // a transaction has read it
-                then.accept(answers.of(WriteResult.Refusal.LOCKED, shard));
-              }
+              // A transaction has read it.
+              then.accept(answers.of(WriteResult.Refusal.LOCKED, shard));
             } else if (!left.isEmpty() && overdue.endOffset() == UNPROVEN) {
               // It may have been renewed in time, so the read must look again.
               then.accept(answers.of(WriteResult.Refusal.NOT_SERVING, shard));

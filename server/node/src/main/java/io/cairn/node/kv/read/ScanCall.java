@@ -9,10 +9,12 @@ import io.cairn.node.shard.PendingRead;
 import io.cairn.node.shard.ReplyLane;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.ShardTable;
+import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.replica.Consistency;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.WriteResult;
 import io.cairn.storage.ScanRange;
+import io.cairn.storage.StoreCursor;
 import io.cairn.storage.StoreException;
 import io.cairn.v1.Seen;
 import java.util.List;
@@ -100,6 +102,8 @@ final class ScanCall {
   private @Nullable ScanRange rest;
   private ShardTable.@Nullable Part part;
   private View view = View.NEWEST;
+  private long enteredNanos;
+  private @Nullable CurrentLeaders leaders;
   private @Nullable ShardCursor cursor;
   private final WithheldEntries withheld = new WithheldEntries();
   private Share withheldShare;
@@ -132,6 +136,12 @@ final class ScanCall {
     this.place = place;
     this.rest = selection.range().isEmpty() ? null : selection.range();
     this.remaining = selection.limit();
+  }
+
+  /** Makes this a snapshot read, which cannot resume elsewhere. Call it before the scan begins. */
+  void keepToOneMoment(CurrentLeaders current) {
+    sink.keepToOneMoment();
+    leaders = current;
   }
 
   /**
@@ -195,6 +205,7 @@ final class ScanCall {
     }
     ShardTable.Part next = table.get().firstPart(left);
     part = next;
+    enteredNanos = System.nanoTime();
     view = selection.view().apply(next);
     unreadable =
         sink.isOneMoment() && ShardTable.restOrNull(left, next) != null
@@ -364,9 +375,7 @@ final class ScanCall {
     Shard shard = next.shard();
     ReplicaStatus.Due overdue = shard.status().overdue();
     TailCopy tail = null;
-    if (view == View.NEWEST) {
-      overdue = OverdueKeys.forStrongRead(shard, overdue);
-    } else if (view == View.PENDING_TOO) {
+    if (view == View.PENDING_TOO) {
       tail = TailCopy.takeOrNull(shard, next.range(), share);
       if (tail == null) {
         refuse(answers.notAdmitted(Failure.OVERLOADED));
@@ -374,9 +383,11 @@ final class ScanCall {
       }
     }
     shard.countReads(1, next.range().start());
-    ShardCursor opened =
-        new ShardCursor(
-            next.range().reverse(), shard.store().scan(next.range()), shard, overdue, tail);
+    StoreCursor stored = shard.store().scan(next.range());
+    if (view == View.NEWEST) {
+      overdue = OverdueKeys.forSnapshot(shard, enteredNanos, stored.appliedOffset());
+    }
+    ShardCursor opened = new ShardCursor(next.range().reverse(), stored, shard, overdue, tail);
     if (!table.get().has(next)) { // it was divided before or while the snapshot was made
       opened.close();
       enterShard();
@@ -431,16 +442,26 @@ final class ScanCall {
       return false;
     }
     mayRead = false;
+    List<Key> keys = withheld.overdue();
+    long endOffset = entries.appliedOffset();
     new OverdueKeys(entries.shard(), lane, readers, answers)
         .delete(
-            withheld.overdue(),
+            keys,
             entries.overdue(),
             failure -> {
-              refusal.compareAndSet(null, failure);
-              mayRead = failure == null;
-              askForTurn();
+              if (failure == null || leaders == null) {
+                onDeleted(failure);
+              } else {
+                leaders.expire(keys, endOffset, areGone -> onDeleted(areGone ? null : failure));
+              }
             });
     return false;
+  }
+
+  private void onDeleted(@Nullable FailureStatus failure) {
+    refusal.compareAndSet(null, failure);
+    mayRead = failure == null;
+    askForTurn();
   }
 
   /** Continues with the next shard, if there is one. Returns true if it can be read at once. */

@@ -1,5 +1,6 @@
 package io.cairn.node.kv.read;
 
+import io.cairn.node.forward.Forwarder;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.request.ScanQuery;
 import io.cairn.node.request.Share;
@@ -16,13 +17,15 @@ public final class Scans {
   private final Surroundings around;
   private final Executor scanners;
   private final Executor readers;
+  private final CurrentLeaders leaders;
 
   private final HeldCursors heldCursors;
   private final OpenScans openScans;
   private final ScanMemory memory;
 
-  public Scans(Surroundings around, ReadPool pool, NodeMetrics metrics, int maxScans) {
-    this.around = around;
+  public Scans(Forwarder forwarder, ReadPool pool, NodeMetrics metrics, int maxScans) {
+    around = forwarder.around();
+    leaders = new CurrentLeaders(forwarder);
     scanners = pool.scanners();
     readers = pool.multiReaders();
     heldCursors = pool.heldCursors();
@@ -71,9 +74,6 @@ public final class Scans {
             query.maxEntries(),
             part -> view(part, query),
             query.partial());
-    if (query.isOneMoment()) {
-      sink.keepToOneMoment();
-    }
     ScanCall call =
         new ScanCall(
             around.shards()::table,
@@ -85,6 +85,9 @@ public final class Scans {
             readers,
             share,
             place);
+    if (query.isOneMoment()) {
+      call.keepToOneMoment(leaders);
+    }
     if (query.moment() == 0) {
       call.begin();
       return;
