@@ -12,9 +12,6 @@ final class SlowLinks {
   private static final int BURST_VALUES = 24;
   private static final int BURST_VALUE_BYTES = 1_000_000;
 
-  /** How long a node counts a lost packet against its link. */
-  private static final int LOSS_MEMORY_SECONDS = 15;
-
   private SlowLinks() {}
 
   static void delayed(Site site, Trial trial, int victim) throws IOException {
@@ -61,11 +58,7 @@ final class SlowLinks {
       site.router().throttle(site.cluster().besides(id), id, 30, 0);
     }
     writeBursts(site, trial, site.roles().prefixes());
-    // The packets that the bursts lost can still put a node aside. That belongs to this case.
-    site.router().heal();
-    Moment healed = Moment.now();
-    healed.plus(LOSS_MEMORY_SECONDS).await();
-    trial.expectNone("failed calls afterwards", site.load().failuresSince(healed));
+    trial.expectNoLinkBlamed();
   }
 
   private static void writeBursts(Site site, Trial trial, List<String> shards) {

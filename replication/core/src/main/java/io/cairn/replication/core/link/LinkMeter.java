@@ -19,7 +19,7 @@ public final class LinkMeter {
 
   private static final long TICK_MICROS = 50_000;
   private static final int SAMPLES = 16;
-  private static final int LOSS_TICKS = 300;
+  static final int LOSS_TICKS = 300;
 
   /** TCP also retransmits needlessly. That counts as a loss only if the echo is this late. */
   private static final long LATE_MICROS = 30_000;

@@ -4,12 +4,15 @@ import io.cairn.replication.core.Timeouts;
 import io.cairn.replication.core.link.LinkReport.Distant;
 import io.cairn.replication.core.link.LinkReport.Link;
 import io.cairn.replication.core.link.LinkReport.State;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.ToLongBiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +38,9 @@ public final class LinkView {
   /** From this rate on, a node's own records may fill the queues of its network. */
   private static final long BULK_BYTES_PER_SECOND = 2 << 20;
 
+  /** Below this rate, a node's backlog comes from a pause or a reconnection, and not from load. */
+  private static final long LOAD_BYTES_PER_SECOND = 256 << 10;
+
   private record Entry(LinkReport report, Map<Integer, Link> byPeer, long at, long votesSince) {}
 
   private final SortedMap<Integer, Entry> entries = new TreeMap<>();
@@ -45,6 +51,10 @@ public final class LinkView {
   /** Outlasts the reports, but not for ever: the node may return with a release that sends none. */
   private final Map<Integer, Entry> lastEntries = new TreeMap<>();
 
+  /** The nodes at either end of a link on which records queued at the last tick. */
+  private List<Integer> queueing = List.of();
+
+  private final SharedLoad sharedLoad = new SharedLoad();
   private long now;
 
   /** Takes the report of a node, which may be this one. */
@@ -68,6 +78,42 @@ public final class LinkView {
     now += ticks;
     entries.values().removeIf(entry -> now - entry.at > Timeouts.REPORT_EXPIRY_TICKS);
     lastEntries.values().removeIf(entry -> now - entry.at > 5 * Timeouts.REPORT_EXPIRY_TICKS);
+    queueing = entries.keySet().stream().filter(node -> fullLinks(node) > 0).toList();
+    if (isSaturated()) {
+      sharedLoad.onSaturated(
+          ofBetterLinks(this::leastRoundTripMicros), ofBetterLinks(this::losses));
+    }
+    sharedLoad.tick(ticks);
+  }
+
+  /**
+   * True if records queue on links that no faulty minority explains: within every majority of the
+   * nodes, or on several links of the node that {@link #sendsMost}.
+   */
+  private boolean isSaturated() {
+    List<Integer> nodes = List.copyOf(entries.keySet());
+    return !queueing.isEmpty()
+        && (HealthySet.of(nodes, nodes, this::isFull).isEmpty()
+            || queueing.stream().anyMatch(node -> fullLinks(node) > 1 && sendsMost(node)));
+  }
+
+  private long fullLinks(int nodeId) {
+    return entries.keySet().stream().filter(other -> isFull(nodeId, other)).count();
+  }
+
+  private boolean isFull(int a, int b) {
+    return (isBacklogged(linkOrNull(a, b)) && sentBytesPerSecond(a) >= LOAD_BYTES_PER_SECOND)
+        || (isBacklogged(linkOrNull(b, a)) && sentBytesPerSecond(b) >= LOAD_BYTES_PER_SECOND);
+  }
+
+  /** Returns the lower quartile of all links, since most of them may touch a faulty minority. */
+  private long ofBetterLinks(ToLongBiFunction<Integer, Integer> figure) {
+    List<Long> figures = new ArrayList<>();
+    for (int a : entries.keySet()) {
+      entries.headMap(a).keySet().forEach(b -> figures.add(figure.applyAsLong(a, b)));
+    }
+    figures.sort(null);
+    return figures.get((figures.size() - 1) / 4);
   }
 
   /** Returns the reports of the last two seconds, by node. */
@@ -177,20 +223,30 @@ public final class LinkView {
 
   /**
    * Returns the delay for which the network between two nodes is certainly to blame: their round
-   * trip without the waits for their own threads, plus a penalty for losses. 0 if it is unknown.
+   * trip without the waits for their own threads, plus a penalty for losses, each less what {@link
+   * SharedLoad} allows. 0 if it is unknown.
    */
   public long delayMicros(int a, int b) {
-    return leastRoundTripMicros(a, b) + losses(a, b) * MICROS_PER_LOSS;
+    return ownRoundTripMicros(a, b) + ownLosses(a, b) * MICROS_PER_LOSS;
   }
 
   /** The same with more weight on losses, whose count varies, for a link that must prove itself. */
   public long cautiousDelayMicros(int a, int b) {
-    return leastRoundTripMicros(a, b) + losses(a, b) * MICROS_PER_LOSS * 3 / 2;
+    return ownRoundTripMicros(a, b) + ownLosses(a, b) * MICROS_PER_LOSS * 3 / 2;
   }
 
   /** True if losses delay the link far more than its length does. */
   public boolean isLossy(int a, int b) {
-    return losses(a, b) * MICROS_PER_LOSS >= leastRoundTripMicros(a, b) + LOSSY_MICROS;
+    return ownLosses(a, b) * MICROS_PER_LOSS >= leastRoundTripMicros(a, b) + LOSSY_MICROS;
+  }
+
+  private long ownRoundTripMicros(int a, int b) {
+    long allowed = queueing.contains(a) || queueing.contains(b) ? sharedLoad.allowedMicros() : 0;
+    return Math.max(0, leastRoundTripMicros(a, b) - allowed);
+  }
+
+  private long ownLosses(int a, int b) {
+    return Math.max(0, losses(a, b) - sharedLoad.allowedLosses());
   }
 
   private long leastRoundTripMicros(int a, int b) {
@@ -243,13 +299,17 @@ public final class LinkView {
    * queue, which would move with its leaders.
    */
   public boolean sendsMost(int nodeId) {
-    Entry entry = entries.get(nodeId);
-    long sent = entry == null ? 0 : entry.report.sentBytesPerSecond();
+    long sent = sentBytesPerSecond(nodeId);
     return sent >= BULK_BYTES_PER_SECOND
         && entries.values().stream()
                 .filter(other -> 2 * other.report.sentBytesPerSecond() > sent)
                 .count()
             == 1;
+  }
+
+  private long sentBytesPerSecond(int nodeId) {
+    Entry entry = entries.get(nodeId);
+    return entry == null ? 0 : entry.report.sentBytesPerSecond();
   }
 
   private @Nullable Link linkOrNull(int from, int to) {

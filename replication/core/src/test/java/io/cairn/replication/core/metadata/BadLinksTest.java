@@ -23,6 +23,7 @@ class BadLinksTest {
   private final FailureDetector detector = new FailureDetector(20, 4);
   private final StandAside rule = detector.standAside();
   private final Map<Integer, Stalls> stalls = new HashMap<>();
+  private final Map<Integer, Long> sentBytesPerSecond = new HashMap<>();
   private Distant thirdIsDistant = Distant.UNSET;
 
   /** The node that sends no reports. */
@@ -37,6 +38,96 @@ class BadLinksTest {
   @Test
   void nobodyStandsAsideIfAllLinksAreEquallySlow() {
     assertThat(asideAfter(60, (from, to) -> new Link(to, State.UP, 200_000, 0, true))).isEmpty();
+  }
+
+  @Test
+  void thePacketsThatASharedBurstHasLostAreNoFault() {
+    send(1, 2, 3);
+    assertThat(asideAfter(5, saturated(third(State.UP, 1, 3)))).isEmpty();
+    send();
+    assertNobodyAsideFor(15, third(State.UP, 1, 3));
+
+    asideAfter(10, third(State.UP, 1, 0));
+    assertThat(asideAfter(3, third(State.UP, 1, 3))).as("without a burst").containsExactly(3);
+  }
+
+  @Test
+  void theLossesOfALongBurstAreNoFaultOfTheNodeThatForgetsThemLast() {
+    send(1, 2, 3);
+    asideAfter(15, saturated((from, to) -> new Link(to, State.UP, 1_000, 12, false)));
+    send();
+    asideAfter(10, (from, to) -> new Link(to, State.UP, 1_000, 12, false));
+    assertNobodyAsideFor(5, third(State.UP, 1, 12));
+  }
+
+  @Test
+  void theNodeWhoseQueueDrainsLastIsNotSlow() {
+    send(1, 2, 3);
+    asideAfter(3, saturated(third(State.UP, 1, 0)));
+    assertNobodyAsideFor(10, onlyThirdSaturated());
+  }
+
+  @Test
+  void aLeaderIsNotBlamedAfterItHasSaturatedItsOwnLink() {
+    send(3);
+    assertNobodyAsideFor(5, onlyThirdSaturated());
+    send();
+    assertNobodyAsideFor(15, third(State.UP, 1, 3));
+  }
+
+  @Test
+  void aLinkThatAloneIsSaturatedIsSlow() {
+    send(1, 2, 3);
+    assertThat(asideAfter(3, onlyThirdSaturated())).containsExactly(3);
+  }
+
+  @Test
+  void aSharedBurstDoesNotExcuseALongRoundTrip() {
+    send(1, 2, 3);
+    asideAfter(3, saturated(third(State.UP, 100, 0)));
+    assertThat(asideAfter(3, third(State.UP, 100, 0))).containsExactly(3);
+    assertThat(asideAfter(60, saturated(third(State.UP, 400, 0)))).containsExactly(3);
+  }
+
+  @Test
+  void aSharedBurstDoesNotExcuseALossyLink() {
+    send(1, 2, 3);
+    asideAfter(3, saturated(third(State.UP, 1, 10)));
+    assertThat(asideAfter(3, third(State.UP, 1, 10))).containsExactly(3);
+    assertThat(asideAfter(60, saturated(third(State.UP, 1, 30)))).containsExactly(3);
+  }
+
+  /** Links also count as backlogged after a start, a pause or a broken connection. */
+  @Test
+  void aBacklogWithoutLoadExcusesNothing() {
+    asideAfter(3, saturated(third(State.UP, 1, 0)));
+    assertThat(asideAfter(3, third(State.UP, 1, 3))).containsExactly(3);
+  }
+
+  /** From now on these nodes send 30 Mbit/s, and the others nothing. */
+  private void send(Integer... nodes) {
+    sentBytesPerSecond.clear();
+    List.of(nodes).forEach(node -> sentBytesPerSecond.put(node, 3_750_000L));
+  }
+
+  /** Adds a backlog, and 50 ms in the queue of a router, to each link. */
+  private static BiFunction<Integer, Integer, Link> saturated(
+      BiFunction<Integer, Integer, Link> network) {
+    return network.andThen(
+        link ->
+            new Link(
+                link.peer(), link.state(), link.roundTripMicros() + 50_000, link.losses(), true));
+  }
+
+  private static BiFunction<Integer, Integer, Link> onlyThirdSaturated() {
+    BiFunction<Integer, Integer, Link> idle = third(State.UP, 1, 0);
+    return (from, to) -> (from == 3 || to == 3 ? saturated(idle) : idle).apply(from, to);
+  }
+
+  private void assertNobodyAsideFor(int seconds, BiFunction<Integer, Integer, Link> network) {
+    for (int second = 1; second <= seconds; second++) {
+      assertThat(asideAfter(1, network)).as("after %d s", second).isEmpty();
+    }
   }
 
   @Test
@@ -369,7 +460,12 @@ class BadLinksTest {
         rule.view()
             .onReport(
                 from,
-                new LinkReport(links, true, distant, 0, stalls.getOrDefault(from, Stalls.NONE)));
+                new LinkReport(
+                    links,
+                    true,
+                    distant,
+                    sentBytesPerSecond.getOrDefault(from, 0L),
+                    stalls.getOrDefault(from, Stalls.NONE)));
       }
     }
     rule.tick(1, new StandAside.Quorum(1, NODES));
