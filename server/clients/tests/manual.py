@@ -8,6 +8,9 @@ import time
 from concurrent.futures import Future, ThreadPoolExecutor
 from pathlib import Path
 
+import grpc
+from cairn_client import _wire as wire
+
 import hosts
 import nodes
 from nodes import PATIENCE_SECONDS, wait_until
@@ -15,6 +18,7 @@ from programs import Program
 
 ROOT = Path(__file__).resolve().parents[3]
 PAGES = {".py": ("python", "docs/use/python.md"), ".mjs": ("js", "docs/use/nodejs.md")}
+EVENTUAL = "CONSISTENCY_EVENTUAL"
 
 
 def samples(stage):
@@ -33,6 +37,27 @@ def samples(stage):
             with Program(installation, "sample", [], stage.environment) as program:
                 printed = list(iter(program.line, None))
             assert printed and printed == re.findall(r"(?:#|//) prints (.*)", code), (page, printed)
+
+
+def fallback_without_quorum(stage):
+    """A plain stub that the last node has sent away gets back to it, for an EVENTUAL read."""
+    options = [("grpc.use_local_subchannel_pool", 1), ("grpc.enable_http_proxy", 0)]
+    stage.balancer.await_health(stage.second, True)
+    stage.balancer.send_only_to([stage.second])
+    with grpc.insecure_channel(stage.balancer.address, options) as channel:
+        get = channel.unary_unary("/cairn.v1.Kv/Get", wire.GetRequest.SerializeToString)
+        get(wire.GetRequest(key=b"a"), timeout=PATIENCE_SECONDS)
+        stage.balancer.send_only_to(stage.cluster)
+        states = []
+        channel.subscribe(states.append)
+        for node in stage.cluster:
+            if node is not stage.second:
+                node.kill()
+        wait_until(lambda: grpc.ChannelConnectivity.IDLE in states, "GOAWAY")
+        channel.unsubscribe(states.append)
+        stage.balancer.await_health(stage.second, False)
+        get(wire.GetRequest(key=b"a", consistency=EVENTUAL), timeout=PATIENCE_SECONDS)
+    stage.await_health()
 
 
 def web_applications(stage):

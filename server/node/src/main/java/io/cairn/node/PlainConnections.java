@@ -31,7 +31,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * service no access to its connection, so the two are matched by the caller's address.
  *
  * <p>A connection is spared once it has carried a read that any replica answers. Such reads still
- * work here, and if the whole cluster has lost its quorum, a balancer offers no other connection.
+ * work here, and if the whole cluster has lost its quorum, some balancers offer no new connection.
  *
  * <p>Any thread.
  */
