@@ -18,7 +18,7 @@ from programs import Program
 
 ROOT = Path(__file__).resolve().parents[3]
 PAGES = {".py": ("python", "docs/use/python.md"), ".mjs": ("js", "docs/use/nodejs.md")}
-EVENTUAL = "CONSISTENCY_EVENTUAL"
+EVENTUAL = 2  # CONSISTENCY_EVENTUAL
 
 
 def samples(stage):
