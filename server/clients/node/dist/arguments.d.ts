@@ -16,6 +16,9 @@ export declare const asBytes: Decode<Buffer>;
 export declare const asText: Decode<string>;
 /** Copies bytes, so that a retry sends the same data even if the caller reuses its buffer. */
 export declare function encode(data: unknown, name: string): Buffer;
+/** Refuses text and bytes, which are iterable too, and an object that is not iterable. */
+export declare function several(given: unknown, expected: string): void;
+/** Copies each key before it reads the next, because an iterator may reuse its buffer. */
 export declare function keys(given: Iterable<unknown>): Buffer[];
 export declare function options<O extends object>(given: O, known: readonly (keyof O & string)[]): void;
 /** Catches options that were passed in a place where they would be ignored. */

@@ -2,6 +2,7 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.asText = exports.asBytes = exports.MAX_TIMER_MILLIS = exports.SCAN_LEVELS = exports.READ_LEVELS = exports.WRITE_LEVELS = exports.ONE_MOMENT = exports.SESSION = exports.EVENTUAL = exports.STRONG = void 0;
 exports.encode = encode;
+exports.several = several;
 exports.keys = keys;
 exports.options = options;
 exports.atMost = atMost;
@@ -54,10 +55,21 @@ function encode(data, name) {
         throw new TypeError(`${name} has half a surrogate pair`);
     return Buffer.from(data);
 }
+/** Refuses text and bytes, which are iterable too, and an object that is not iterable. */
+function several(given, expected) {
+    const object = Object(given);
+    const isIterable = Symbol.iterator in object || Symbol.asyncIterator in object;
+    if (!isIterable || (0, types_1.isStringObject)(object) || (0, types_1.isUint8Array)(object)) {
+        throw new TypeError(`expected ${expected}`);
+    }
+}
+/** Copies each key before it reads the next, because an iterator may reuse its buffer. */
 function keys(given) {
-    if (typeof given === 'string')
-        throw new TypeError('expected several keys, such as an array');
-    return [...given].map((key) => encode(key, 'key'));
+    several(given, 'several keys, such as an array');
+    const all = [];
+    for (const key of given)
+        all.push(encode(key, 'key'));
+    return all;
 }
 function options(given, known) {
     if (Object.prototype.toString.call(given) !== '[object Object]') {

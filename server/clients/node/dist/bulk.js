@@ -60,26 +60,31 @@ class BulkWrite {
     async run(entries) {
         const round = new Map();
         let bytes = 0;
-        for await (const pair of entries) {
-            if (!Array.isArray(pair) || pair.length !== 2) {
-                throw new TypeError('each entry must be an array of a key and a value');
-            }
-            const [key, value] = [(0, arguments_1.encode)(pair[0], 'key'), (0, arguments_1.encode)(pair[1], 'value')];
-            const id = key.toString('latin1');
-            const entry = { key, value, positions: round.get(id)?.positions ?? [] };
-            entry.positions.push(this.#entriesRead++);
-            round.set(id, entry);
-            bytes += bytesOf(entry);
-            if (this.#entriesRead % ROUND_ENTRIES === 0 || bytes >= ROUND_BYTES) {
-                await this.#writeRound([...round.values()]);
-                round.clear();
-                bytes = 0;
+        try {
+            for await (const pair of entries) {
+                if (!Array.isArray(pair) || pair.length !== 2) {
+                    throw new TypeError('each entry must be an array of a key and a value');
+                }
+                const [key, value] = [(0, arguments_1.encode)(pair[0], 'key'), (0, arguments_1.encode)(pair[1], 'value')];
+                const id = key.toString('latin1');
+                const entry = { key, value, position: this.#entriesRead++, replaced: round.get(id) };
+                round.set(id, entry);
+                bytes += bytesOf(entry);
+                if (this.#entriesRead % ROUND_ENTRIES === 0 || bytes >= ROUND_BYTES) {
+                    await this.#writeRound(round);
+                    bytes = 0;
+                }
             }
         }
-        if (round.size > 0)
-            await this.#writeRound([...round.values()]);
+        finally {
+            // Also after an error of the input, so that exactly the entries before it are written.
+            if (round.size > 0)
+                await this.#writeRound(round);
+        }
     }
-    async #writeRound(entries) {
+    async #writeRound(round) {
+        const entries = [...round.values()];
+        round.clear();
         try {
             const batches = this.#cut(entries, await this.calls.limits(this.deadline));
             await Promise.all(batches.map((batch) => this.#write(batch)));
@@ -120,17 +125,24 @@ class BulkWrite {
                 await calls.commit({ writes: puts.map((put) => ({ put })) }, deadline);
         }
         catch (error) {
-            if (only || !mayDivide(error))
-                this.#fail(batch, error);
-            else
+            const [first] = batch;
+            if (!only && mayDivide(error)) {
                 await Promise.all(batch.map((entry) => this.#write([entry])));
+            }
+            else if (first?.replaced && mayDivide(error) && error.reason === 'VALUE_TOO_LARGE') {
+                this.#failures.push([first.position, error]);
+                await this.#write([first.replaced]);
+            }
+            else {
+                this.#fail(batch, error);
+            }
         }
     }
     #fail(entries, error) {
         (0, errors_1.requireFailure)(error);
-        for (const { positions } of entries) {
-            for (const position of positions)
-                this.#failures.push([position, error]);
+        for (let entry of entries) {
+            for (; entry; entry = entry.replaced)
+                this.#failures.push([entry.position, error]);
         }
     }
 }

@@ -132,6 +132,7 @@ class Client {
             ttlMillis: check.ttl(options.ttlMillis),
             keepExpiry: check.flag(options.keepExpiry, 'keepExpiry'),
         };
+        check.several(entries, '[key, value] pairs, such as a Map or Object.entries(object)');
         await new bulk_1.BulkWrite(this.#calls, consistency, expiry, deadline).run(entries);
     }
     /** Returns false if the condition did not hold. Use `ifPresent` to learn if the key existed. */

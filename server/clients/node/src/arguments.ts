@@ -1,6 +1,6 @@
 // Validates the arguments of calls, and converts them to and from their wire form. Callers in plain
 // JavaScript have no compiler to do that.
-import { isUint8Array } from 'node:util/types';
+import { isStringObject, isUint8Array } from 'node:util/types';
 import { CairnError } from './errors';
 import { type Long, toLong } from './long';
 import type { Draft } from './messages';
@@ -43,9 +43,21 @@ export function encode(data: unknown, name: string): Buffer {
   return Buffer.from(data);
 }
 
+/** Refuses text and bytes, which are iterable too, and an object that is not iterable. */
+export function several(given: unknown, expected: string): void {
+  const object = Object(given) as object;
+  const isIterable = Symbol.iterator in object || Symbol.asyncIterator in object;
+  if (!isIterable || isStringObject(object) || isUint8Array(object)) {
+    throw new TypeError(`expected ${expected}`);
+  }
+}
+
+/** Copies each key before it reads the next, because an iterator may reuse its buffer. */
 export function keys(given: Iterable<unknown>): Buffer[] {
-  if (typeof given === 'string') throw new TypeError('expected several keys, such as an array');
-  return [...given].map((key) => encode(key, 'key'));
+  several(given, 'several keys, such as an array');
+  const all = [];
+  for (const key of given) all.push(encode(key, 'key'));
+  return all;
 }
 
 export function options<O extends object>(given: O, known: readonly (keyof O & string)[]): void {

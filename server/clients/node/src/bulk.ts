@@ -46,8 +46,9 @@ export async function multiGet(
 interface Entry {
   key: Buffer;
   value: Buffer;
-  /** Where the key occurs in the input. The value is that of the last position. */
-  positions: number[];
+  position: number;
+  /** The previous entry of this key in the round. It is sent only if this value is refused. */
+  replaced?: Entry;
 }
 
 /**
@@ -69,26 +70,30 @@ export class BulkWrite {
   async run(entries: Entries): Promise<void> {
     const round = new Map<string, Entry>();
     let bytes = 0;
-    for await (const pair of entries) {
-      if (!Array.isArray(pair) || pair.length !== 2) {
-        throw new TypeError('each entry must be an array of a key and a value');
+    try {
+      for await (const pair of entries) {
+        if (!Array.isArray(pair) || pair.length !== 2) {
+          throw new TypeError('each entry must be an array of a key and a value');
+        }
+        const [key, value] = [encode(pair[0], 'key'), encode(pair[1], 'value')];
+        const id = key.toString('latin1');
+        const entry = { key, value, position: this.#entriesRead++, replaced: round.get(id) };
+        round.set(id, entry);
+        bytes += bytesOf(entry);
+        if (this.#entriesRead % ROUND_ENTRIES === 0 || bytes >= ROUND_BYTES) {
+          await this.#writeRound(round);
+          bytes = 0;
+        }
       }
-      const [key, value] = [encode(pair[0], 'key'), encode(pair[1], 'value')];
-      const id = key.toString('latin1');
-      const entry = { key, value, positions: round.get(id)?.positions ?? [] };
-      entry.positions.push(this.#entriesRead++);
-      round.set(id, entry);
-      bytes += bytesOf(entry);
-      if (this.#entriesRead % ROUND_ENTRIES === 0 || bytes >= ROUND_BYTES) {
-        await this.#writeRound([...round.values()]);
-        round.clear();
-        bytes = 0;
-      }
+    } finally {
+      // Also after an error of the input, so that exactly the entries before it are written.
+      if (round.size > 0) await this.#writeRound(round);
     }
-    if (round.size > 0) await this.#writeRound([...round.values()]);
   }
 
-  async #writeRound(entries: Entry[]): Promise<void> {
+  async #writeRound(round: Map<string, Entry>): Promise<void> {
+    const entries = [...round.values()];
+    round.clear();
     try {
       const batches = this.#cut(entries, await this.calls.limits(this.deadline));
       await Promise.all(batches.map((batch) => this.#write(batch)));
@@ -127,15 +132,22 @@ export class BulkWrite {
       if (only) await calls.write('Put', { ...only, consistency }, deadline);
       else await calls.commit({ writes: puts.map((put) => ({ put })) }, deadline);
     } catch (error) {
-      if (only || !mayDivide(error)) this.#fail(batch, error);
-      else await Promise.all(batch.map((entry) => this.#write([entry])));
+      const [first] = batch;
+      if (!only && mayDivide(error)) {
+        await Promise.all(batch.map((entry) => this.#write([entry])));
+      } else if (first?.replaced && mayDivide(error) && error.reason === 'VALUE_TOO_LARGE') {
+        this.#failures.push([first.position, error]);
+        await this.#write([first.replaced]);
+      } else {
+        this.#fail(batch, error);
+      }
     }
   }
 
-  #fail(entries: Entry[], error: unknown): void {
+  #fail(entries: (Entry | undefined)[], error: unknown): void {
     requireFailure(error);
-    for (const { positions } of entries) {
-      for (const position of positions) this.#failures.push([position, error]);
+    for (let entry of entries) {
+      for (; entry; entry = entry.replaced) this.#failures.push([entry.position, error]);
     }
   }
 }
@@ -144,7 +156,7 @@ export class BulkWrite {
  * One entry may be the reason for a refusal, and must not take the others with it. A batch that may
  * have been applied is never divided, because its parts would have new write ids.
  */
-function mayDivide(error: unknown): boolean {
+function mayDivide(error: unknown): error is CairnError {
   if (!(error instanceof CairnError) || error.outcome !== 'NOT_APPLIED') return false;
   return error.reason === 'TRANSACTION_PENDING' || !TRANSIENT.includes(error.reason);
 }

@@ -135,6 +135,7 @@ export class Client<T = string> {
       ttlMillis: check.ttl(options.ttlMillis),
       keepExpiry: check.flag(options.keepExpiry, 'keepExpiry'),
     };
+    check.several(entries, '[key, value] pairs, such as a Map or Object.entries(object)');
     await new BulkWrite(this.#calls, consistency, expiry, deadline).run(entries);
   }
 

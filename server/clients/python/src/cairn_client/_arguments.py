@@ -2,9 +2,9 @@
 
 import enum
 import math
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator, Mapping, Set
 from datetime import timedelta
-from typing import Final, Literal, TypeVar
+from typing import Any, Final, Literal, TypeVar
 
 from . import _wire as wire
 from ._errors import CairnError
@@ -46,11 +46,16 @@ def encode_keys(keys: Iterable[Data]) -> list[bytes]:
     return [encode(key, "key") for key in keys]
 
 
-def encode_pair(pair: tuple[Data, Data]) -> tuple[bytes, bytes]:
-    if isinstance(pair, Data):  # two characters would unpack
-        raise TypeError("entries must be a mapping or (key, value) pairs")
-    key, value = pair
-    return encode(key, "key"), encode(value, "value")
+def encode_pairs(entries: Iterable[Any]) -> Iterator[tuple[bytes, bytes]]:
+    expected = "entries must be a mapping or (key, value) pairs, but got a"
+    if isinstance(entries, Data):
+        raise TypeError(f"{expected} {type(entries).__name__}")
+    for pair in entries.items() if isinstance(entries, Mapping) else entries:
+        # These would unpack: into two characters, two field names, or in any order.
+        if isinstance(pair, Data | Mapping | Set):
+            raise TypeError(f"{expected} {type(pair).__name__} as a pair")
+        key, value = pair
+        yield encode(key, "key"), encode(value, "value")
 
 
 def as_text(data: bytes, errors: str = "strict") -> str:

@@ -64,14 +64,16 @@ async def multi_get(
 class _Entry(NamedTuple):
     key: bytes
     value: bytes
-    positions: list[int]  # of all entries with this key in the window
+    position: int
+    replaced: "_Entry | None"  # the previous entry of this key in the window
 
 
 class BulkWrite:
     """Writes one window of entries after the other, each as transactions within one shard.
 
     A transaction that is refused is sent again entry by entry, so a bad entry fails alone. Any
-    other failure stops the requests that are not sent yet.
+    other failure stops the requests that are not sent yet. Of a key's entries in a window only the
+    last is sent, and counts for the others too, unless its value is refused.
     """
 
     def __init__(self, calls: Calls, options: wire.PutRequest, limit: Limit) -> None:
@@ -80,18 +82,27 @@ class BulkWrite:
         self._limit = limit
         self._failures: dict[int, CairnError] = {}
         self._unsent: CairnError | None = None
+        self._input_error: Exception | None = None
 
     async def put_all(self, entries: Iterable[tuple[bytes, bytes]]) -> None:
         read = 0
-        for window in _cut(entries, _size, _WINDOW_ENTRIES, _WINDOW_BYTES):
+        for window in _cut(self._until_error(entries), _size, _WINDOW_ENTRIES, _WINDOW_BYTES):
             newest: dict[bytes, _Entry] = {}
             for position, (key, value) in enumerate(window, read):
-                newest[key] = _Entry(key, value, newest[key].positions if key in newest else [])
-                newest[key].positions.append(position)
+                newest[key] = _Entry(key, value, position, newest.get(key))
             read += len(window)
             await self._write_window(list(newest.values()))
             if self._failures:
-                raise PutAllError(read, self._failures)
+                raise PutAllError(read, self._failures) from self._input_error
+        if self._input_error:
+            raise self._input_error
+
+    def _until_error(self, entries: Iterable[Item]) -> Iterator[Item]:
+        """Holds back an error of the input, so that the entries before it are written."""
+        try:
+            yield from entries
+        except Exception as error:
+            self._input_error = error
 
     async def _write_window(self, entries: list[_Entry]) -> None:
         try:
@@ -112,49 +123,47 @@ class BulkWrite:
             batches = await self._send_concurrently(batches)
 
     async def _send_concurrently(self, batches: deque[list[_Entry]]) -> deque[list[_Entry]]:
-        """Returns the entries of the refused batches, each as a batch of its own."""
-        runtime = self._calls.nodes.runtime
-        refused: deque[list[_Entry]] = deque()
-        ended: Mailbox[Exception | bool] = runtime.mailbox()
+        """Returns the entries to send next, each as a batch of its own.
+
+        It waits for the batches and not for its helpers, which the program may cancel at any time,
+        even before they start.
+        """
+        runtime, count = self._calls.nodes.runtime, len(batches)
+        ended: Mailbox[list[_Entry]] = runtime.mailbox()
 
         async def send() -> None:
             while batch := _pop(batches):
-                if not await self._send(batch):
-                    refused.extend([entry] for entry in batch)
-
-        async def assist() -> None:
-            result: Exception | bool = True
-            try:
-                await send()
-            except Exception as error:
-                result = error
-            finally:
-                ended.put(result)
+                again = []
+                try:
+                    again = await self._send(batch)
+                except BaseException as error:
+                    self._stop(batch, CairnError("CANCELLED", f"Ended by {error!r}.", "UNKNOWN"))
+                    raise
+                finally:
+                    ended.put(again)
 
         helpers = []
         try:
-            for _ in range(min(len(batches), _REQUESTS_IN_FLIGHT) - 1):
-                assisting = assist()
+            for _ in range(min(count, _REQUESTS_IN_FLIGHT) - 1):
+                sending = send()
                 try:
-                    helpers.append(runtime.spawn("put_all", assisting))
+                    helpers.append(runtime.spawn("put_all", sending))
                 except RuntimeError:
-                    assisting.close()
+                    sending.close()
                     break
             await send()
-            for _ in helpers:
-                if isinstance(result := await ended.get(math.inf), Exception):
-                    raise result
+            results = [await ended.get(math.inf) for _ in range(count)]
+            return deque([entry] for again in results for entry in again or ())
         finally:
             batches.clear()
             for cancel in helpers:
                 cancel()
-        return refused
 
-    async def _send(self, batch: list[_Entry]) -> bool:
-        """Returns False if the entries must be sent one by one."""
+    async def _send(self, batch: list[_Entry]) -> list[_Entry]:
+        """Returns the entries that must now be sent one by one."""
         if self._unsent:
             self._on_failure(batch, self._unsent)
-            return True
+            return []
         try:
             if len(batch) == 1:
                 request = wire.PutRequest(key=batch[0].key, value=batch[0].value)
@@ -163,24 +172,34 @@ class BulkWrite:
             else:
                 await self._calls.commit(self._transaction(batch), self._limit())
         except CairnError as error:
-            is_refused = error.reason in _OF_THE_ENTRY and error.outcome == "NOT_APPLIED"
-            if is_refused and len(batch) > 1:
-                return False
-            self._on_failure(batch, error)
-            if not is_refused:
-                self._unsent = CairnError(error.reason, f"Not sent, after: {error.message}")
-        return True
+            if error.reason not in _OF_THE_ENTRY or error.outcome != "NOT_APPLIED":
+                self._stop(batch, error)
+            elif len(batch) > 1:
+                return batch
+            elif error.reason == "VALUE_TOO_LARGE" and batch[0].replaced:
+                self._failures[batch[0].position] = error
+                return [batch[0].replaced]
+            else:
+                self._on_failure(batch, error)
+        return []
 
     def _transaction(self, batch: list[_Entry]) -> wire.TxnRequest:
         ttl, keep = self._options.ttl_millis, self._options.keep_expiry
         puts = (
             wire.TxnPut(key=key, value=value, ttl_millis=ttl, keep_expiry=keep)
-            for key, value, _ in batch
+            for key, value, *_ in batch
         )
         return wire.TxnRequest(writes=[wire.TxnWrite(put=put) for put in puts])
 
-    def _on_failure(self, entries: list[_Entry], error: CairnError) -> None:
-        self._failures.update({at: error for entry in entries for at in entry.positions})
+    def _stop(self, batch: list[_Entry], error: CairnError) -> None:
+        self._on_failure(batch, error)
+        self._unsent = CairnError(error.reason, f"Not sent, after: {error.message}")
+
+    def _on_failure(self, entries: Iterable[_Entry | None], error: CairnError) -> None:
+        for entry in entries:
+            while entry:
+                self._failures[entry.position] = error
+                entry = entry.replaced
 
 
 def _size(entry: tuple[bytes, bytes] | _Entry) -> int:

@@ -194,9 +194,8 @@ class Client(Generic[T]):
             ttl_millis=arguments.ttl_millis(ttl),
             keep_expiry=keep_expiry,
         )
-        pairs = entries.items() if isinstance(entries, Mapping) else entries
         writer = BulkWrite(self._calls, options, self._calls.limit(timeout))
-        await writer.put_all(map(arguments.encode_pair, pairs))
+        await writer.put_all(arguments.encode_pairs(entries))
 
     async def delete(
         self,

@@ -11,6 +11,8 @@ import grpc
 
 from ._runtime import JOIN_SECONDS, Item, Metadata, Work
 
+_GRACE_SECONDS = 1.0
+
 
 class Mailbox(Generic[Item]):
     def __init__(self) -> None:
@@ -78,16 +80,21 @@ class Channel:
             self._channel = grpc.aio.secure_channel(target, tls, options)
 
     async def call(self, path: str, data: bytes, timeout: float, metadata: Metadata) -> bytes:
-        """Awaits the call only once it is done, or `close` would seem to cancel the caller."""
+        """Awaits the call only once it is done, or its cancellation would seem the caller's.
+
+        gRPC runs the call in a task, which the program may cancel too. If that task has not started
+        yet, the call never ends, not even at its deadline.
+        """
         call = self._open().unary_unary(path)(data, timeout=timeout, metadata=metadata)
         ended: Mailbox[bool] = Mailbox()
         call.add_done_callback(lambda _: ended.put(True))
         self._callers.add(ended)
         try:
-            if not await ended.get(math.inf):
-                raise ValueError("The channel was closed.")
-            answer: bytes = await call
-            return answer
+            if await ended.get(timeout + _GRACE_SECONDS):
+                with contextlib.suppress(asyncio.CancelledError):
+                    answer: bytes = await call
+                    return answer
+            raise ValueError("The call was cancelled, or its channel was closed.")
         finally:
             self._callers.discard(ended)
             call.cancel()

@@ -226,9 +226,9 @@ public final class BulkWriter<E extends BulkWriter.Entry> implements AutoCloseab
     return openEntries <= options.maxEntries / 2 && openBytes <= options.maxBytes / 2;
   }
 
-  /** Sends the last entries, and waits until the listener knows the end of each. */
+  /** Sends the gathered entries, and waits until the listener knows the end of every entry. */
   public void finish() throws InterruptedException {
-    var unused = finishLater(); // it does not fail
+    flush();
     synchronized (this) {
       while (openEntries > 0) {
         wait();
@@ -236,7 +236,7 @@ public final class BulkWriter<E extends BulkWriter.Entry> implements AutoCloseab
     }
   }
 
-  /** Like {@link #finish}, without waiting. */
+  /** Like {@link #finish}, without waiting. No entry may follow. */
   CompletableFuture<?> finishLater() {
     synchronized (this) {
       isFinishing = true;
@@ -271,7 +271,7 @@ public final class BulkWriter<E extends BulkWriter.Entry> implements AutoCloseab
           next.add(successor);
         }
       }
-      if (isFinishing ? openEntries == 0 : hasRoom()) {
+      if (hasRoom()) {
         notifyAll();
       }
     }

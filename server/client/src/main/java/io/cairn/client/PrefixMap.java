@@ -162,7 +162,7 @@ final class PrefixMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K
                     client.state(),
                     entries.entrySet(),
                     entry -> storedForWrite(entry.getKey()),
-                    entry -> bytes(entry.getValue()),
+                    entry -> bytes(entry.getValue()).clone(), // a codec may reuse its array
                     WriteOptions.ofStrong(options))
                 .run();
           } catch (PutAllException failed) {

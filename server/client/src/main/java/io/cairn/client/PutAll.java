@@ -1,12 +1,15 @@
 package io.cairn.client;
 
+import com.google.common.collect.ArrayListMultimap;
+import com.google.common.collect.Iterables;
+import com.google.common.collect.Multimap;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.NavigableMap;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -14,6 +17,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * One call of {@code putAll}: it feeds a {@link BulkWriter} from an iterator. It reads no further
  * after a failure, so it has at most a window of failures to remember.
+ *
+ * <p>A refused entry is no failure once a later entry of its key is written. Otherwise the caller
+ * would correct and repeat it, and so overwrite the later one.
  *
  * @param <T> the caller's entries
  */
@@ -33,8 +39,13 @@ final class PutAll<T> {
   private long entriesRead;
   private @Nullable Throwable ofIterator;
 
-  private final NavigableMap<Long, CairnException> failures = new TreeMap<>(); // guarded by this
-  private volatile @Nullable CairnException firstFailure;
+  // Guarded by this
+  private final Map<Long, CairnException> failures = new LinkedHashMap<>(); // the oldest first
+  private final Multimap<ByteBuffer, Long> failuresByKey = ArrayListMultimap.create();
+  private @Nullable CairnException stopCause;
+
+  /** Why the call is ending: the cause of a stop, or else the oldest failure. */
+  private volatile @Nullable CairnException ending;
 
   /**
    * @param keyOf like {@code valueOf}, returns an array that nobody changes. A {@link
@@ -61,7 +72,19 @@ final class PutAll<T> {
                 BulkWriter.MAX_ENTRIES,
                 BulkWriter.MAX_BYTES,
                 !(entries instanceof Collection)),
-            (put, failure) -> onFailed(put.position, failure));
+            new BulkWriter.Listener<Put>() {
+              @Override
+              public void onWritten(Put put) {
+                if (ending != null) {
+                  forgetReplaced(put);
+                }
+              }
+
+              @Override
+              public void onFailed(Put put, CairnException failure) {
+                noteFailure(put.position, put.key, failure);
+              }
+            });
   }
 
   static PutAll<Map.Entry<byte[], byte[]>> ofBytes(
@@ -82,10 +105,7 @@ final class PutAll<T> {
     boolean hasReadAll = !enter(true);
     try {
       while (!hasReadAll) {
-        hasReadAll = readUntilFull();
-        if (!hasReadAll) {
-          writer.awaitRoom();
-        }
+        hasReadAll = readUntilFull() || !awaitRoom();
       }
       writer.finish();
     } catch (InterruptedException e) {
@@ -136,9 +156,10 @@ final class PutAll<T> {
 
   private void readRest(CompletableFuture<@Nullable Void> result) {
     try {
-      do {
-        writer.awaitRoom();
-      } while (!readUntilFull());
+      boolean hasMore = true;
+      while (hasMore) {
+        hasMore = awaitRoom() && !readUntilFull();
+      }
     } catch (InterruptedException e) { // only the iterator can have done that
       stop(cancelled("The thread was interrupted."));
     }
@@ -164,18 +185,27 @@ final class PutAll<T> {
     return refusal == null;
   }
 
-  /** Returns true if there is nothing more to read, and false if the writer needs room first. */
+  /** Returns true if there is nothing more to read, and false if {@link #awaitRoom} is next. */
   private boolean readUntilFull() {
-    while (firstFailure == null) {
+    while (ending == null) {
       Put put = nextOrNull();
       if (put == null) {
-        break;
+        return true;
       }
       if (!writer.offer(put)) {
-        return false;
+        break;
       }
     }
-    return true;
+    return false;
+  }
+
+  /** Returns false if a failure ends the call, because no entry that was read has replaced it. */
+  private boolean awaitRoom() throws InterruptedException {
+    writer.awaitRoom();
+    if (ending != null) {
+      writer.finish();
+    }
+    return ending == null;
   }
 
   private @Nullable Put nextOrNull() {
@@ -189,7 +219,7 @@ final class PutAll<T> {
         entriesRead++;
         return put;
       } catch (CairnException notText) {
-        onFailed(entriesRead++, notText);
+        noteFailure(entriesRead++, new byte[0], notText);
       }
     } catch (Throwable thrown) {
       ofIterator = thrown;
@@ -197,15 +227,26 @@ final class PutAll<T> {
     return null;
   }
 
-  private synchronized void onFailed(long position, CairnException failure) {
+  private synchronized void noteFailure(long position, byte[] key, CairnException failure) {
     failures.put(position, failure);
-    stop(failure);
+    failuresByKey.put(ByteBuffer.wrap(key), position);
+    updateEnding();
+  }
+
+  private synchronized void forgetReplaced(Put written) {
+    failuresByKey.get(ByteBuffer.wrap(written.key)).stream()
+        .filter(position -> position < written.position)
+        .forEach(failures::remove);
+    updateEnding();
   }
 
   private synchronized void stop(CairnException cause) {
-    if (firstFailure == null) {
-      firstFailure = cause;
-    }
+    stopCause = stopCause == null ? cause : stopCause;
+    updateEnding();
+  }
+
+  private void updateEnding() {
+    ending = stopCause != null ? stopCause : Iterables.getFirst(failures.values(), null);
   }
 
   private static CairnException cancelled(String message) {
@@ -213,7 +254,7 @@ final class PutAll<T> {
   }
 
   private synchronized @Nullable Throwable failureOrNull() {
-    CairnException cause = firstFailure;
+    CairnException cause = ending;
     if (cause == null) {
       return ofIterator;
     }

@@ -5,6 +5,7 @@ import io.cairn.v1.WriteOutcome;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -36,15 +37,14 @@ public final class PutAllException extends CairnException {
   private final long entriesRead;
   private final TreeMap<Long, CairnException> failures;
 
-  PutAllException(
-      CairnException cause, long entriesRead, NavigableMap<Long, CairnException> failures) {
+  PutAllException(CairnException cause, long entriesRead, Map<Long, CairnException> failures) {
     super(status(cause, entriesRead, failures), cause);
     this.entriesRead = entriesRead;
     this.failures = new TreeMap<>(failures);
   }
 
   private static FailureStatus status(
-      CairnException cause, long entriesRead, NavigableMap<Long, CairnException> failures) {
+      CairnException cause, long entriesRead, Map<Long, CairnException> failures) {
     long unknown = failures.values().stream().filter(CairnException::outcomeUnknown).count();
     long below = failures.values().stream().filter(BelowLevelException.class::isInstance).count();
     String message =

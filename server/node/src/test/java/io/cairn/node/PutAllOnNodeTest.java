@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.cairn.api.Failure;
+import io.cairn.client.Codec;
 import io.cairn.client.DistributedKVStore;
 import io.cairn.client.PutAllException;
 import io.cairn.client.WriteOption;
@@ -96,6 +97,22 @@ class PutAllOnNodeTest extends NodeWithCallers {
     assertThat(List.of("ttl/a", "ttl/b", "ttl/c"))
         .map(key -> Objects.requireNonNull(client.get(bytes(key))).ttlMillis() > 0)
         .containsExactly(true, true, false);
+  }
+
+  @Test
+  void aCodecMayReuseItsArray() {
+    byte[] buffer = new byte[1];
+    Codec<Byte> codec =
+        Codec.of(
+            number -> {
+              buffer[0] = number;
+              return buffer;
+            },
+            bytes -> bytes[0]);
+    Map<String, Byte> entries = Map.of("a", (byte) 1, "b", (byte) 2);
+    Map<String, Byte> map = store.map("codec/", Codec.TEXT, codec);
+    map.putAll(entries);
+    assertThat(map).isEqualTo(entries);
   }
 
   @Test
