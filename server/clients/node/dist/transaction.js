@@ -58,7 +58,9 @@ class Transaction {
     #writes = new Map();
     #scanned = [];
     #scanOffsets = [];
-    #ended = false;
+    /** It is `returned` for one turn of the event loop, in which any use makes it `incomplete`. */
+    #state = 'unused';
+    #unfinishedReads = 0;
     constructor(calls, decode, deadline) {
         this.#calls = calls;
         this.#deadline = deadline;
@@ -94,7 +96,7 @@ class Transaction {
         const ids = check.keys(keys).map(idOf);
         const own = ids.map((id) => this.#writes.get(id));
         const unread = ids.filter((id, i) => this.#mustRead(id, own[i]));
-        const found = await (0, bulk_1.multiGet)(this.#calls, unread.map(keyOf), arguments_1.STRONG, this.#deadline);
+        const found = await this.#track((0, bulk_1.multiGet)(this.#calls, unread.map(keyOf), arguments_1.STRONG, this.#deadline));
         unread.forEach((id, i) => this.#onRead(id, found[i] ?? null));
         return ids.map((id, i) => {
             const value = applied(own[i], this.#reads.get(id)?.data);
@@ -104,9 +106,14 @@ class Transaction {
     async #get(id) {
         const own = this.#writes.get(id);
         if (this.#mustRead(id, own)) {
-            this.#onRead(id, (await this.#calls.read('Get', keyOf(id), arguments_1.STRONG, this.#deadline)).value);
+            const read = this.#calls.read('Get', keyOf(id), arguments_1.STRONG, this.#deadline);
+            this.#onRead(id, (await this.#track(read)).value);
         }
         return applied(own, this.#reads.get(id)?.data);
+    }
+    #track(read) {
+        this.#unfinishedReads++;
+        return read.finally(() => this.#unfinishedReads--);
     }
     #mustRead(id, own) {
         return !this.#reads.has(id) && (!own || typeof own.change === 'bigint');
@@ -131,12 +138,15 @@ class Transaction {
         const stored = new Map();
         const offsets = [];
         const scan = { range, reverse, limit: needed, consistency: arguments_1.STRONG, deadline: this.#deadline };
-        for await (const { read, entries } of this.#calls.scan('Scan', scan)) {
-            if (read)
-                offsets.push(read);
-            for (const { key, value } of entries)
-                stored.set(idOf(key), (0, errors_1.required)(value).data);
-        }
+        const readAll = async () => {
+            for await (const { read, entries } of this.#calls.scan('Scan', scan)) {
+                if (read)
+                    offsets.push(read);
+                for (const { key, value } of entries)
+                    stored.set(idOf(key), (0, errors_1.required)(value).data);
+            }
+        };
+        await this.#track(readAll());
         const ids = [...new Set([...stored.keys(), ...own.keys()])]
             .filter((id) => !isDeleted(id))
             .sort();
@@ -195,9 +205,18 @@ class Transaction {
         this.#requireOpen();
         return idOf((0, arguments_1.encode)(key, 'key'));
     }
+    /**
+     * Work that the function has left behind runs on without effect. `transact` reports it, and an
+     * exception here would be an unhandled rejection, which ends the process.
+     */
     #requireOpen() {
-        if (this.#ended)
+        if (this.#state === 'unused')
+            this.#state = 'open';
+        if (this.#state === 'returned')
+            this.#state = 'incomplete';
+        if (this.#state === 'ended') {
             throw new Error('the transaction has ended: use it only inside its function');
+        }
     }
     /** Returns undefined after a conflict. */
     async #attempt(work, guard) {
@@ -206,6 +225,7 @@ class Transaction {
             result = await work(this);
         }
         catch (error) {
+            this.#state = 'ended';
             if (error instanceof errors_1.CairnError && !['NOT_A_NUMBER', 'NOT_TEXT'].includes(error.reason))
                 throw error;
             // The exception counts only if the function has read a consistent state.
@@ -214,13 +234,17 @@ class Transaction {
                 throw error;
             return undefined;
         }
-        finally {
-            this.#ended = true;
-        }
-        const isUnused = this.#reads.size + this.#writes.size + this.#scanned.length === 0;
-        if (isUnused && (0, types_1.isGeneratorObject)(result)) {
+        if (this.#state === 'unused' && (0, types_1.isGeneratorObject)(result)) {
+            this.#state = 'ended';
             throw new TypeError('transact cannot run a generator: pass an ordinary or async function');
         }
+        this.#state = this.#unfinishedReads > 0 ? 'incomplete' : 'returned';
+        await (0, promises_1.setImmediate)(); // a read that needed no request may have a continuation that is still to run
+        if (this.#state === 'incomplete') {
+            throw new TypeError("the transaction's function has left work undone, so nothing was written: await each" +
+                ' read inside it, for example with for...of or Promise.all instead of forEach');
+        }
+        this.#state = 'ended';
         return (await this.#commit(guard)) ? { result } : undefined;
     }
     async #commit(guard) {

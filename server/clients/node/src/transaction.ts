@@ -1,4 +1,4 @@
-import { setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { isGeneratorObject } from 'node:util/types';
 import * as check from './arguments';
 import { type Decode, encode, STRONG } from './arguments';
@@ -35,7 +35,9 @@ export class Transaction<T = string> {
   readonly #writes = new Map<string, Write>();
   readonly #scanned: Range[] = [];
   readonly #scanOffsets: Seen[] = [];
-  #ended = false;
+  /** It is `returned` for one turn of the event loop, in which any use makes it `incomplete`. */
+  #state: 'unused' | 'open' | 'returned' | 'incomplete' | 'ended' = 'unused';
+  #unfinishedReads = 0;
 
   private constructor(calls: Calls, decode: Decode<T>, deadline?: number) {
     this.#calls = calls;
@@ -84,7 +86,9 @@ export class Transaction<T = string> {
     const ids = check.keys(keys).map(idOf);
     const own = ids.map((id) => this.#writes.get(id));
     const unread = ids.filter((id, i) => this.#mustRead(id, own[i]));
-    const found = await multiGet(this.#calls, unread.map(keyOf), STRONG, this.#deadline);
+    const found = await this.#track(
+      multiGet(this.#calls, unread.map(keyOf), STRONG, this.#deadline),
+    );
     unread.forEach((id, i) => this.#onRead(id, found[i] ?? null));
     return ids.map((id, i) => {
       const value = applied(own[i], this.#reads.get(id)?.data);
@@ -95,9 +99,15 @@ export class Transaction<T = string> {
   async #get(id: string): Promise<Buffer | undefined> {
     const own = this.#writes.get(id);
     if (this.#mustRead(id, own)) {
-      this.#onRead(id, (await this.#calls.read('Get', keyOf(id), STRONG, this.#deadline)).value);
+      const read = this.#calls.read('Get', keyOf(id), STRONG, this.#deadline);
+      this.#onRead(id, (await this.#track(read)).value);
     }
     return applied(own, this.#reads.get(id)?.data);
+  }
+
+  #track<R>(read: Promise<R>): Promise<R> {
+    this.#unfinishedReads++;
+    return read.finally(() => this.#unfinishedReads--);
   }
 
   #mustRead(id: string, own: Write | undefined): boolean {
@@ -124,10 +134,13 @@ export class Transaction<T = string> {
     const stored = new Map<string, Buffer>();
     const offsets: Seen[] = [];
     const scan = { range, reverse, limit: needed, consistency: STRONG, deadline: this.#deadline };
-    for await (const { read, entries } of this.#calls.scan('Scan', scan)) {
-      if (read) offsets.push(read);
-      for (const { key, value } of entries) stored.set(idOf(key), required(value).data);
-    }
+    const readAll = async () => {
+      for await (const { read, entries } of this.#calls.scan('Scan', scan)) {
+        if (read) offsets.push(read);
+        for (const { key, value } of entries) stored.set(idOf(key), required(value).data);
+      }
+    };
+    await this.#track(readAll());
 
     const ids = [...new Set([...stored.keys(), ...own.keys()])]
       .filter((id) => !isDeleted(id))
@@ -192,8 +205,16 @@ export class Transaction<T = string> {
     return idOf(encode(key, 'key'));
   }
 
+  /**
+   * Work that the function has left behind runs on without effect. `transact` reports it, and an
+   * exception here would be an unhandled rejection, which ends the process.
+   */
   #requireOpen(): void {
-    if (this.#ended) throw new Error('the transaction has ended: use it only inside its function');
+    if (this.#state === 'unused') this.#state = 'open';
+    if (this.#state === 'returned') this.#state = 'incomplete';
+    if (this.#state === 'ended') {
+      throw new Error('the transaction has ended: use it only inside its function');
+    }
   }
 
   /** Returns undefined after a conflict. */
@@ -205,19 +226,27 @@ export class Transaction<T = string> {
     try {
       result = await work(this);
     } catch (error) {
+      this.#state = 'ended';
       if (error instanceof CairnError && !['NOT_A_NUMBER', 'NOT_TEXT'].includes(error.reason))
         throw error;
       // The exception counts only if the function has read a consistent state.
       this.#writes.clear();
       if (await this.#commit()) throw error;
       return undefined;
-    } finally {
-      this.#ended = true;
     }
-    const isUnused = this.#reads.size + this.#writes.size + this.#scanned.length === 0;
-    if (isUnused && isGeneratorObject(result)) {
+    if (this.#state === 'unused' && isGeneratorObject(result)) {
+      this.#state = 'ended';
       throw new TypeError('transact cannot run a generator: pass an ordinary or async function');
     }
+    this.#state = this.#unfinishedReads > 0 ? 'incomplete' : 'returned';
+    await nextTurn(); // a read that needed no request may have a continuation that is still to run
+    if (this.#state === 'incomplete') {
+      throw new TypeError(
+        "the transaction's function has left work undone, so nothing was written: await each" +
+          ' read inside it, for example with for...of or Promise.all instead of forEach',
+      );
+    }
+    this.#state = 'ended';
     return (await this.#commit(guard)) ? { result } : undefined;
   }
 

@@ -12,6 +12,7 @@ from . import _client, _transaction, _watch
 from ._arguments import UNSET, Data, Duration, ReadLevel, ScanLevel, T, Unset, WriteLevel
 from ._client import Entries, Entry
 from ._lock import Lease
+from ._operations import Handle
 from ._runtime import Item
 from ._scan import Scan
 from ._settings import Credentials, File
@@ -270,13 +271,10 @@ class Client(Generic[T]):
             raise TypeError(f"lock must be a Lock, not {type(lock).__name__}")
 
         async def run_work(transaction: _transaction.Transaction[T]) -> Result:
-            blocking = Transaction(transaction)
             try:
-                result = work(blocking)
+                return work(Transaction(transaction))
             except StopIteration as stop:
                 raise _Stopped(stop) from None
-            transaction._require_done(result, blocking)
-            return result
 
         calls, decode = self._client._calls, self._client._decode
         guard = lock._lease.guard() if lock else None
@@ -337,7 +335,7 @@ def _iterate(scan: Scan[Item]) -> Iterator[Item]:
         yield from scan._unread
 
 
-class Transaction(Generic[T]):
+class Transaction(Handle, Generic[T]):
     """Reads see the store and the transaction's own writes, which are buffered until the commit.
 
     Use it only inside the function that `Client.transact` runs, and on that thread.
@@ -345,6 +343,7 @@ class Transaction(Generic[T]):
 
     def __init__(self, transaction: _transaction.Transaction[T]) -> None:
         self._transaction: _transaction.Transaction[T] = transaction
+        self._operations = transaction._operations
 
     def get(self, key: Data) -> T | None:
         """Returns the key's value, or None if the key does not exist."""

@@ -356,7 +356,6 @@ class Client(Generic[T]):
         async def run(transaction: Transaction[T]) -> Result:
             returned = work(transaction)
             result: Result = await returned if inspect.isawaitable(returned) else returned
-            transaction._require_done(result, transaction)
             return result
 
         guard = lock._lease.guard() if lock else None

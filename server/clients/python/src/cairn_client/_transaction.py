@@ -1,9 +1,9 @@
 """Serializable transactions with optimistic concurrency control."""
 
-import inspect
 import random
 import re
-from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Iterator
+import sys
+from collections.abc import Awaitable, Callable, Iterable
 from time import monotonic
 from typing import Generic, NamedTuple, TypeVar
 
@@ -12,6 +12,7 @@ from ._arguments import STRONG, Data, Duration, T, encode, encode_keys, integer,
 from ._bulk import multi_get
 from ._calls import Calls, Limit
 from ._errors import CairnError
+from ._operations import Handle, Operations
 from ._range import Range, merged
 from ._scan import Chunks
 
@@ -47,7 +48,7 @@ def _sum(number: bytes | int | None, delta: int) -> int:
     raise CairnError("NOT_A_NUMBER", "The value or the sum is not a 64-bit integer.")
 
 
-class Transaction(Generic[T]):
+class Transaction(Handle, Generic[T]):
     """Reads see the store and the transaction's own writes, which are buffered until the commit.
 
     So only reads are awaited. Use it only inside the function that `Client.transact` runs.
@@ -61,7 +62,7 @@ class Transaction(Generic[T]):
         self._writes: dict[bytes, _Write] = {}
         self._scanned: list[Range] = []
         self._scan_offsets: list[tuple[Range, wire.Seen]] = []
-        self._ended = False
+        self._operations = Operations()
 
     async def get(self, key: Data) -> T | None:
         """Returns the key's value, or None if the key does not exist."""
@@ -73,10 +74,10 @@ class Transaction(Generic[T]):
 
     async def multi_get(self, keys: Iterable[Data]) -> list[T | None]:
         """Like `get` for each key, but with few requests."""
-        self._require_open()
-        raw = encode_keys(keys)
-        unread = [key for key in dict.fromkeys(raw) if self._must_read(key)]
-        values = await multi_get(self._calls, unread, STRONG, self._limit)
+        with self._operations.read():
+            raw = encode_keys(keys)
+            unread = [key for key in dict.fromkeys(raw) if self._must_read(key)]
+            values = await multi_get(self._calls, unread, STRONG, self._limit)
         for key, value in zip(unread, values, strict=True):
             self._note_read(key, value)
         return [await self.get(key) for key in raw]
@@ -84,7 +85,8 @@ class Transaction(Generic[T]):
     async def _get(self, key: bytes) -> bytes | None:
         if self._must_read(key):
             request = wire.GetRequest(key=key, consistency=STRONG)
-            answer = await self._calls.read(request, wire.GetResponse, self._limit())
+            with self._operations.read():
+                answer = await self._calls.read(request, wire.GetResponse, self._limit())
             self._note_read(key, answer.value if answer.HasField("value") else None)
         own, found = self._writes.get(key), self._reads.get(key)
         stored = None if found is None else found.data
@@ -95,7 +97,7 @@ class Transaction(Generic[T]):
         return key not in self._reads and (own is None or isinstance(own.change, int))
 
     def _note_read(self, key: bytes, value: wire.Value | None) -> None:
-        self._require_open()
+        self._operations.require_open()
         self._reads.setdefault(key, value)  # concurrent reads of a key must agree
 
     async def scan(
@@ -108,7 +110,7 @@ class Transaction(Generic[T]):
         reverse: bool = False,
     ) -> list[tuple[T, T]]:
         """Returns (key, value) pairs. Changes beyond the last pair of a limit are no conflict."""
-        self._require_open()
+        self._operations.require_open()
         keys = Range.of(prefix, start, end)
         if (limit is not None and integer(limit, "limit", 0) == 0) or keys.is_empty():
             return []
@@ -116,9 +118,10 @@ class Transaction(Generic[T]):
         needed = limit and limit + sum(write.change is None for write in own.values())
         scan = Chunks(self._calls, wire.ScanResponse, keys, reverse, needed, STRONG, self._limit)
         chunks = []
-        while (chunk := await scan.next()) is not None:
-            chunks.append(chunk)
-        self._require_open()
+        with self._operations.read():
+            while (chunk := await scan.next()) is not None:
+                chunks.append(chunk)
+        self._operations.require_open()
         stored = {entry.key: entry.value.data for chunk in chunks for entry in chunk.entries}
         deleted = {key for key, write in own.items() if write.change is None}
         found = sorted((stored.keys() | own.keys()) - deleted, reverse=reverse)[:limit]
@@ -162,16 +165,12 @@ class Transaction(Generic[T]):
         self._writes[key] = write
 
     def _key(self, key: Data) -> bytes:
-        self._require_open()
+        self._operations.require_open()
         return encode(key, "key")
-
-    def _require_open(self) -> None:
-        if self._ended:
-            raise RuntimeError("the transaction has ended: use it only inside its function")
 
     async def _commit(self, guard: wire.TxnCheck | None) -> bool:
         """Returns False after a conflict."""
-        self._ended = True
+        self._operations.has_ended = True
         if not (guard or self._writes or self._scanned or len(self._reads) > 1):
             return True
         checks = [guard] if guard else []
@@ -209,24 +208,6 @@ class Transaction(Generic[T]):
             ]
         return sorted(offsets, key=lambda seen: seen.start)
 
-    def _require_done(self, result: object, given: object) -> None:
-        """Refuses a result that would use `given`, the function's argument, after the commit."""
-        if inspect.isawaitable(result):
-            if inspect.iscoroutine(result):
-                result.close()
-            raise TypeError(
-                "the transaction's function has returned an awaitable, which would run after the"
-                " commit: await it inside the function, with cairn_client.aio"
-            )
-        if isinstance(result, Iterator | AsyncIterator):
-            variables = inspect.getgeneratorlocals(result) if inspect.isgenerator(result) else {}
-            has_us = any(each is given for each in variables.values())
-            if has_us or not (self._reads or self._writes or self._scanned):
-                raise TypeError(
-                    "the transaction's function has returned an iterator, which would run after"
-                    " the commit: return a list"
-                )
-
 
 async def transact(
     calls: Calls,
@@ -240,6 +221,7 @@ async def transact(
     while True:
         began = monotonic()
         transaction = Transaction(calls, decode, limit)
+        operations, references = transaction._operations, sys.getrefcount(transaction)
         try:
             result = await work(transaction)
         except Exception as error:
@@ -250,10 +232,16 @@ async def transact(
             if await transaction._commit(None):
                 raise
         else:
+            # Usually nothing refers to the transaction any more, so nothing can use it later.
+            is_referenced = sys.getrefcount(transaction) > references
+            operations.end(result, work, is_referenced)
+            if is_referenced:  # lets the tasks run that the function has started
+                await calls.nodes.runtime.mailbox().get(0)
+            operations.require_complete()
             if await transaction._commit(guard):
                 return result
         finally:
-            transaction._ended = True
+            operations.has_ended = True
         conflicts += 1
         pause = random.random() * min(1.0, (monotonic() - began) * min(conflicts, 16))
         if monotonic() + pause >= deadline:

@@ -12,6 +12,7 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,7 +43,12 @@ public final class Transaction {
   private final List<KeyRange> cleared = new ArrayList<>();
   private final List<Lock> locks = new ArrayList<>();
   private final ScannedRanges scanned = new ScannedRanges();
+  private final Thread owner = Thread.currentThread();
+
+  // Guarded by this, because the function may have left work to other threads
   private boolean ended;
+  private boolean isShared;
+  private int unfinishedReads;
 
   /**
    * @param value null if the key does not exist
@@ -56,7 +62,10 @@ public final class Transaction {
 
   /** Returns the value of a key, or null if the key does not exist. */
   public byte @Nullable [] get(byte[] key) {
-    requireOpen();
+    return asRead(() -> currentOrNull(key));
+  }
+
+  private byte @Nullable [] currentOrNull(byte[] key) {
     Pending own = writes.get(key);
     if (own instanceof Set set) {
       return set.value == null ? null : set.value.clone();
@@ -120,7 +129,10 @@ public final class Transaction {
    * @param limit at least 1
    */
   public SortedMap<byte[], byte[]> scan(KeyRange range, int limit) {
-    requireOpen();
+    return asRead(() -> firstEntries(range, limit));
+  }
+
+  private SortedMap<byte[], byte[]> firstEntries(KeyRange range, int limit) {
     ScanOptions.requirePositive(limit);
     // Each own write may hide one stored entry, and a clear any number.
     long fetched = cleared.isEmpty() ? (long) limit + writes.size() : 0;
@@ -213,13 +225,13 @@ public final class Transaction {
     }
   }
 
-  private void write(byte[] key, Pending write) {
+  private synchronized void write(byte[] key, Pending write) {
     requireOpen();
     writes.put(key.clone(), write);
   }
 
   /** Deletes all keys of a range. */
-  public void clear(KeyRange range) {
+  public synchronized void clear(KeyRange range) {
     requireOpen();
     writes.keySet().removeIf(range::contains);
     cleared.add(range);
@@ -238,7 +250,22 @@ public final class Transaction {
     locks.add(lock);
   }
 
-  private void requireOpen() {
+  private <R extends @Nullable Object> R asRead(Supplier<R> reading) {
+    synchronized (this) {
+      requireOpen();
+      unfinishedReads++;
+    }
+    try {
+      return reading.get();
+    } finally {
+      synchronized (this) {
+        unfinishedReads--;
+      }
+    }
+  }
+
+  private synchronized void requireOpen() {
+    isShared |= !Thread.currentThread().equals(owner);
     if (ended) {
       throw new IllegalStateException(
           "The transaction has ended: use it only inside the function, and on its thread.");
@@ -254,25 +281,39 @@ public final class Transaction {
 
   // Committing; used by Transactions
 
-  void end() {
+  /** Returns true if a read is still under way, on another thread. */
+  synchronized boolean end() {
     ended = true;
+    return unfinishedReads > 0;
+  }
+
+  /** True if another thread than the function's has used the transaction. */
+  synchronized boolean isShared() {
+    return isShared;
+  }
+
+  boolean onlyReads() {
+    return writes.isEmpty() && cleared.isEmpty();
+  }
+
+  boolean isUnused() {
+    return onlyReads() && read.isEmpty() && scanned.isEmpty();
   }
 
   /** True if the function has read one key at most, and writes nothing. */
   boolean needsNoCheck(boolean withWrites) {
-    boolean writesNothing = !withWrites || (writes.isEmpty() && cleared.isEmpty());
+    boolean writesNothing = !withWrites || onlyReads();
     return writesNothing && locks.isEmpty() && scanned.isEmpty() && read.size() <= 1;
   }
 
   /** Returns the sentence that tells how a transaction like this one can avoid its conflicts. */
   String adviceOnConflicts() {
-    boolean onlyReads = writes.isEmpty() && cleared.isEmpty();
     if (scanned.isEmpty()) {
-      return onlyReads
+      return onlyReads()
           ? "To read keys at one moment without conflicts, get them in one txn()."
           : "Read fewer keys, or take a lock first.";
     }
-    return onlyReads
+    return onlyReads()
         ? "To read a range without conflicts, scan it with ScanOptions.atOneMoment() or"
             + " entryStreamAtOneMoment(), outside of a transaction."
         : "Give the scan a limit, or take a lock first.";

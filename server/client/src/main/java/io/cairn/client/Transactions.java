@@ -68,7 +68,7 @@ final class Transactions {
       Supplier<T> result;
       try {
         T value = work.apply(transaction);
-        requireDone(value);
+        requireDone(transaction, value);
         result = () -> value;
         returned = true;
       } catch (RuntimeException thrown) {
@@ -104,14 +104,26 @@ final class Transactions {
     }
   }
 
-  /** Refuses a future whose work would miss the commit, or has failed halfway. */
-  private static void requireDone(@Nullable Object result) {
-    Object work = result instanceof CompletionStage<?> stage ? stage.toCompletableFuture() : result;
-    if (work instanceof Future<?> future && !hasSucceeded(future)) {
+  /**
+   * Refuses a run whose work would miss the commit, or has failed halfway. A future may as well be
+   * meant for after the commit, so it counts only if the transaction's work seems to be in it.
+   */
+  private static void requireDone(Transaction transaction, @Nullable Object result) {
+    boolean isReading = transaction.end();
+    // The caller can run a task itself, so a function that has found nothing to write may return
+    // one.
+    boolean isIdle = result instanceof Runnable ? transaction.isUnused() : transaction.onlyReads();
+    if (isReading || ((isIdle || transaction.isShared()) && isOpenFuture(result))) {
       throw new IllegalStateException(
-          "The transaction's function has returned a future that has not succeeded, so nothing was"
-              + " written: do all the work inside the function, on its thread.");
+          "The transaction's function has "
+              + (isReading ? "left a read unfinished" : "returned a future that has not succeeded")
+              + ", so nothing was written: do all the work inside the function, on its thread.");
     }
+  }
+
+  private static boolean isOpenFuture(@Nullable Object result) {
+    Object work = result instanceof CompletionStage<?> stage ? stage.toCompletableFuture() : result;
+    return work instanceof Future<?> future && !hasSucceeded(future);
   }
 
   private static boolean hasSucceeded(Future<?> future) {

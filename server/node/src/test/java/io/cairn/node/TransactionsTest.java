@@ -302,26 +302,35 @@ class TransactionsTest extends OwnNodeTest {
   }
 
   @Test
-  void aFutureThatHasNotSucceededWritesNothing() {
+  void aFutureThatHasNotSucceededIsAnErrorOnlyIfItMayHoldTheWork() {
     start();
+    Consumer<TextTransaction> put = tx -> tx.put("half", "of the work");
+    Consumer<TextTransaction> putElsewhere =
+        tx -> CompletableFuture.runAsync(() -> put.accept(tx)).join();
     for (Object future :
         List.of(
             new CompletableFuture<>(),
             new CompletableFuture<>().minimalCompletionStage(),
             new FutureTask<>(() -> "never run"),
             CompletableFuture.failedFuture(new ArithmeticException()))) {
-      assertThatThrownBy(() -> putAndReturn(future)).hasMessageContaining("returned a future");
-    }
-    assertThat(store.exists("half")).isFalse();
+      assertThatThrownBy(() -> runAndReturn(tx -> {}, future)).hasMessageContaining("a future");
+      assertThatThrownBy(() -> runAndReturn(putElsewhere, future)).hasMessageContaining("a future");
+      assertThat(store.exists("half")).isFalse();
 
-    putAndReturn(CompletableFuture.completedStage("done"));
+      runAndReturn(put, future);
+      assertThat(store.exists("half")).isTrue();
+      store.delete("half");
+    }
+    assertThatThrownBy(() -> runAndReturn(tx -> tx.get("half"), new CompletableFuture<>()))
+        .hasMessageContaining("a future");
+    runAndReturn(putElsewhere, CompletableFuture.completedStage("done"));
     assertThat(store.exists("half")).isTrue();
   }
 
-  private void putAndReturn(Object result) {
+  private void runAndReturn(Consumer<TextTransaction> work, Object result) {
     store.transact(
         tx -> {
-          tx.put("half", "of the work");
+          work.accept(tx);
           return result;
         });
   }

@@ -1,0 +1,121 @@
+"""Tells whether a transaction's function has left work undone.
+
+A coroutine or a lazy iterator does nothing until it runs, so the transaction cannot count it. It is
+found by its reference to the transaction instead.
+"""
+
+import contextlib
+import functools
+import gc
+import inspect
+import itertools
+import types
+import warnings
+from collections import deque
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
+from concurrent.futures import Future
+from typing import Any
+
+_LAZY = (Awaitable, Iterator, AsyncIterator)
+_CONTAINERS = (list, tuple, set, dict, deque)
+_CODE = (types.FunctionType, types.MethodType, functools.partial, types.CellType, types.FrameType)
+_MAX_OBJECTS = 10_000  # bounds the time of a search
+
+
+class Operations:
+    """The operations of one run of a transaction's function."""
+
+    def __init__(self) -> None:
+        self.has_ended = False
+        self._is_used = False
+        self._is_incomplete = False
+        self._reading: list[None] = []  # a counter that needs no lock
+
+    def require_open(self) -> None:
+        self._is_used = True
+        if self.has_ended:
+            self._is_incomplete = True
+            raise RuntimeError("the transaction has ended: use it only inside its function")
+
+    @contextlib.contextmanager
+    def read(self) -> Iterator[None]:
+        self._reading.append(None)
+        try:
+            self.require_open()
+            yield
+        except Exception:
+            if self.has_ended:  # nobody has waited for it, and nobody has cancelled it
+                self._is_incomplete = True
+            raise
+        finally:
+            self._reading.pop()
+
+    def end(self, result: object, work: object, is_referenced: bool) -> None:
+        """Notes what is unfinished now that `work` has returned.
+
+        A future may be meant for after the commit. It is suspect, as is any object that leads to
+        the transaction, only if the function itself has done nothing.
+        """
+        self.has_ended = True
+        is_idle = not self._is_used
+        is_future = inspect.isawaitable(result) or isinstance(result, Future)
+        if is_idle and is_future and not getattr(result, "done", bool)():
+            self._is_incomplete = True
+        # The function may also have put such work into a list of its closure.
+        if is_referenced and self in (*_needed_by(result, is_idle), *_needed_by(work)):
+            self._is_incomplete = True
+
+    def require_complete(self) -> None:
+        if self._reading or self._is_incomplete:
+            raise TypeError(
+                "the transaction's function has left work undone, so nothing was written: await"
+                " each read, coroutine and task inside it, and return a list, not a lazy iterator"
+            )
+
+
+class Handle:
+    """A transaction as its function sees it, in either interface."""
+
+    _operations: Operations
+
+
+def _needed_by(root: object, through_objects: bool = False) -> Iterator[Operations]:
+    """Yields the transactions that the coroutines, tasks and iterators in `root` refer to."""
+    queue = deque([(root, False)])
+    seen: set[tuple[int, bool]] = set()
+    while queue:
+        each, is_in_lazy = queue.popleft()
+        kind = type(each)  # unlike isinstance, this runs no code of a proxy
+        is_lazy = issubclass(kind, _LAZY)
+        is_followed = is_lazy or through_objects or issubclass(kind, _CONTAINERS + _CODE)
+        if issubclass(kind, Handle):
+            if is_in_lazy:
+                yield vars(each)["_operations"]
+        elif is_followed and _is_data(each):
+            for part in itertools.islice(gc.get_referents(each), _MAX_OBJECTS - len(seen)):
+                if (mark := (id(part), is_in_lazy or is_lazy)) not in seen:
+                    seen.add(mark)
+                    queue.append((part, is_in_lazy or is_lazy))
+
+
+def _is_data(each: object) -> bool:
+    """False for classes, the globals of a module, and the coroutines that run the search."""
+    if type(each) is types.CoroutineType:
+        return not each.cr_running
+    return not (issubclass(type(each), type) or (type(each) is dict and "__spec__" in each))
+
+
+def _on_dropped(warn: Callable[[object], None], coroutine: Any) -> None:
+    for operations in _needed_by(coroutine):
+        operations._is_incomplete = True
+    if coroutine.cr_origin:
+        warn(coroutine)
+    else:  # `warn` would blame this line, instead of the program's
+        message = f"coroutine '{coroutine.__qualname__}' was never awaited"
+        warnings.warn(message, RuntimeWarning, stacklevel=2, source=coroutine)
+
+
+# A coroutine that is dropped without having run leaves no trace but the interpreter's call of this
+# function, whatever the warning filters say. It still warns as before.
+if _warn := vars(warnings).get("_warn_unawaited_coroutine"):
+    vars(warnings)["_warn_unawaited_coroutine"] = functools.partial(_on_dropped, _warn)
