@@ -32,6 +32,7 @@ SCENARIOS = [
     "odd_data",
     "bad_arguments",
     "many_keys",
+    "table",
     "conditions",
     "expiry",
     "scans",
@@ -89,6 +90,7 @@ class Stage:
         addresses = [node.address for node in self.cluster]
         self.environment = {
             "CAIRN_ENDPOINTS": ",".join(addresses),
+            "TABLE": str(Path(__file__).resolve().with_name("table.json")),
             "BALANCER": self.balancer.address,
             "SECURED_NODE": secured.address,
             "UNCERTIFIED_ADDRESS": LossyProxy(secured, self.first.host).address,

@@ -21,6 +21,7 @@ import {
   secured,
   until,
 } from './support.mjs';
+import { runTable } from './table.mjs';
 
 const [A, B, Z] = [P + 'a', P + 'b', P + 'z'];
 const LONG = { ttlMillis: 600_000 };
@@ -96,9 +97,16 @@ const scenarios = {
     equal(values, [undefined, '0', 'new', ...many.slice(2).map(([, value]) => value)]);
     assert((await store.getEntry(Z + 0)).ttlMillis);
     const large = Buffer.alloc(900_000, 1);
-    const entries = Object.entries({ [A]: '1', '': '2', [Z]: large });
-    const error = await store.putAll(entries).catch(Object);
-    equal([error.reason, [...error.failures.keys()]], ['KEY_EMPTY', [1]]);
+    await store.putAll(new Map(Object.entries({ [A]: '1', [Z]: large })));
+    for (const one of ['', Object('ab'), Buffer.alloc(0), { [A]: '2' }, null]) {
+      await fails(TypeError, store.putAll(one));
+      await fails(TypeError, store.multiGet(one));
+    }
+    function* inOneBuffer(key = Buffer.from(A + 1)) {
+      yield key;
+      yield key.fill('3', key.length - 1);
+    }
+    equal(await store.multiGet(inOneBuffer()), ['new', '3']);
     const tooLargeForOneResponse = await store.binary.multiGet([Z, Z, Z, Z, Z, A]);
     equal(tooLargeForOneResponse, [...Array(5).fill(large), Buffer.from('1')]);
     let runs = 0;
@@ -111,6 +119,8 @@ const scenarios = {
     });
     equal(read, ['2', 'own', 'conflict']);
   },
+
+  table: () => runTable(store),
 
   async odd_data() {
     const texts = ['user/10', 'user/11', 'grüße 🪨', '\0', ' \n', '\ufeffmark', '\ufffd', ''];
@@ -233,6 +243,14 @@ const scenarios = {
       throw new RangeError();
     };
     await fails(RangeError, store.transact(throwsOnStaleRead));
+    const leavesCachedReads = async (tx) => {
+      tx.put(B, 'never');
+      [A, Z].forEach(async (key) => {
+        for (let i = 0; i < 9; i++) await tx.get(B);
+        tx.delete(key);
+      });
+    };
+    await fails(TypeError, store.transact(leavesCachedReads));
     equal((await store.transact((tx) => tx.scan({ prefix: P }))).flat(), [A, '8', Z, '3']);
   },
 

@@ -10,7 +10,7 @@ from datetime import timedelta
 from pathlib import Path
 from unittest import mock
 
-from cairn_client import CairnError, PutAllError
+from cairn_client import CairnError
 from support import (
     ENDPOINTS,
     FILES,
@@ -26,6 +26,7 @@ from support import (
     secured,
     until,
 )
+from table import run_table
 
 A, B, Z = P + "a", P + "b", P + "z"
 store = connect()
@@ -142,12 +143,9 @@ def many_keys():
     large = {f"{B}{number}": "x" * 900_000 for number in range(5)}  # more than one response
     store.put_all(large)
     assert store.multi_get(large) == list(large.values())
-    try:
-        store.put_all([(A, "4"), ("", "empty"), (B, bytes(2 << 20)), (Z, "5")])
-        raise AssertionError("no error")
-    except PutAllError as error:
-        reasons = {position: each.reason for position, each in error.failures.items()}
-        assert reasons == {1: "KEY_EMPTY", 2: "VALUE_TOO_LARGE"} and error.entries_read == 4
+    store.put_all([[A, "4"], iter((Z, "5"))])
+    for entries in ("", b"", (A, "1"), [{A, "1"}], [b"ab"]):
+        fails(TypeError, lambda entries=entries: store.put_all(entries))
     fails(TypeError, lambda: store.multi_get(A))
 
     def work(tx):
@@ -158,6 +156,10 @@ def many_keys():
         return found
 
     assert store.transact(work) == ["5", "own", "6"]
+
+
+def table():
+    run_table(store)
 
 
 def conditions():

@@ -1,0 +1,100 @@
+// Runs server/clients/tests/table.json, which explains its own words.
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { PutAllError } from 'cairn-client';
+import { connect, equal, P } from './support.mjs';
+
+const FILL = Array.from({ length: 5000 }, (_, i) => `~${i}=`);
+const NO_PAIRS = { NULL: null, TEXT: 'ab', TRIPLE: [P, '1', '2'], RECORD: { key: P, value: '1' } };
+const VALUES = { NULL: null, LARGE: Buffer.alloc((1 << 20) + 1) };
+
+export async function runTable(store) {
+  const table = JSON.parse(readFileSync(process.env.TABLE, 'utf8'));
+  for (const [part, play] of Object.entries({ bulk, transactions })) {
+    for (const row of table[part]) {
+      await store.clear({ prefix: P });
+      await play(store, row);
+    }
+  }
+}
+
+/** Leaves out the entries of FILL. */
+async function stored(store) {
+  const all = [];
+  for await (const { key, value } of store.scan({ start: P, end: P + '~' }))
+    all.push(`${key.replace(P, '')}=${value}`);
+  return all.join(' ');
+}
+
+/** Returns the table's word for it, and the error. */
+async function ending(call) {
+  try {
+    await call;
+    return ['done'];
+  } catch (error) {
+    if (error instanceof TypeError) return ['refused'];
+    if (error instanceof RangeError) return ['thrown'];
+    if (!(error instanceof PutAllError)) throw error;
+    return [[...error.failures].map(([at, why]) => `${at}:${why.reason}`).join(' '), error];
+  }
+}
+
+async function bulk(store, row) {
+  const words = row.entries.split(' ').flatMap((word) => (word === 'FILL' ? FILL : word || []));
+  const [ends, error] = await ending(putAll(words, row.reuses));
+  if ('ends' in row) equal({ ...row, ends, stored: await stored(store) }, row);
+  if ('repeated' in row) {
+    const remaining = words.filter((_, at) => error.failures.has(at) || at >= error.entriesRead);
+    await putAll(remaining.map((word) => word.replace('LARGE', 'fixed')));
+    equal({ ...row, repeated: await stored(store) }, row);
+  }
+  if (row.entries.includes('FILL'))
+    assert(!(await store.multiGet(FILL.map((word) => P + word.slice(0, -1)))).includes(undefined));
+}
+
+async function putAll(words, reuses) {
+  const own = connect();
+  async function* entries() {
+    const buffer = Buffer.alloc(1);
+    for (const word of words) {
+      const [key, value = ''] = word.split('=');
+      if (word === 'THROW') throw new RangeError();
+      if (value === 'CLOSE') await own.close();
+      buffer.write(value);
+      if (word in NO_PAIRS) yield NO_PAIRS[word];
+      else yield [key && P + key, reuses ? buffer : value in VALUES ? VALUES[value] : value];
+    }
+  }
+  await own.putAll(entries()).finally(() => own.close());
+}
+
+async function transactions(store, row) {
+  let used, started;
+  async function work(tx) {
+    used = tx;
+    const read = [];
+    const restock = async () => tx.put(P + 'stock', (await tx.get(P + 'stock')) ?? '1');
+    const steps = {
+      put: () => tx.put(P + 'order', '1'),
+      get: async () => read.push(await tx.get(P + 'order')),
+      getNone: async () => read.push(...(await tx.multiGet([]))),
+      start: () => void (started = restock()),
+      join: () => started,
+      throw: () => Promise.reject(new RangeError()),
+      pairs: function* () {
+        yield* read.entries();
+      },
+      later: () => async () => 'sent',
+      work: async function* () {
+        yield restock();
+      },
+    };
+    let result;
+    for (const step of row.steps.split(' ')) result = await steps[step]();
+    return result;
+  }
+  const [ends] = await ending(store.transact(work));
+  await started; // a rejection would end a program that has dropped the promise
+  equal({ ...row, ends, stored: await stored(store) }, row);
+  if (!started) assert.throws(() => used.put(P + 'late', ''), /has ended/);
+}
