@@ -19,6 +19,9 @@ import java.util.concurrent.TimeUnit;
  * fsync and a round trip, because refusing calls would not shorten that latency.
  */
 public final class StandingQueue {
+  /** The share of its time that a call may spend in a standing queue. */
+  public static final double USUAL_SHARE = 0.75;
+
   private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /** The work in the queue, and all work that was ever served, in the unit of the calls' sizes. */
@@ -54,6 +57,11 @@ public final class StandingQueue {
    * @param leftNanos the time until its deadline
    */
   public boolean refuses(long size, long leftNanos, long nowNanos) {
+    return refuses(size, leftNanos, nowNanos, USUAL_SHARE);
+  }
+
+  /** The same, but a call enters behind the work of this share of its time. */
+  public boolean refuses(long size, long leftNanos, long nowNanos, double share) {
     long fixedNanos = Math.min(latencyNanos, leftNanos / 2);
     long spareNanos = leftNanos - fixedNanos;
     long evidenceNanos = Math.max(0, fixedNanos + spareNanos / 2);
@@ -64,7 +72,7 @@ public final class StandingQueue {
     }
     double rate = (double) lastServed / Math.max(1, lastWaitNanos);
     rate = stands ? rate : Math.max(rate, rememberedRate);
-    if (length == 0 || length + size <= (fixedNanos + 0.75 * spareNanos) * rate) {
+    if (length == 0 || length + size <= (fixedNanos + share * spareNanos) * rate) {
       return false;
     }
     if (stands) {

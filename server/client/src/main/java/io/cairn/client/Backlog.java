@@ -18,6 +18,12 @@ final class Backlog {
   /** While answers come within this time, callers share no lock. */
   private static final long BRIEF_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
+  /**
+   * Once calls fail anyway, a long queue saves none, and a brief stall of the node, as for a flush,
+   * would make all calls in it late.
+   */
+  private static final double FAILING_SHARE = 1.0 / 3;
+
   private static final int PER_STREAM = 64;
 
   private final StandingQueue rule = new StandingQueue(); // guarded by this
@@ -34,13 +40,18 @@ final class Backlog {
     return ofStream[Math.floorMod(2 * shard + (isWrite ? 1 : 0), PER_STREAM)];
   }
 
-  /** Returns the operation's ticket, or {@link #REFUSED}. */
-  long enter(long bytes, long leftNanos, long nowNanos) {
+  /**
+   * Returns the operation's ticket, or {@link #REFUSED}.
+   *
+   * @param isFailing true if the node's {@link RetryBudget} is spent
+   */
+  long enter(long bytes, long leftNanos, long nowNanos, boolean isFailing) {
     if (!isSlow) {
       return UNOBSERVED;
     }
     synchronized (this) {
-      return rule.refuses(bytes, leftNanos, nowNanos) ? REFUSED : rule.enter(bytes);
+      double share = isFailing ? FAILING_SHARE : StandingQueue.USUAL_SHARE;
+      return rule.refuses(bytes, leftNanos, nowNanos, share) ? REFUSED : rule.enter(bytes);
     }
   }
 

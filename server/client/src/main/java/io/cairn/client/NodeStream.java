@@ -185,7 +185,9 @@ final class NodeStream extends ClientCall.Listener<PipelineResponse> {
 
     @Override
     public void start() {
-      ticket = backlog.enter(bytes, latestDeadlineNanos - startNanos, startNanos);
+      ticket =
+          backlog.enter(
+              bytes, latestDeadlineNanos - startNanos, startNanos, node.retryBudget().isSpent());
       if (ticket == Backlog.REFUSED) {
         if (endNow()) {
           caller.onFailure(node, Failures.shed(node.name()), null, false);

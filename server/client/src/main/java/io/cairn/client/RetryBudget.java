@@ -30,7 +30,11 @@ final class RetryBudget {
       tenths = FULL_TENTHS;
     }
     refusedNanos = nowNanos;
-    return tenths > RETRY_TENTHS;
+    return !isSpent();
+  }
+
+  boolean isSpent() {
+    return tenths <= RETRY_TENTHS;
   }
 
   /**

@@ -19,6 +19,8 @@ class BacklogTest {
   private long nowNanos;
   private int refused;
   private int inTime;
+  private boolean isFailing;
+  private boolean isStalled;
 
   @Test
   void mostOfTheCapacitySurvivesThreeTimesAsManyCalls() {
@@ -28,12 +30,37 @@ class BacklogTest {
     run(5_000, 3);
 
     assertThat(inTime).isGreaterThan(4_900);
-    assertThat(Backlog.of(backlogs, 0, false).enter(1, DEADLINE, nowNanos))
+    assertThat(Backlog.of(backlogs, 0, false).enter(1, DEADLINE, nowNanos, isFailing))
         .as("a read")
         .isEqualTo(Backlog.UNOBSERVED);
-    assertThat(Backlog.of(backlogs, 1, true).enter(1, DEADLINE, nowNanos))
+    assertThat(Backlog.of(backlogs, 1, true).enter(1, DEADLINE, nowNanos, isFailing))
         .as("a write to another shard")
         .isEqualTo(Backlog.UNOBSERVED);
+  }
+
+  @Test
+  void mostOfTheCapacitySurvivesAlsoAtANodeThatStallsNowAndThen() {
+    run(3_000, 3);
+    isFailing = true;
+    inTime = 0;
+
+    for (int stall = 0; stall < 10; stall++) {
+      isStalled = true;
+      run(400, 3);
+      isStalled = false;
+      run(1_500, 3);
+    }
+
+    assertThat(inTime).isGreaterThan(13_500);
+  }
+
+  @Test
+  void aLongQueueIsNotShortenedWhileNoCallFails() {
+    run(1, 1);
+    run(100, 8);
+    run(5_000, 1);
+
+    assertThat(refused).isZero();
   }
 
   @Test
@@ -53,7 +80,7 @@ class BacklogTest {
   private void run(int millis, int callsPerMilli) {
     for (int i = 0; i < millis; i++) {
       for (int call = 0; call < callsPerMilli; call++) {
-        long ticket = writes.enter(1, DEADLINE, nowNanos);
+        long ticket = writes.enter(1, DEADLINE, nowNanos, isFailing);
         if (ticket == Backlog.REFUSED) {
           refused++;
         } else {
@@ -61,7 +88,7 @@ class BacklogTest {
         }
       }
       nowNanos += MILLI;
-      Sent next = unanswered.poll();
+      Sent next = isStalled ? null : unanswered.poll();
       if (next != null) {
         writes.onServed(1, next.ticket, nowNanos - next.atNanos, nowNanos);
         inTime += nowNanos - next.atNanos < DEADLINE ? 1 : 0;
