@@ -9,6 +9,8 @@ export declare class Attempts {
     maybeApplied: boolean;
     /** @param signal ends the retries, but not an attempt in flight */
     constructor(route: Route, timeoutMillis: number, budget?: RetryBudget, signal?: AbortSignal);
+    /** Lengthens the first attempt if the node is overloaded. */
+    allowForOverload(isWrite: boolean): void;
     get leftMillis(): number;
     /** The time for the next attempt. */
     get timeoutMillis(): number;

@@ -46,9 +46,12 @@ class Attempts {
         this.#callMillis = timeoutMillis;
         this.#deadline = performance.now() + timeoutMillis;
         this.#attemptMillis = Math.min(FIRST_ATTEMPT_MILLIS, Math.max(LEAST_ATTEMPT_MILLIS, timeoutMillis / 3));
-        // A busy node would do a retry's work twice. The last third is for a failover.
-        if (budget?.isSpent)
-            this.#attemptMillis = Math.max(this.#attemptMillis, timeoutMillis / 1.5);
+    }
+    /** Lengthens the first attempt if the node is overloaded. */
+    allowForOverload(isWrite) {
+        if (!this.#budget?.isSpent)
+            return;
+        this.#attemptMillis = Math.max(this.#attemptMillis, (0, budget_1.busyAttemptMillis)(this.#callMillis, isWrite));
     }
     get leftMillis() {
         return Math.max(0, this.#deadline - performance.now());

@@ -17,3 +17,9 @@ export declare class RetryBudget {
  * pause ends just before the deadline, because the overload may end at any time.
  */
 export declare function slowPauseMillis(timeoutMillis: number, leftMillis: number): number;
+/**
+ * Returns the time of a first attempt while the budget is spent. It is long, because the node would
+ * do a retry's work twice. A third is kept for a failover, except by a write with a short timeout,
+ * which needs all of it for the queue and a slow fsync.
+ */
+export declare function busyAttemptMillis(timeoutMillis: number, isWrite: boolean): number;

@@ -2,6 +2,7 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.RetryBudget = void 0;
 exports.slowPauseMillis = slowPauseMillis;
+exports.busyAttemptMillis = busyAttemptMillis;
 const FULL_TENTHS = 1000;
 const RETRY_TENTHS = 950;
 /** An overload is over after this time without a refusal. */
@@ -48,4 +49,12 @@ function slowPauseMillis(timeoutMillis, leftMillis) {
     if (timeoutMillis <= SLOW_PAUSE_MILLIS)
         return 0;
     return Math.min(SLOW_PAUSE_MILLIS * (1 + Math.random()), leftMillis - LAST_ATTEMPT_MILLIS);
+}
+/**
+ * Returns the time of a first attempt while the budget is spent. It is long, because the node would
+ * do a retry's work twice. A third is kept for a failover, except by a write with a short timeout,
+ * which needs all of it for the queue and a slow fsync.
+ */
+function busyAttemptMillis(timeoutMillis, isWrite) {
+    return isWrite && timeoutMillis <= SLOW_PAUSE_MILLIS ? timeoutMillis : (timeoutMillis * 2) / 3;
 }

@@ -70,7 +70,9 @@ class Calls {
     }
     #repeat(method, request, consistency, deadline) {
         return this.#window(this.#reads, consistency).run(0, deadline, async (leftMillis) => {
-            for (const attempts = this.#attempts(leftMillis, this.#budget);;) {
+            const attempts = this.#attempts(leftMillis, this.#budget);
+            attempts.allowForOverload(false);
+            for (;;) {
                 try {
                     const connection = await attempts.connect();
                     const answer = await connection.call(method, request, attempts.timeoutMillis);
@@ -116,6 +118,7 @@ class Calls {
         let seenOffset;
         let attempt = 1;
         let offsetRefused = false;
+        attempts.allowForOverload(true);
         for (;;) {
             let sent = false;
             try {

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type RetryBudget, slowPauseMillis } from './budget';
+import { busyAttemptMillis, type RetryBudget, slowPauseMillis } from './budget';
 import type { Connection } from './connection';
 import { CairnError, clientClosed } from './errors';
 import type { Route } from './route';
@@ -51,8 +51,15 @@ export class Attempts {
       FIRST_ATTEMPT_MILLIS,
       Math.max(LEAST_ATTEMPT_MILLIS, timeoutMillis / 3),
     );
-    // A busy node would do a retry's work twice. The last third is for a failover.
-    if (budget?.isSpent) this.#attemptMillis = Math.max(this.#attemptMillis, timeoutMillis / 1.5);
+  }
+
+  /** Lengthens the first attempt if the node is overloaded. */
+  allowForOverload(isWrite: boolean): void {
+    if (!this.#budget?.isSpent) return;
+    this.#attemptMillis = Math.max(
+      this.#attemptMillis,
+      busyAttemptMillis(this.#callMillis, isWrite),
+    );
   }
 
   get leftMillis(): number {

@@ -48,3 +48,12 @@ export function slowPauseMillis(timeoutMillis: number, leftMillis: number): numb
   if (timeoutMillis <= SLOW_PAUSE_MILLIS) return 0;
   return Math.min(SLOW_PAUSE_MILLIS * (1 + Math.random()), leftMillis - LAST_ATTEMPT_MILLIS);
 }
+
+/**
+ * Returns the time of a first attempt while the budget is spent. It is long, because the node would
+ * do a retry's work twice. A third is kept for a failover, except by a write with a short timeout,
+ * which needs all of it for the queue and a slow fsync.
+ */
+export function busyAttemptMillis(timeoutMillis: number, isWrite: boolean): number {
+  return isWrite && timeoutMillis <= SLOW_PAUSE_MILLIS ? timeoutMillis : (timeoutMillis * 2) / 3;
+}

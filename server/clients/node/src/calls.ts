@@ -104,7 +104,9 @@ export class Calls {
     deadline?: number,
   ): Promise<Response<M>> {
     return this.#window(this.#reads, consistency).run(0, deadline, async (leftMillis) => {
-      for (const attempts = this.#attempts(leftMillis, this.#budget); ;) {
+      const attempts = this.#attempts(leftMillis, this.#budget);
+      attempts.allowForOverload(false);
+      for (;;) {
         try {
           const connection = await attempts.connect();
           const answer = await connection.call(method, request, attempts.timeoutMillis);
@@ -174,6 +176,7 @@ export class Calls {
     let seenOffset: Long | undefined;
     let attempt = 1;
     let offsetRefused = false;
+    attempts.allowForOverload(true);
     for (;;) {
       let sent = false;
       try {

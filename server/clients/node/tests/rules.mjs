@@ -78,6 +78,14 @@ describe('an overload', () => {
       attempts = 0;
       return (await parallel(6, reason)).every((each) => each === 'OVERLOADED') && attempts === 6;
     });
+    let givenMillis = 0;
+    node.Put = (_, call) => void (givenMillis = call.getDeadline() - Date.now());
+    await until(async () => {
+      await parallel(6, reason);
+      await store.put('a', '', { timeoutMillis: 1000 }).catch(ignore);
+      return givenMillis > 800; // a write's short timeout is not cut into attempts
+    });
+    await parallel(6, reason);
     node.Get = () => (delete node.Get, Promise.reject(refusal('OVERLOADED')));
     equal(await store.get('a'), 'node');
   });

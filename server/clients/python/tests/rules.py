@@ -243,6 +243,18 @@ class Overload(Case):
         self.node.before["Get"] = refuse_once
         self.assertEqual(self.store.get("a"), "1")
 
+    def test_a_write_with_a_short_timeout_is_not_cut_into_attempts(self):
+        given = []
+        self.node.before["Put"] = lambda _, context: given.append(context.time_remaining())
+
+        def gets_most_of_the_time():
+            self.spend_budget()
+            with contextlib.suppress(CairnError):
+                self.store.put("a", "1", timeout=1)
+            return given and given.pop() > 0.8
+
+        until(gets_most_of_the_time)
+
 
 class ManyKeys(Case):
     def test_multi_get_stays_within_the_limits(self):

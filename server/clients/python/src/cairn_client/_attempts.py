@@ -4,7 +4,7 @@ import math
 import random
 from time import monotonic
 
-from ._budget import RetryBudget, slow_pause
+from ._budget import RetryBudget, busy_attempt, slow_pause
 from ._connection import Connection
 from ._errors import CairnError, client_closed
 from ._nodes import Nodes
@@ -42,15 +42,22 @@ class Attempts:
     _refusals = 0
     _was_overloaded = False
 
-    def __init__(self, nodes: Nodes, timeout: float, budget: RetryBudget | None = None) -> None:
+    def __init__(
+        self,
+        nodes: Nodes,
+        timeout: float,
+        budget: RetryBudget | None = None,
+        *,
+        is_write: bool = False,
+    ) -> None:
         self._nodes = nodes
         self._budget = budget
         self._call_timeout = timeout
         self._deadline = monotonic() + timeout
         # The time for the next attempt. It starts short, so that a hung node cannot use it all.
         self.timeout = _first_attempt(timeout)
-        if budget and budget.is_spent():  # the node is busy, and would do a retry's work twice
-            self.timeout = max(self.timeout, timeout * 2 / 3)  # the rest is for a failover
+        if budget and budget.is_spent():
+            self.timeout = max(self.timeout, busy_attempt(timeout, is_write=is_write))
 
     async def connect(self, *, for_stream: bool = False, until: float = math.inf) -> Connection:
         """Pauses after a failure, and returns the connection for the next attempt."""

@@ -59,3 +59,12 @@ def slow_pause(timeout: float, left: float) -> float:
     if timeout <= _SLOW_PAUSE_SECONDS:
         return 0
     return min(_SLOW_PAUSE_SECONDS * random.uniform(1, 2), left - _LAST_ATTEMPT_SECONDS)
+
+
+def busy_attempt(timeout: float, *, is_write: bool) -> float:
+    """Returns the time of a first attempt while the budget is spent.
+
+    It is long, because the node would do a retry's work twice. A third is kept for a failover,
+    except by a write with a short timeout, which needs all of it for the queue and a slow fsync.
+    """
+    return timeout if is_write and timeout <= _SLOW_PAUSE_SECONDS else timeout * 2 / 3

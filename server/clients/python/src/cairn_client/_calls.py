@@ -109,7 +109,9 @@ class Calls:
         kind = is_write, getattr(request, "consistency", STRONG)
         window = self._windows.get(kind) or self._windows.setdefault(kind, Window(runtime))
         return await window.run(
-            request.ByteSize(), timeout, lambda left: send(Attempts(self.nodes, left, self._budget))
+            request.ByteSize(),
+            timeout,
+            lambda left: send(Attempts(self.nodes, left, self._budget, is_write=is_write)),
         )
 
     async def _repeat(self, request: Message, response: type[R], timeout: float) -> R:
