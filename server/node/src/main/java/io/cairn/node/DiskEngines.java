@@ -6,7 +6,6 @@ import io.cairn.node.data.CutOffFile;
 import io.cairn.node.data.DamagedReplica;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.data.DiskRoom;
-import io.cairn.node.data.History;
 import io.cairn.node.data.NodeStartException;
 import io.cairn.node.shard.CommitMarks;
 import io.cairn.node.shard.Engines;
@@ -14,8 +13,10 @@ import io.cairn.node.shard.HeapBudget;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.snapshot.ReceivedSnapshot;
 import io.cairn.node.upkeep.FileBudget;
+import io.cairn.replication.core.host.History;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.FeatureLevel;
+import io.cairn.replication.core.metadata.FormerShards;
 import io.cairn.replication.core.placement.Placement;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.replica.CommitMark;
@@ -64,7 +65,9 @@ final class DiskEngines implements Engines {
   private final DiskRoom room;
   private final CommitMarks marks;
   private final FileBudget files = FileBudget.ofThisProcess();
-  private final Map<Integer, CommitMark> led = new ConcurrentHashMap<>();
+
+  /** By shard, the records that this process has last saved as cut off. */
+  private final Map<Integer, DamagedReplica.Saved> saved = new ConcurrentHashMap<>();
 
   DiskEngines(DataDirectory directory, NodeConfig config) {
     this.directory = directory;
@@ -141,7 +144,8 @@ final class DiskEngines implements Engines {
   public void delete(int shard) throws IOException {
     directory.shards().delete(shard);
     marks.forget(shard);
-    led.remove(shard);
+    saved.remove(shard);
+    directory.histories().forget(shard);
   }
 
   @Override
@@ -180,23 +184,47 @@ final class DiskEngines implements Engines {
   }
 
   @Override
-  public void noteLed(int shard, CommitMark mark) {
-    led.put(shard, mark);
+  public History history(int shard, ReplicaLog log) {
+    return directory.histories().of(shard, log);
+  }
+
+  @Override
+  public boolean saveHistory(int shard, ReplicaLog log) {
+    return config.cluster() == null || directory.histories().save(shard, history(shard, log));
+  }
+
+  @Override
+  public void saveMergedHistory(int shard, ReplicaLog log, FormerShards former) {
+    if (config.cluster() != null) {
+      directory.histories().saveMerged(shard, history(shard, log), former);
+    }
+  }
+
+  @Override
+  public History mergedHistory(int shard) {
+    return directory.histories().ofMerged(shard);
   }
 
   @Override
   public void maybeSetAside(int shard, History successor) throws IOException {
-    damaged(shard).maybeSetAside(successor);
+    List<LogRecord> leftovers = damaged(shard).maybeSetAside(successor);
+    if (leftovers.stream().anyMatch(record -> record.type() == LogRecord.Type.DATA)) {
+      LOG.warn(
+          "Shard {}: its operations from offset {} on are not known to be committed, and the leader"
+              + " lacks them. They are cut off and kept in {}.",
+          shard,
+          leftovers.get(0).baseOffset(),
+          keepCutOff(shard, leftovers));
+    }
   }
 
   @Override
   public boolean isPartOf(int shard, History successor) {
-    return damaged(shard).isPartOf(successor);
+    return damaged(shard).leftoversOrNull(successor) != null;
   }
 
   private DamagedReplica damaged(int shard) {
-    return new DamagedReplica(
-        directory, shard, marks.of(shard), led.getOrDefault(shard, CommitMark.NONE));
+    return new DamagedReplica(directory, shard, marks.of(shard), saved.get(shard));
   }
 
   @Override
@@ -214,7 +242,7 @@ final class DiskEngines implements Engines {
       ReceivedSnapshot.Position at =
           ReceivedSnapshot.install(directory, shard, () -> openLog(shard));
       if (at != null) {
-        led.remove(shard);
+        saved.remove(shard);
         marks.forget(shard); // the copy may have other records under the same epoch
         onApplied(shard, new CommitMark(at.previousEpoch(), at.appliedOffset()), 0);
       }
@@ -239,7 +267,13 @@ final class DiskEngines implements Engines {
   @Override
   public String keepCutOff(int shard, List<LogRecord> records) throws IOException {
     CutOffFile file = directory.cutOff(shard);
+    saved.remove(shard);
     file.append(records);
+    if (!records.isEmpty()) {
+      LogRecord last = records.get(records.size() - 1);
+      long first = records.get(0).baseOffset();
+      saved.put(shard, new DamagedReplica.Saved(first, last.epoch(), last.endOffset()));
+    }
     return file.path().toString();
   }
 

@@ -16,6 +16,7 @@ import io.cairn.peer.v1.PeerGrpc;
 import io.cairn.peer.v1.ReceivedFile;
 import io.cairn.peer.v1.SnapshotChunk;
 import io.cairn.peer.v1.SnapshotPart;
+import io.cairn.replication.core.host.History;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.DeleteRequest;
 import io.cairn.v1.PutRequest;
@@ -68,6 +69,7 @@ class SlowCopyTest extends OwnNodeTest {
     source =
         new SnapshotSource(
             number -> shard,
+            number -> History.NONE,
             () -> {
               metadataGate.join();
               return node.metadataQuorum().current();

@@ -3,6 +3,8 @@ package io.cairn.replication.simulator;
 import static io.cairn.replication.simulator.PlantedBug.PLAIN;
 import static io.cairn.replication.simulator.world.Trait.FAILING_DISKS;
 
+import io.cairn.replication.core.host.History;
+import io.cairn.replication.core.host.Remains;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.simulator.node.Parts;
@@ -136,6 +138,42 @@ final class DiskBug {
               return false;
             }
           });
+
+  /** The ends of epochs are trimmed with the log, as in release 0.6. */
+  static final PlantedBug EPOCHS_TRIMMED =
+      new PlantedBug("a repair reports lost writes", PLAIN.with(Trait.BIT_ROT), new Release06());
+
+  /** Release 0.6 also compares a replica again whose store it has deleted. */
+  static final PlantedBug DELETED_STORE_COMPARED_AGAIN =
+      new PlantedBug(
+          "a repair that has deleted the store reports lost writes",
+          PLAIN.with(Trait.BIT_ROT),
+          new Release06());
+
+  /** A repair does not look at the records after the last one that is known to be committed. */
+  static final PlantedBug LAST_COPY_DELETED =
+      new PlantedBug(
+          "a repair deletes the last copy",
+          PLAIN.with(Trait.BIT_ROT, Trait.CRASHES),
+          new Parts() {
+            @Override
+            public Remains remains(Remains known) {
+              long committed = known.committedOffset();
+              return new Remains(known.history(), known.mark(), committed, committed, true);
+            }
+          });
+
+  private static final class Release06 extends Parts {
+    @Override
+    public History history(History saved, SimulatedLog log) {
+      return History.of(log);
+    }
+
+    @Override
+    public Remains remains(Remains known) {
+      return new Remains(known.history(), known.mark(), known.endOffset(), known.endOffset(), true);
+    }
+  }
 
   private DiskBug() {}
 }

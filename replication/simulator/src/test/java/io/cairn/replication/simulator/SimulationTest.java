@@ -124,6 +124,7 @@ class SimulationTest {
       case MERGES_GIVEN_UP -> 25;
       case OLD_COPIES, TAKEOVERS, FORCED_LEADERS, FEEDS_TRIMMED -> 10;
       case DELETED_SHARDS_REOPENED, BIT_ROT, REPAIRS, SPLITS_OF_DAMAGED_SHARDS, UNDECIDED -> 0;
+      case STORES_DELETED, FILES_SET_ASIDE -> 0;
       case BACKUP_CUTS, BACKUP_CUTS_DROPPED, MOMENTS_SCANNED -> 0;
     };
   }
@@ -140,19 +141,11 @@ class SimulationTest {
   @Test
   void everyPromiseHoldsUnderBitRot() {
     int seeds = SEEDS / 25;
-    Bias rot = Bias.NONE.with(Trait.BIT_ROT);
-    long repairs = 0;
-    for (long seed = FIRST_SEED; seed < FIRST_SEED + seeds; seed++) {
-      try {
-        repairs +=
-            new Simulation(seed, rot, new Parts(), Transcript.none())
-                .run()
-                .getOrDefault(Event.REPAIRS, 0);
-      } catch (RuntimeException | AssertionError failure) {
-        throw new AssertionError("seed " + seed + " with " + rot, failure);
-      }
-    }
-    assertThat(repairs).isGreaterThanOrEqualTo(seeds);
+    Map<Event, Long> totals =
+        runAll(LongStream.range(FIRST_SEED, FIRST_SEED + seeds), Bias.NONE.with(Trait.BIT_ROT));
+    System.out.println(seeds + " seeds with bit rot: " + totals);
+    assertThat(totals.get(Event.REPAIRS)).isGreaterThanOrEqualTo(seeds);
+    assertThat(totals.get(Event.STORES_DELETED)).isGreaterThanOrEqualTo(seeds / 10);
   }
 
   @Test

@@ -9,8 +9,8 @@ import io.cairn.node.TestNodes;
 import io.cairn.node.config.NodeConfigLoader;
 import io.cairn.node.data.DamagedReplica;
 import io.cairn.node.data.DataDirectory;
-import io.cairn.node.data.History;
 import io.cairn.node.shard.StoreWriter;
+import io.cairn.replication.core.host.History;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.MergeChange;
 import io.cairn.replication.core.metadata.MetadataChange;
@@ -132,8 +132,7 @@ class SalvageDamageTest {
     try (DataDirectory running =
         DataDirectory.open(
             NodeConfigLoader.load(Map.of("data-dir", data.toString()), Map.of(), null).config())) {
-      new DamagedReplica(running, 1, CommitMark.NONE, CommitMark.NONE)
-          .maybeSetAside(new History(Map.of()));
+      new DamagedReplica(running, 1, CommitMark.NONE, null).maybeSetAside(History.NONE);
       salvage("set aside", data.resolve("shards/1.set-aside-1"));
     }
     assertThat(found).containsEntry("n1001", "later").containsEntry("n1005", "second");

@@ -1,8 +1,8 @@
 package io.cairn.node.cluster;
 
-import io.cairn.node.data.History;
 import io.cairn.node.shard.Shards;
 import io.cairn.node.snapshot.SnapshotFetcher;
+import io.cairn.replication.core.host.History;
 import io.cairn.replication.core.placement.Placement;
 import java.io.IOException;
 

@@ -1,6 +1,5 @@
 package io.cairn.node.cluster;
 
-import io.cairn.node.data.History;
 import io.cairn.node.kv.commit.Commits;
 import io.cairn.node.peer.LinkCodec;
 import io.cairn.node.peer.PeerCodec;
@@ -13,6 +12,7 @@ import io.cairn.node.shard.Shards;
 import io.cairn.node.snapshot.SnapshotFetcher;
 import io.cairn.peer.v1.Hello;
 import io.cairn.replication.core.Invariant;
+import io.cairn.replication.core.host.History;
 import io.cairn.replication.core.host.RepairHost;
 import io.cairn.replication.core.link.LinkMeter;
 import io.cairn.replication.core.metadata.IsrChange;
@@ -204,8 +204,13 @@ final class PeerRouter
   }
 
   @Override
-  public void askHistory(ShardMetadata shard, Consumer<@Nullable History> then) {
-    Invariant.checkPresent(fetcher, "other nodes hold the shard").fetchHistory(shard, then);
+  public void askHistory(int shard, Consumer<@Nullable History> then) {
+    SnapshotFetcher started = fetcher;
+    if (started != null) {
+      started.fetchHistory(shard, then);
+    } else { // a standalone node, whose shard was merged
+      then.accept(History.of(Invariant.checkPresent(shards, "shards").table().metadata(), shard));
+    }
   }
 
   @Override

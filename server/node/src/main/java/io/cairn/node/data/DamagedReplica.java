@@ -1,6 +1,8 @@
 package io.cairn.node.data;
 
 import io.cairn.files.DurableFiles;
+import io.cairn.replication.core.host.History;
+import io.cairn.replication.core.host.Remains;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.replica.CommitMark;
@@ -14,14 +16,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The log and the store of a damaged replica that is closed, and about to be replaced or deleted.
  * They may be the last copy of confirmed writes, because a leader was elected without them. So they
- * are set aside unless their successor has all that they are known to have held (I16).
+ * are set aside unless the rule of {@link Remains} shows that they are not (I16).
  *
  * <pre>
  *   shards/N.set-aside     while it is filled; after a crash the next attempt continues
@@ -40,65 +42,90 @@ public final class DamagedReplica {
   public static final String STORE_DELETED =
       "it was out of sync, and its store was deleted to make room for a copy";
 
+  /** Stands for the damage of a new shard that could not be made from its parent's files. */
+  public static final String NOT_SPLIT =
+      "it was split from a shard that needed a copy on this node";
+
   private final DataDirectory directory;
   private final int shard;
   private final CommitMark applied;
-  private final CommitMark led;
+  private final @Nullable Saved saved;
   private final Path log;
   private final Path store;
   private final Path draft;
 
+  /** The end of a log that is in the {@link CutOffFile}: the offsets from the first one on. */
+  public record Saved(long firstOffset, long lastEpoch, long endOffset) {}
+
   /**
    * @param applied a committed record of the replica. It names an epoch even if the log is lost.
-   * @param led the last epoch that this process led, with its last high watermark; or {@link
-   *     CommitMark#NONE}. Only a leader knows that the records after it were never committed.
+   * @param saved the uncommitted records that the replica has saved when it stopped, or null
    */
-  public DamagedReplica(DataDirectory directory, int shard, CommitMark applied, CommitMark led) {
+  public DamagedReplica(
+      DataDirectory directory, int shard, CommitMark applied, @Nullable Saved saved) {
     this.directory = directory;
     this.shard = shard;
     this.applied = applied;
-    this.led = led;
+    this.saved = saved;
     log = directory.shards().log(shard);
     store = log.resolveSibling("store");
     draft = directory.shards().folder(shard).resolveSibling(shard + SET_ASIDE);
   }
 
-  /** Moves log and store out of the shard's folder, unless the successor makes them needless. */
-  public void maybeSetAside(History successor) throws IOException {
+  /**
+   * Moves log and store out of the shard's folder, unless the successor makes them needless.
+   *
+   * @return the unconfirmed records that the caller must save before it deletes the log
+   */
+  public List<LogRecord> maybeSetAside(History successor) throws IOException {
     if (Files.exists(draft)) {
       setAside();
     }
-    boolean wasCompared =
-        STORE_DELETED.equals(directory.shards().damageOrNull(shard))
-            && Files.notExists(store.resolve("CURRENT")); // else it may have run since
-    if ((Files.exists(log) || Files.exists(store)) && !wasCompared && !isPartOf(successor)) {
+    List<LogRecord> leftovers =
+        Files.exists(log) || Files.exists(store) ? leftoversOrNull(successor) : List.of();
+    if (leftovers == null) {
       setAside();
+      return List.of();
+    }
+    return leftovers;
+  }
+
+  /** See {@link Remains#leftoversOrNull}. */
+  public @Nullable List<LogRecord> leftoversOrNull(History successor) {
+    try {
+      // The start has restored what the journal had for this log, and other logs write it now.
+      LogRemains logged = LogRemains.survey(log, log.resolveSibling(DataDirectory.JOURNAL));
+      // After a divergence, epochs with the same number need not have the same records.
+      return DIVERGED.equals(directory.shards().damageOrNull(shard))
+          ? null
+          : examine(logged).leftoversOrNull(successor, logged::read);
+    } catch (IOException | StoreException | ReplicaLog.LogFailedException unreadable) {
+      LOG.warn("Shard {}: its damaged files cannot be examined: {}", shard, unreadable.toString());
+      return null;
     }
   }
 
-  /** True if the successor provably has all that log and store may have held. */
-  public boolean isPartOf(History successor) {
-    try {
-      // The start has restored what the journal had for this log, and other logs write it now.
-      LogRemains remains = LogRemains.survey(log, log.resolveSibling(DataDirectory.JOURNAL));
-      long epoch = Math.max(remains.lastEpoch(), applied.epoch());
-      long end = led.epoch() == epoch && epoch > 0 ? led.endOffset() : remains.endOffset();
-      end = Math.max(end, applied.epoch() == epoch ? applied.endOffset() : 0);
-      end = Math.max(end, directory.shards().noted(shard));
-      end = Math.max(end, storedOffset(remains));
-
-      Map<Long, Long> ends = new TreeMap<>(remains.epochEnds());
-      ends.put(epoch, end);
-      LogRecord first = remains.epochStartOrNull();
-      Map<Long, Integer> crcs = first == null ? Map.of() : Map.of(first.epoch(), first.crc());
-      // After a divergence, epochs with the same number need not have the same records.
-      boolean hasDiverged = DIVERGED.equals(directory.shards().damageOrNull(shard));
-      long common = hasDiverged ? 0 : new History(ends, crcs).commonEndOffset(successor);
-      return common >= end || hasOnlyEpochStarts(remains, common, end);
-    } catch (IOException | StoreException | ReplicaLog.LogFailedException unreadable) {
-      LOG.warn("Shard {}: its damaged files cannot be examined: {}", shard, unreadable.toString());
-      return false;
+  private Remains examine(LogRemains logged) throws IOException {
+    long epoch = Math.max(logged.lastEpoch(), applied.epoch());
+    Map<Long, Long> ends = new TreeMap<>(logged.epochEnds());
+    // The mark may be from a log that a snapshot has replaced since.
+    boolean isMarked =
+        applied.epoch() == epoch || applied.endOffset() <= ends.getOrDefault(applied.epoch(), 0L);
+    long committed = Math.max(directory.shards().noted(shard), storedOffset(logged));
+    committed = Math.max(committed, isMarked ? applied.endOffset() : 0);
+    long end = logged.endOffset();
+    if (saved != null && saved.lastEpoch >= epoch && saved.endOffset >= end) {
+      end = Math.min(end, saved.firstOffset);
     }
+    end = Math.max(end, committed);
+    ends.put(epoch, end);
+
+    Map<Long, Integer> crcs = new TreeMap<>(directory.histories().saved(shard).startCrcs());
+    LogRecord first = logged.epochStartOrNull();
+    if (first != null) {
+      crcs.put(first.epoch(), first.crc());
+    }
+    return new Remains(new History(ends, crcs, 0), applied, committed, end, Files.exists(store));
   }
 
   private long storedOffset(LogRemains remains) throws IOException {
@@ -116,18 +143,6 @@ public final class DamagedReplica {
     } finally {
       DurableFiles.delete(scratch);
     }
-  }
-
-  /** True if these offsets have no write, as when a leader stopped right after its election. */
-  private static boolean hasOnlyEpochStarts(LogRemains remains, long from, long to)
-      throws IOException {
-    AtomicLong others = new AtomicLong(to - from);
-    remains.read(
-        from,
-        to,
-        record ->
-            others.addAndGet(record.type() == LogRecord.Type.EPOCH_START ? -record.count() : 0));
-    return others.get() == 0;
   }
 
   private void setAside() throws IOException {

@@ -73,6 +73,7 @@ public final class DataDirectory implements AutoCloseable {
   private final Starts starts;
   private final ShardFolders shards;
   private final SetAsideFolders setAside;
+  private final Histories histories;
   private final int firstShards;
 
   private DataDirectory(
@@ -92,6 +93,7 @@ public final class DataDirectory implements AutoCloseable {
     this.firstShards = firstShards;
     setAside = new SetAsideFolders(path.resolve("shards"));
     setAside.look();
+    histories = new Histories(path, shards);
   }
 
   /**
@@ -387,6 +389,10 @@ public final class DataDirectory implements AutoCloseable {
   /** The file in which a node outside the metadata quorum keeps the addresses of other nodes. */
   public Path knownNodes() {
     return path.resolve("known-nodes");
+  }
+
+  public Histories histories() {
+    return histories;
   }
 
   public SetAsideFolders setAside() {

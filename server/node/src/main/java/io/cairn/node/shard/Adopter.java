@@ -1,9 +1,9 @@
 package io.cairn.node.shard;
 
 import io.cairn.node.data.DamagedReplica;
-import io.cairn.node.data.History;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.replication.core.host.Adoption;
+import io.cairn.replication.core.host.History;
 import io.cairn.replication.core.host.Host;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ClusterMetadata;
@@ -173,14 +173,17 @@ public final class Adopter implements Host {
     CommitMark committed = own.committed();
     ClusterMetadata metadata = shards.table().metadata();
     ShardMetadata agreed = metadata.shards().get(shard);
-    if (agreed == null) {
+    boolean isSound = shards.damage().ofOrNull(shard) == null;
+    if (isSound && agreed == null) {
       delete(shard, committed, History.of(metadata, shard));
-    } else if (committed.endOffset() == 0
-        || agreed.forcedEpoch() > committed.epoch()
-        || own.replica.status().isFresh(AWAY_NANOS, System.nanoTime())) {
+    } else if (isSound
+        && agreed != null
+        && (committed.endOffset() == 0
+            || agreed.forcedEpoch() > committed.epoch()
+            || own.replica.status().isFresh(AWAY_NANOS, System.nanoTime()))) {
       begin(shard, () -> shards.delete(shard));
     } else {
-      links.askHistory(agreed, successor -> delete(shard, committed, successor));
+      links.askHistory(shard, successor -> delete(shard, committed, successor));
     }
   }
 

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
@@ -111,16 +112,19 @@ public final class Damage {
   synchronized void add(int shard, String damage) {
     if (found.putIfAbsent(shard, damage) == null) {
       shards.rest().disturb();
-      LOG.error("Shard {} is damaged on this node: {}", shard, damage);
+      LOG.error("Shard {} {} on this node: {}", shard, state(damage), damage);
       note(shard, damage);
     }
   }
 
-  void note(int shard, @Nullable String damage) {
+  /** Returns true if the note is on disk. */
+  boolean note(int shard, @Nullable String damage) {
     try {
       shards.engines().noteDamage(shard, damage);
+      return true;
     } catch (IOException failed) { // after a restart, a read or the scrub finds it again
       LOG.warn("Shard {}: its damage cannot be noted on disk: {}", shard, failed.toString());
+      return false;
     }
   }
 
@@ -129,7 +133,8 @@ public final class Damage {
     try {
       String noted = shards.engines().damageOrNull(shard);
       if (noted != null && found.putIfAbsent(shard, noted) == null) {
-        LOG.error("Shard {} is still damaged on this node: {}", shard, noted);
+        LOG.error(
+            "Shard {} {} on this node since an earlier start: {}", shard, state(noted), noted);
       }
     } catch (IOException failed) {
       LOG.warn("Shard {}: the note of its damage cannot be read: {}", shard, failed.toString());
@@ -139,9 +144,7 @@ public final class Damage {
   /** Called when a copy has replaced the shard's log and store. */
   synchronized void onReplaced(int shard) {
     String damage = found.remove(shard);
-    if (damage != null
-        && !damage.equals(DamagedReplica.DIVERGED)
-        && !damage.equals(DamagedReplica.STORE_DELETED)) {
+    if (damage != null && isOfDisk(damage)) {
       String sentence = "Shard " + shard + " was damaged, and was copied anew: " + damage;
       LOG.warn("{}. Check the disk.", sentence);
       repairs.put(shard, new Repair(sentence + ". Check the disk.", System.nanoTime()));
@@ -178,8 +181,19 @@ public final class Damage {
     List<String> problems = new ArrayList<>();
     found.forEach(
         (shard, damage) ->
-            problems.add("Shard " + shard + " is damaged: " + damage + ". " + outlook(shard)));
+            problems.add(
+                "Shard " + shard + " " + state(damage) + ": " + damage + ". " + outlook(shard)));
     return problems;
+  }
+
+  /** False for the reasons why a replica with sound files needs a copy. */
+  private static boolean isOfDisk(String damage) {
+    return !Set.of(DamagedReplica.DIVERGED, DamagedReplica.STORE_DELETED, DamagedReplica.NOT_SPLIT)
+        .contains(damage);
+  }
+
+  private static String state(String damage) {
+    return isOfDisk(damage) ? "is damaged" : "needs a copy";
   }
 
   private String outlook(int shard) {

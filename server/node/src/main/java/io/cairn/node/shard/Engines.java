@@ -1,8 +1,9 @@
 package io.cairn.node.shard;
 
-import io.cairn.node.data.History;
 import io.cairn.node.data.NodeStartException;
+import io.cairn.replication.core.host.History;
 import io.cairn.replication.core.log.ReplicaLog;
+import io.cairn.replication.core.metadata.FormerShards;
 import io.cairn.replication.core.placement.Placement;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.replica.CommitMark;
@@ -55,13 +56,28 @@ public interface Engines extends AutoCloseable {
   /** Saves the {@link CommitMarks} of these shards. Called several times a second. */
   default void saveMarks(Collection<Shard> shards) {}
 
-  /** Notes the epoch that a damaged replica has led, and its high watermark when it stopped. */
-  default void noteLed(int shard, CommitMark led) {}
+  /** Returns the history of a shard's open log, with the epochs that {@link #saveHistory} saved. */
+  default History history(int shard, ReplicaLog log) {
+    return History.of(log);
+  }
+
+  /** Saves the {@link #history} before the log is trimmed. Returns true if it is on disk. */
+  default boolean saveHistory(int shard, ReplicaLog log) {
+    return true;
+  }
+
+  /** Keeps the {@link #history} of a shard that was merged, before its log is deleted. */
+  default void saveMergedHistory(int shard, ReplicaLog log, FormerShards former) {}
+
+  /** Returns what {@link #saveMergedHistory} has kept, or {@link History#NONE}. */
+  default History mergedHistory(int shard) {
+    return History.NONE;
+  }
 
   /** See {@link io.cairn.node.data.DamagedReplica#maybeSetAside}. */
   default void maybeSetAside(int shard, History successor) throws IOException {}
 
-  /** See {@link io.cairn.node.data.DamagedReplica#isPartOf}. */
+  /** True if {@link #maybeSetAside} would not set the files aside. */
   default boolean isPartOf(int shard, History successor) {
     return false;
   }

@@ -1,22 +1,20 @@
 package io.cairn.node.shard;
 
-import io.cairn.node.data.History;
+import io.cairn.node.data.DamagedReplica;
 import io.cairn.node.data.NodeStartException;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.replication.core.commit.Outcome;
 import io.cairn.replication.core.host.Adoption;
+import io.cairn.replication.core.host.History;
 import io.cairn.replication.core.host.RepairHost;
 import io.cairn.replication.core.host.Repairs;
-import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ShardKeys;
 import io.cairn.replication.core.metadata.ShardMetadata;
-import io.cairn.replication.core.replica.CommitMark;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import java.io.IOException;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
@@ -35,8 +33,8 @@ public final class Repairer implements RepairHost {
     /** Does the job of {@link RepairHost#copy}, and reports its end from any thread. */
     void copy(ShardMetadata shard, Consumer<Outcome> then);
 
-    /** Reports from any thread what the shard's leader has, or null if it does not tell now. */
-    void askHistory(ShardMetadata shard, Consumer<@Nullable History> then);
+    /** Reports from any thread what other nodes have of a shard; null if none tells now. */
+    void askHistory(int shard, Consumer<@Nullable History> then);
 
     void proposeForRepair(IsrChange change);
   }
@@ -52,9 +50,6 @@ public final class Repairer implements RepairHost {
 
   /** The shards that have a copy which is not installed yet. */
   private final Set<Integer> copied = ConcurrentHashMap.newKeySet();
-
-  /** By shard, the last epoch in which its damaged replica led. */
-  private final Map<Integer, Long> ledEpochs = new ConcurrentHashMap<>();
 
   /**
    * @param advanceAll calls {@link #advance}, and then advances the adoption
@@ -75,13 +70,6 @@ public final class Repairer implements RepairHost {
   }
 
   void advance() {
-    for (int shard : damaged()) {
-      ReplicaStatus status = statusOrNull(shard);
-      long epoch = status == null ? 0 : status.epoch();
-      if (status != null && status.role() == ReplicaStatus.Role.LEADER) {
-        ledEpochs.put(shard, epoch);
-      }
-    }
     repairs.advance(System.nanoTime());
     damage.isKept(repairs.keepsDamage());
     repairs.kept().forEach(this::maybeStopNode);
@@ -119,16 +107,13 @@ public final class Repairer implements RepairHost {
             if (!shard.slot().stopDamaged(shards.failStop())) {
               return Outcome.FAILED;
             }
-            Long led = ledEpochs.remove(number);
-            if (led != null) {
-              shards.engines().noteLed(number, new CommitMark(led, shard.status().highWatermark()));
-            }
+            shards.engines().saveMarks(List.of(shard));
           }
           shards.closeDamaged(number);
           if (origin != null && shard.slot().hasNeverRun() && damage.ofOrNull(number) == null) {
             // A shard that is listed without a folder counts as damaged, also after a crash.
             shards.engines().noteCommitted(number, origin.endOffset());
-            damage.add(number, "it was split from the damaged shard " + origin.shard());
+            damage.add(number, DamagedReplica.NOT_SPLIT);
           }
           return Outcome.DONE;
         });
@@ -161,13 +146,7 @@ public final class Repairer implements RepairHost {
 
   @Override
   public void discard(int shard) {
-    ClusterMetadata metadata = shards.table().metadata();
-    ShardMetadata agreed = metadata.shards().get(shard);
-    if (agreed == null) {
-      discard(shard, History.of(metadata, shard));
-    } else {
-      links.askHistory(agreed, successor -> thread.execute(() -> discard(shard, successor)));
-    }
+    links.askHistory(shard, successor -> thread.execute(() -> discard(shard, successor)));
   }
 
   private void discard(int shard, @Nullable History successor) {

@@ -70,7 +70,8 @@ final class ReplicaStore {
     }
     LOG.warn("Shard {}: its store has stopped, and is reopened: {}", shard, error.getMessage());
     pause.onFailure(System.nanoTime());
-    if (hasFailedBefore) {
+    // A full disk may keep a store from reopening, and is no bad disk.
+    if (hasFailedBefore && !(error instanceof StoreException full && StoreWriter.mayPass(full))) {
       repeated.set(error);
     }
     hasFailedBefore = true;

@@ -7,6 +7,7 @@ import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.node.thread.Worker;
 import io.cairn.replication.core.feed.FeedSource;
+import io.cairn.replication.core.host.History;
 import io.cairn.replication.core.log.EpochHistory;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.record.LogRecord;
@@ -304,6 +305,10 @@ final class RunningReplica {
 
   CompletableFuture<@Nullable StoreCursor> cursorAt(long offset, ScanRange range) {
     return applier.cursorAt(offset, range);
+  }
+
+  History history() {
+    return around.engines().history(around.shard(), log);
   }
 
   Shard.LogPin pinLog() {

@@ -2,6 +2,7 @@ package io.cairn.node.shard;
 
 import io.cairn.node.trace.Breakdown;
 import io.cairn.replication.core.feed.FeedSource;
+import io.cairn.replication.core.host.History;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ShardMetadata;
@@ -212,6 +213,11 @@ public final class Shard {
 
   public LogPin pinLog() {
     return slot.held().pinLog();
+  }
+
+  /** See {@link Engines#history}. Waits for the disk. */
+  public History history() {
+    return slot.held().history();
   }
 
   /** Makes a copy of the store in a directory that does not exist yet. */

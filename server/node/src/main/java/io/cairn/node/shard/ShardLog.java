@@ -47,6 +47,7 @@ final class ShardLog implements Effect.LogHandler {
   private final FailStop failStop;
   private final ShardMetrics metrics;
   private final Consumer<Input> reports;
+  private final Engines engines;
   private final LostRecords lost;
   private final LogPins pins = new LogPins();
   private final Queue<Effect.ForLog> queue = new ConcurrentLinkedQueue<>();
@@ -66,6 +67,9 @@ final class ShardLog implements Effect.LogHandler {
   private volatile long spaceSinceNanos = System.nanoTime();
   private final AtomicLong appendedBytes = new AtomicLong();
   private int cuts;
+
+  /** The log's last epoch when its history was last saved. */
+  private long savedEpoch;
 
   /** The number of truncations ({@link #cuts}) before the group that is being appended. */
   private int cutsReported;
@@ -115,6 +119,7 @@ final class ShardLog implements Effect.LogHandler {
     this.failStop = failStop;
     this.metrics = metrics;
     this.reports = reports;
+    this.engines = engines;
     lost = new LostRecords(shard, engines, metrics);
     reportedStartOffset = log.startOffset();
   }
@@ -416,7 +421,11 @@ final class ShardLog implements Effect.LogHandler {
   }
 
   private void maybeTrim() {
-    log.trim(trimOffset(unneeded));
+    long offset = trimOffset(unneeded);
+    if (savedEpoch != log.lastEpoch() && log.canTrim(offset) && engines.saveHistory(shard, log)) {
+      savedEpoch = log.lastEpoch();
+    }
+    log.trim(offset);
   }
 
   /** While space is short, nothing outside the ISR holds the log: no follower, and no copy. */

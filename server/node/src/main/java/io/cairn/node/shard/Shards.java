@@ -3,15 +3,18 @@ package io.cairn.node.shard;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.DamagedReplica;
-import io.cairn.node.data.History;
 import io.cairn.node.data.NodeStartException;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.Round;
 import io.cairn.replication.core.Invariant;
+import io.cairn.replication.core.host.History;
 import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.FormerShards;
+import io.cairn.replication.core.metadata.MergedShard;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ShardMetadata;
+import io.cairn.replication.core.replica.CommitMark;
 import io.cairn.replication.core.replica.Input;
 import io.cairn.storage.ScanRange;
 import java.io.IOException;
@@ -220,6 +223,11 @@ public final class Shards {
    * @param successor what the other nodes are known to have of it
    */
   void delete(int number, History successor) throws IOException {
+    FormerShards former = table().metadata().former();
+    MergedShard merged = former.mergedOrNull(number);
+    if (merged != null && isHeld(number) && shard(number).log().lastEpoch() == merged.lastEpoch()) {
+      engines.saveMergedHistory(number, shard(number).log(), former);
+    }
     shard(number).slot().leave();
     if (damage.ofOrNull(number) != null) {
       engines.maybeSetAside(number, successor);
@@ -370,16 +378,18 @@ public final class Shards {
       shard(number).slot().close();
       // A sound replica has compared its log with the leader's, and saved what was not committed.
       boolean isSound = damage.ofOrNull(number) == null;
+      CommitMark mark = engines.commitMark(number);
       if (isSound
-          ? successor.lacks(engines.commitMark(number))
+          ? successor.lacks(mark) && successor.forcedEpoch() <= mark.epoch()
           : !engines.isPartOf(number, successor)) {
         return false;
       }
       LOG.warn("Shard {}: its old store is deleted, because the copy needs the space", number);
-      if (isSound) {
+      boolean isNoted = !isSound || damage.note(number, DamagedReplica.STORE_DELETED);
+      engines.deleteStore(number);
+      if (!isNoted) { // the disk had no room for the note. Without it, a restart blames the disk
         damage.note(number, DamagedReplica.STORE_DELETED);
       }
-      engines.deleteStore(number);
       return true;
     } finally {
       changing.readLock().unlock();

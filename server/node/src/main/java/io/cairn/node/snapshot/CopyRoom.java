@@ -1,7 +1,7 @@
 package io.cairn.node.snapshot;
 
 import io.cairn.files.DurableFiles;
-import io.cairn.node.data.History;
+import io.cairn.replication.core.host.History;
 import io.cairn.replication.core.host.Repairs;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import java.io.IOException;

@@ -3,8 +3,8 @@ package io.cairn.node.snapshot;
 import io.cairn.files.CheckedText;
 import io.cairn.files.DurableFiles;
 import io.cairn.node.data.DataDirectory;
-import io.cairn.node.data.History;
 import io.cairn.peer.v1.ReceivedFile;
+import io.cairn.replication.core.host.History;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.storage.StoreCopies;
@@ -209,7 +209,14 @@ public final class ReceivedSnapshot implements AutoCloseable {
 
   /** Notes what {@link #successorOrNull} needs. */
   void describe(History history, boolean isRepair) {
-    description = "history=" + history.toText() + "\nrepair=" + isRepair + "\n";
+    description =
+        "history="
+            + history.toText()
+            + "\nforced-epoch="
+            + history.forcedEpoch()
+            + "\nrepair="
+            + isRepair
+            + "\n";
   }
 
   /** The size of all that has arrived of the current copy. */
@@ -377,10 +384,17 @@ public final class ReceivedSnapshot implements AutoCloseable {
         && directory.shards().damageOrNull(shard) == null) {
       return null;
     }
-    String history = properties.getProperty("history");
-    return history == null
-        ? History.of(List.of(), at.previousEpoch(), at.appliedOffset())
-        : History.parse(history);
+    return historyOf(properties, at);
+  }
+
+  private static History historyOf(Properties properties, Position at) {
+    String text = properties.getProperty("history");
+    History history =
+        text == null
+            ? History.of(List.of(), at.previousEpoch(), at.appliedOffset())
+            : History.parse(text);
+    return history.with(
+        history.startCrcs(), Long.parseLong(properties.getProperty("forced-epoch", "0")));
   }
 
   /**
@@ -409,6 +423,11 @@ public final class ReceivedSnapshot implements AutoCloseable {
       log.reset(position.appliedOffset(), position.previousCrc(), position.previousEpoch());
     } catch (ReplicaLog.LogFullException full) {
       throw new IOException(full.getMessage(), full);
+    }
+    History history = historyOf(read(snapshot.resolve(COMPLETE)), position);
+    directory.histories().forget(shard);
+    if (history.epochEnds().size() > 1) { // the log itself knows the last epoch
+      directory.histories().save(shard, history);
     }
     directory.shards().noteDamage(shard, null);
     DurableFiles.delete(snapshot.resolve(COMPLETE));

@@ -2,12 +2,11 @@ package io.cairn.node.snapshot;
 
 import io.cairn.files.DurableFiles;
 import io.cairn.node.shard.Shard;
-import io.cairn.peer.v1.EpochStart;
 import io.cairn.peer.v1.FetchSnapshotRequest;
 import io.cairn.peer.v1.ReceivedFile;
 import io.cairn.peer.v1.SnapshotHeader;
+import io.cairn.replication.core.host.History;
 import io.cairn.replication.core.log.ReplicaLog;
-import io.cairn.replication.core.record.LogRecord;
 import io.cairn.storage.StoreCopies;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,7 +15,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -45,8 +43,7 @@ final class SnapshotCopy implements AutoCloseable {
 
   private Map<String, Long> reusedBytes = Map.of();
   private final long totalBytes;
-  private final List<EpochStart> history;
-  private final Map<Long, Integer> startCrcs = new TreeMap<>();
+  private final History history;
 
   private SnapshotCopy(
       String id,
@@ -65,16 +62,7 @@ final class SnapshotCopy implements AutoCloseable {
     this.pin = pin;
     this.made = made;
     log = shard.log();
-    history =
-        log.epochHistory().stream()
-            .map(
-                start ->
-                    EpochStart.newBuilder()
-                        .setEpoch(start.epoch())
-                        .setStartOffset(start.startOffset())
-                        .build())
-            .toList();
-    history.forEach(start -> noteCrc(start.getStartOffset()));
+    history = shard.history();
     long bytes = 0;
     try (Stream<Path> all = Files.walk(directory)) {
       List<Path> found = all.filter(Files::isRegularFile).sorted().toList();
@@ -100,17 +88,6 @@ final class SnapshotCopy implements AutoCloseable {
       return Math.max(1, (Integer) Files.getAttribute(file, "unix:nlink"));
     } catch (IOException | UnsupportedOperationException | IllegalArgumentException unknown) {
       return 1;
-    }
-  }
-
-  private void noteCrc(long offset) {
-    try (ReplicaLog.Reader reader = log.read(offset)) {
-      LogRecord first = reader.nextOrNull();
-      if (first != null && first.type() == LogRecord.Type.EPOCH_START) {
-        startCrcs.put(first.epoch(), first.crc());
-      }
-    } catch (ReplicaLog.OffsetOutOfRangeException | ReplicaLog.LogCorruptedException unreadable) {
-      // The receiver then compares only the offsets of this epoch.
     }
   }
 
@@ -163,16 +140,23 @@ final class SnapshotCopy implements AutoCloseable {
   }
 
   SnapshotHeader header(Set<String> reused) {
-    return SnapshotHeader.newBuilder()
+    return headerWith(history)
         .setSnapshotId(id)
         .setAppliedOffset(made.appliedOffset())
         .setPreviousCrc(made.previousCrc())
         .setPreviousEpoch(made.previousEpoch())
         .setTotalBytes(totalBytes)
-        .addAllHistory(history)
-        .putAllEpochStartCrcs(startCrcs)
         .addAllReusedFiles(reused)
         .build();
+  }
+
+  /** Begins a header. {@link SnapshotWriter#historyOf} reads its history. */
+  static SnapshotHeader.Builder headerWith(History history) {
+    SnapshotHeader.Builder header = SnapshotHeader.newBuilder();
+    for (ReplicaLog.EpochStart start : history.starts()) {
+      header.addHistoryBuilder().setEpoch(start.epoch()).setStartOffset(start.startOffset());
+    }
+    return header.putAllEpochStartCrcs(history.startCrcs());
   }
 
   /** Verifies every block of one of its files. */

@@ -2,7 +2,6 @@ package io.cairn.node.snapshot;
 
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.data.DiskRoom;
-import io.cairn.node.data.History;
 import io.cairn.node.snapshot.SnapshotTransfer.Least;
 import io.cairn.node.snapshot.SnapshotTransfer.Outcome;
 import io.cairn.node.thread.FailStop;
@@ -11,6 +10,7 @@ import io.cairn.peer.v1.FetchSnapshotRequest;
 import io.cairn.peer.v1.Hello;
 import io.cairn.peer.v1.SnapshotHeader;
 import io.cairn.peer.v1.SnapshotPart;
+import io.cairn.replication.core.host.History;
 import io.cairn.replication.core.host.RepairHost;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.IsrMember;
@@ -255,7 +255,8 @@ public final class SnapshotFetcher implements AutoCloseable {
       then.accept(repair(copy, source, new Least(agreed.epoch(), 0)));
       return;
     }
-    SnapshotHeader leaders = source == NodeMetadata.NONE ? null : headerOrNull(agreed);
+    SnapshotHeader leaders =
+        source == NodeMetadata.NONE ? null : headerOrNull(shard, agreed.leader());
     if (leaders == null) {
       then.accept(RepairHost.Outcome.FAILED);
       return;
@@ -289,26 +290,41 @@ public final class SnapshotFetcher implements AutoCloseable {
     };
   }
 
-  /** Asks the leader what it has of a shard. Reports null if it does not tell now. */
-  public void fetchHistory(ShardMetadata agreed, Consumer<@Nullable History> then) {
-    later(
-        agreed.shard(),
-        0,
-        () -> {
-          SnapshotHeader header = headerOrNull(agreed);
-          then.accept(header == null ? null : SnapshotWriter.historyOf(header));
-        });
+  /**
+   * Asks the leader what it has of a shard, and reports null if it does not tell now. If the shard
+   * was merged, the nodes that held it may know more than the metadata.
+   */
+  public void fetchHistory(int shard, Consumer<@Nullable History> then) {
+    later(shard, 0, () -> then.accept(historyOrNull(shard, quorum.current())));
   }
 
-  private @Nullable SnapshotHeader headerOrNull(ShardMetadata agreed) throws InterruptedException {
-    Channel channel = agreed.hasLeader() ? channels.channelOrNull(agreed.leader()) : null;
+  private @Nullable History historyOrNull(int shard, ClusterMetadata metadata)
+      throws InterruptedException {
+    ShardMetadata agreed = metadata.shards().get(shard);
+    if (agreed != null) {
+      SnapshotHeader header = headerOrNull(shard, agreed.leader());
+      return header == null ? null : SnapshotWriter.historyOf(header, agreed);
+    }
+    History last = History.of(metadata, shard);
+    for (NodeMetadata node : metadata.nodes().values()) {
+      boolean mayKnow = last.lastEpoch() > 0 && node.alive() && node.nodeId() != hello.getNodeId();
+      SnapshotHeader header = mayKnow ? headerOrNull(shard, node.nodeId()) : null;
+      if (header != null && header.getPreviousEpoch() == last.lastEpoch()) {
+        return SnapshotWriter.historyOf(header, null).continuedBy(last);
+      }
+    }
+    return last;
+  }
+
+  private @Nullable SnapshotHeader headerOrNull(int shard, int node) throws InterruptedException {
+    Channel channel = node == NodeMetadata.NONE ? null : channels.channelOrNull(node);
     if (channel == null) {
       return null;
     }
     FetchSnapshotRequest request =
         FetchSnapshotRequest.newBuilder()
-            .setFrom(hello.toBuilder().setToNodeId(agreed.leader()))
-            .setShard(agreed.shard())
+            .setFrom(hello.toBuilder().setToNodeId(node))
+            .setShard(shard)
             .setWholeLog(true)
             .setHeaderOnly(true)
             .build();
@@ -317,8 +333,9 @@ public final class SnapshotFetcher implements AutoCloseable {
       SnapshotPart first = call.nextOrNull();
       return first == null ? null : first.getHeader();
     } catch (StatusException | IOException failed) {
-      channels.onFailed(agreed.leader());
-      LOG.debug("The leader of shard {} does not answer: {}", agreed.shard(), failed.toString());
+      channels.onFailed(node);
+      LOG.debug(
+          "Node {} does not tell what it has of shard {}: {}", node, shard, failed.toString());
       return null;
     } finally {
       context.detach(before);

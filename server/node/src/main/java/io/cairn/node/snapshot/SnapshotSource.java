@@ -14,7 +14,9 @@ import io.cairn.node.thread.Pace;
 import io.cairn.peer.v1.FetchSnapshotRequest;
 import io.cairn.peer.v1.SnapshotChunk;
 import io.cairn.peer.v1.SnapshotEnd;
+import io.cairn.peer.v1.SnapshotHeader;
 import io.cairn.peer.v1.SnapshotPart;
+import io.cairn.replication.core.host.History;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.replica.WriteResult;
 import io.cairn.storage.KeyValueStore;
@@ -64,6 +66,7 @@ public final class SnapshotSource implements AutoCloseable {
   private static final long KEEP_SECONDS = 60;
 
   private final IntFunction<@Nullable Shard> shards;
+  private final IntFunction<History> merged;
   private final Path directory;
   private final long bytesPerSecond;
   private final NodeThread sender;
@@ -87,19 +90,28 @@ public final class SnapshotSource implements AutoCloseable {
    * @param directory for the copies while they are sent; the constructor empties it
    */
   public SnapshotSource(Shards shards, Path directory, long bytesPerSecond, FailStop failStop) {
-    this(shards::openOrNull, () -> shards.table().metadata(), directory, bytesPerSecond, failStop);
+    this(
+        shards::openOrNull,
+        shards.engines()::mergedHistory,
+        () -> shards.table().metadata(),
+        directory,
+        bytesPerSecond,
+        failStop);
   }
 
   /**
    * @param shards finds an open shard by its number
+   * @param merged returns the history of a shard that was merged
    */
   public SnapshotSource(
       IntFunction<@Nullable Shard> shards,
+      IntFunction<History> merged,
       Supplier<ClusterMetadata> metadata,
       Path directory,
       long bytesPerSecond,
       FailStop failStop) {
     this.shards = shards;
+    this.merged = merged;
     this.directory = directory;
     this.bytesPerSecond = bytesPerSecond;
     remains = new SplitRemains(metadata, directory.resolveSibling("").toFile()::getUsableSpace);
@@ -122,6 +134,16 @@ public final class SnapshotSource implements AutoCloseable {
   private void sendNow(
       FetchSnapshotRequest request, ServerCallStreamObserver<SnapshotPart> receiver) {
     if (receiver.isCancelled()) {
+      return;
+    }
+    History former = request.getHeaderOnly() ? merged.apply(request.getShard()) : History.NONE;
+    if (former.lastEpoch() > 0) {
+      SnapshotHeader.Builder header =
+          SnapshotCopy.headerWith(former)
+              .setPreviousEpoch(former.lastEpoch())
+              .setAppliedOffset(former.epochEnds().getOrDefault(former.lastEpoch(), 0L));
+      receiver.onNext(SnapshotPart.newBuilder().setHeader(header).build());
+      receiver.onCompleted();
       return;
     }
     Shard shard = shards.apply(request.getShard());

@@ -6,6 +6,7 @@ import io.cairn.peer.v1.FetchSnapshotRequest;
 import io.cairn.peer.v1.Hello;
 import io.cairn.peer.v1.SnapshotHeader;
 import io.cairn.peer.v1.SnapshotPart;
+import io.cairn.replication.core.host.History;
 import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.storage.StoreCopies;
@@ -138,11 +139,14 @@ final class SnapshotTransfer {
 
   private void receive(Channel channel, int source, Least least)
       throws InterruptedException, StatusException, IOException {
-    SnapshotWriter writer = new SnapshotWriter(snapshot, least.epoch > 0);
+    SnapshotWriter writer = new SnapshotWriter(snapshot);
     try (SnapshotCall call = new SnapshotCall(channel, request(source, least), waitMillis)) {
       for (SnapshotPart part = call.nextOrNull(); part != null; part = call.nextOrNull()) {
         if (part.hasHeader()) {
-          admit(part.getHeader(), source, least);
+          History history =
+              SnapshotWriter.historyOf(part.getHeader(), quorum.current().shards().get(shard));
+          admit(part.getHeader(), history, source, least);
+          snapshot.describe(history, least.epoch > 0);
           writer.write(part);
           snapshot.noteSource(source);
         } else {
@@ -169,14 +173,14 @@ final class SnapshotTransfer {
   }
 
   /** Throws unless the offered copy is to be received. */
-  private void admit(SnapshotHeader header, int source, Least least) throws IOException {
+  private void admit(SnapshotHeader header, History history, int source, Least least)
+      throws IOException {
     if (header.getPreviousEpoch() < least.epoch
         || header.getAppliedOffset() < least.appliedOffset) {
       throw new IOException("the copy is older than the leader's log");
     }
     long receivedBytes = snapshot.receivedBytes(); // they are either reused or deleted
-    room.make(
-        header.getTotalBytes() - receivedBytes, SnapshotWriter.historyOf(header), quorum.current());
+    room.make(header.getTotalBytes() - receivedBytes, history, quorum.current());
     if (!choice.accepts(source, receivedBytes, System.nanoTime())) {
       throw new IOException(
           "this node waits for node " + choice.origin() + ", which has sent a part of it");

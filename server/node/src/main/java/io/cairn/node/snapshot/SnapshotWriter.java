@@ -1,19 +1,19 @@
 package io.cairn.node.snapshot;
 
-import io.cairn.node.data.History;
 import io.cairn.peer.v1.SnapshotHeader;
 import io.cairn.peer.v1.SnapshotPart;
+import io.cairn.replication.core.host.History;
 import io.cairn.replication.core.log.ReplicaLog;
+import io.cairn.replication.core.metadata.ShardMetadata;
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 
 /** Writes the parts of a snapshot to disk as they arrive in one call. */
 final class SnapshotWriter {
   private final ReceivedSnapshot snapshot;
-  private final boolean isRepair;
   private boolean whole;
 
-  SnapshotWriter(ReceivedSnapshot snapshot, boolean isRepair) {
-    this.isRepair = isRepair;
+  SnapshotWriter(ReceivedSnapshot snapshot) {
     this.snapshot = snapshot;
   }
 
@@ -31,7 +31,6 @@ final class SnapshotWriter {
             new ReceivedSnapshot.Position(
                 header.getAppliedOffset(), header.getPreviousCrc(), header.getPreviousEpoch()),
             header.getReusedFilesList());
-        snapshot.describe(historyOf(header), isRepair);
       }
       case CHUNK ->
           snapshot.write(
@@ -51,14 +50,14 @@ final class SnapshotWriter {
     }
   }
 
-  static History historyOf(SnapshotHeader header) {
+  static History historyOf(SnapshotHeader header, @Nullable ShardMetadata agreed) {
     return History.of(
             header.getHistoryList().stream()
                 .map(start -> new ReplicaLog.EpochStart(start.getEpoch(), start.getStartOffset()))
                 .toList(),
             header.getPreviousEpoch(),
             header.getAppliedOffset())
-        .withStartCrcs(header.getEpochStartCrcsMap());
+        .with(header.getEpochStartCrcsMap(), agreed == null ? 0 : agreed.forcedEpoch());
   }
 
   /**

@@ -9,13 +9,16 @@ import io.cairn.node.shard.CommitMarks;
 import io.cairn.replication.core.TestFolders;
 import io.cairn.replication.core.metadata.ChangeSetting;
 import io.cairn.replication.core.metadata.ClusterSetting;
+import io.cairn.replication.core.metadata.MergeChange;
 import io.cairn.replication.core.metadata.ReplicaChange;
+import io.cairn.replication.core.metadata.ShardKeys.MergePlan;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -28,6 +31,15 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(180)
 class LastCopyTest {
   private static final String LATE = "confirmed by two nodes";
+  private static final Map<String, String> SHORT_LOGS =
+      Map.of(
+          "log.segment-size", "1MiB",
+          "log.max-record", "256KiB",
+          "log.retention", "0B",
+          "limits.max-value", "64KiB",
+          "limits.max-unapplied", "1MiB",
+          "retry-window-bytes", "1MiB",
+          "storage.flush-after", "1MiB");
 
   @TempDir Path directory;
   @AutoClose private TestCluster cluster;
@@ -124,6 +136,64 @@ class LastCopyTest {
     awaitNoProblem(2);
   }
 
+  /** The leader knows where node 2's epoch ended only from a snapshot. */
+  @Test
+  void aRepairLeavesNothingAfterLogsWereTrimmed() throws IOException {
+    cluster.stopAll();
+    List.of(1, 2, 3).forEach(node -> cluster.start(node, SHORT_LOGS));
+    cluster.awaitInSync(3);
+    stopAsLeader(2);
+    damageStore(2);
+    trimLogsOf(1, 3);
+    moveFrom(3);
+    makeLeader(4);
+
+    cluster.start(2);
+
+    cluster.awaitInSync(3);
+    assertThat(DurableFiles.list(shards(2))).containsExactly(shards(2).resolve("0"));
+    awaitNoProblem(2);
+  }
+
+  @Test
+  void aShardThatWasMovedAndMergedLeavesNothing() throws IOException {
+    cluster.split(0, "m");
+    cluster.awaitInSync(3);
+    cluster.stop(2);
+    cluster.awaitInSync(2);
+    damageStore(2, 1);
+    for (int shard : List.of(0, 1)) {
+      cluster.propose(new ReplicaChange.RemoveReplica(shard, 2));
+    }
+    cluster.transfer(1, 4 - cluster.metadataOf(1).leader());
+    for (int i = 0; i < 30; i++) { // the neighbour's log must be the longer one
+      TestCalls.put(cluster, "key", "in shard 0");
+    }
+    long committed = cluster.shard(cluster.node(cluster.leader())).status().highWatermark();
+    MergePlan plan = MergePlan.of(cluster.metadataOf(1), cluster.metadataOf(0), committed);
+    cluster.propose(new MergeChange.PlanMerge(1, plan));
+    await().until(() -> cluster.metadata().isMerged(1));
+
+    cluster.start(2);
+
+    await().until(() -> Files.notExists(shards(2).resolve("1")));
+    assertThat(shards(2).resolve("1.set-aside-1")).doesNotExist();
+  }
+
+  /** Writes until these logs begin in the present epoch. */
+  private void trimLogsOf(Integer... nodes) {
+    await()
+        .until(
+            () -> {
+              for (int i = 0; i < 10; i++) {
+                TestCalls.put(cluster, "filler", "x".repeat(60 << 10));
+              }
+              return Stream.of(nodes)
+                  .allMatch(
+                      node -> cluster.shard(cluster.node(node)).log().epochHistory().size() == 1);
+            });
+  }
+
   /** The others then continue in a newer epoch. */
   private void stopAsLeader(int node) {
     makeLeader(node);
@@ -214,7 +284,11 @@ class LastCopyTest {
   }
 
   private void damageStore(int node) throws IOException {
-    for (Path file : DurableFiles.list(shards(node).resolve("0/store"))) {
+    damageStore(node, 0);
+  }
+
+  private void damageStore(int node, int shard) throws IOException {
+    for (Path file : DurableFiles.list(shards(node).resolve(shard + "/store"))) {
       if (file.toFile().getName().startsWith("MANIFEST-")) {
         Files.writeString(file, "not a manifest");
       }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.cairn.files.DurableFiles;
 import io.cairn.node.TestNodes;
 import io.cairn.replication.core.TestFolders;
+import io.cairn.replication.core.host.History;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.log.ReplicaLog.EpochStart;
 import io.cairn.replication.core.record.LogRecord;
@@ -23,6 +24,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -40,7 +42,9 @@ class DamagedReplicaTest {
   @TempDir Path temporary;
   @AutoClose private DataDirectory directory;
   private Path folder;
-  private CommitMark led = CommitMark.NONE;
+  private DamagedReplica.@Nullable Saved saved;
+  private List<LogRecord> leftovers = List.of();
+  private boolean isEventual = true;
 
   /** The successor's offsets are far higher in any case. */
   private static History endingEpoch2At(long offset) {
@@ -70,9 +74,12 @@ class DamagedReplicaTest {
   private void append(long epoch, LogRecord.Type type, int records) {
     try (ReplicaLog log = ChronicleLog.open(directory.log(0), OPTIONS, null)) {
       for (int i = 0; i < records; i++) {
+        byte[] operation = Operation.noOp().clone();
+        if (isEventual) {
+          Operation.markOfferable(operation);
+        }
         log.append(
-            LogRecord.of(
-                type, epoch, log.endOffset(), log.lastRecordCrc(), 0, List.of(Operation.noOp())));
+            LogRecord.of(type, epoch, log.endOffset(), log.lastRecordCrc(), 0, List.of(operation)));
       }
       log.force();
     }
@@ -132,8 +139,8 @@ class DamagedReplicaTest {
       crc = log.lastRecordCrc();
     }
     append(4, LogRecord.Type.DATA, 1);
-    assertThat(problemsAfter(WHOLE.withStartCrcs(Map.of(4L, crc)))).hasSize(1);
-    assertThat(problemsAfter(WHOLE.withStartCrcs(Map.of(4L, ~crc)))).hasSize(2);
+    assertThat(problemsAfter(WHOLE.with(Map.of(4L, crc), 0))).hasSize(1);
+    assertThat(problemsAfter(WHOLE.with(Map.of(4L, ~crc), 0))).hasSize(2);
   }
 
   @Test
@@ -143,10 +150,28 @@ class DamagedReplicaTest {
   }
 
   @Test
-  void aLeaderKnowsWhatItNeverCommitted() throws IOException {
-    led = new CommitMark(2, 9);
+  void whatAReplicaHasSavedAsCutOffIsNoLoss() throws IOException {
+    saved = new DamagedReplica.Saved(9, 2, 10);
     assertThat(problemsAfter(endingEpoch2At(9))).isEmpty();
     assertThat(problemsAfter(endingEpoch2At(8))).hasSize(1);
+  }
+
+  @Test
+  void strongWritesThatWereNotCommittedAreCutOffUnlessALeaderWasForced() throws IOException {
+    isEventual = false;
+    append(2, LogRecord.Type.DATA, 2);
+
+    assertThat(problemsAfter(WHOLE)).isEmpty();
+    assertThat(leftovers).extracting(LogRecord::baseOffset).containsExactly(10L, 11L);
+    assertThat(problemsAfter(WHOLE.with(Map.of(), 4))).hasSize(1);
+  }
+
+  /** A source of release 0.6 knows only the epochs of its log. */
+  @Test
+  void aStoreThatHasMadeRoomIsNotComparedWithAShorterHistory() throws IOException {
+    DurableFiles.delete(folder.resolve("store"));
+
+    assertThat(problemsAfter(History.of(List.of(), 5, 1000))).isEmpty();
   }
 
   @Test
@@ -174,8 +199,8 @@ class DamagedReplicaTest {
   }
 
   private List<String> problemsAfter(History successor) throws IOException {
-    new DamagedReplica(directory, 0, new CommitMark(2, 6), led)
-        .maybeSetAside(History.parse(successor.toText()));
+    leftovers =
+        new DamagedReplica(directory, 0, new CommitMark(2, 6), saved).maybeSetAside(successor);
     directory.setAside().look();
     return directory.setAside().problems();
   }

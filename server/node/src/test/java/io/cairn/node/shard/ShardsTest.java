@@ -9,12 +9,12 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import com.google.common.util.concurrent.Uninterruptibles;
-import io.cairn.node.data.History;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.node.upkeep.Upkeep;
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.cluster.Usage;
+import io.cairn.replication.core.host.History;
 import io.cairn.replication.core.host.RepairHost;
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.log.ReplicaLog;
@@ -60,7 +60,7 @@ class ShardsTest {
         }
 
         @Override
-        public void askHistory(ShardMetadata shard, Consumer<@Nullable History> then) {
+        public void askHistory(int shard, Consumer<@Nullable History> then) {
           throw new AssertionError("nothing is damaged");
         }
 

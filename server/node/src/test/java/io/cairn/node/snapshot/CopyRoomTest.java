@@ -3,7 +3,7 @@ package io.cairn.node.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.cairn.node.data.History;
+import io.cairn.replication.core.host.History;
 import io.cairn.replication.core.metadata.IsrChange.AlterIsr;
 import io.cairn.replication.core.metadata.MetadataFixture;
 import io.cairn.replication.core.metadata.ProcessId;
@@ -12,7 +12,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
@@ -86,7 +85,7 @@ class CopyRoomTest implements SnapshotFetcher.Replicas {
   }
 
   private void make(long bytes) throws IOException {
-    room.make(bytes, new History(Map.of()), cluster.metadata);
+    room.make(bytes, History.NONE, cluster.metadata);
   }
 
   private void keepInSync(Integer... nodeIds) {

@@ -145,7 +145,7 @@ class SnapshotTransferProperties {
 
   private static void receive(ReceivedSnapshot snapshot, List<SnapshotPart> parts, boolean whole)
       throws IOException {
-    SnapshotWriter writer = new SnapshotWriter(snapshot, false);
+    SnapshotWriter writer = new SnapshotWriter(snapshot);
     for (SnapshotPart part : parts) {
       writer.write(part);
     }

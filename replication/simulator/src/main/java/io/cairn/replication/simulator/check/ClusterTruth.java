@@ -6,6 +6,7 @@ import io.cairn.replication.core.metadata.MergedShard;
 import io.cairn.replication.core.metadata.ShardKeys;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.simulator.history.History;
 import io.cairn.replication.simulator.world.Event;
 import io.cairn.replication.simulator.world.Failure;
@@ -108,8 +109,29 @@ public final class ClusterTruth {
     shards.values().forEach(ShardTruth::onDiskChange);
   }
 
-  /** A repair gives up a folder whose replica could not run, and keeps its files. */
-  public void onSetAside(FolderTruth folder) {
+  /**
+   * A repair deletes a folder without a report, and saves these records as cut off. Fails if the
+   * folder has an EVENTUAL write that the shard lacks, unless its replica has saved that before.
+   */
+  public void onRepaired(FolderTruth folder, List<LogRecord> records) {
+    Failure.require(
+        folder.told.all().stream()
+            .filter(folder.shard::lacksEventualWrite)
+            .allMatch(cutOff::wasCutOff),
+        "a repair deletes the last copy of an EVENTUAL write");
+    cutOff.onLost(records);
+  }
+
+  /**
+   * A repair keeps the files of a damaged replica, and the status reports lost writes. Fails unless
+   * the folder has an EVENTUAL write that the shard lacks. Runs with bit rot lose no other writes.
+   */
+  public void onSetAside(FolderTruth folder, boolean hasStore) {
+    Failure.require(
+        folder.told.all().stream().anyMatch(folder.shard::lacksEventualWrite),
+        hasStore
+            ? "a repair reports lost writes, but none is lost"
+            : "a repair that has deleted the store reports lost writes, but none is lost");
     Records kept = new Records();
     kept.setTo(folder.told);
     setAside.add(kept);

@@ -57,6 +57,16 @@ final class CutOffTruth {
     }
   }
 
+  boolean wasCutOff(LogRecord record) {
+    OperationCursor cursor = new OperationCursor().wrap(record);
+    while (cursor.next()) {
+      if (!wasCutOff(Operations.bare(cursor))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
   boolean wasCutOff(Key operation) {
     return operations.contains(operation);
   }

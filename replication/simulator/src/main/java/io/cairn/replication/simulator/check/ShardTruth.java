@@ -9,6 +9,7 @@ import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.LogRecord;
+import io.cairn.replication.core.record.OperationCursor;
 import io.cairn.replication.simulator.world.Event;
 import io.cairn.replication.simulator.world.Failure;
 import io.cairn.replication.simulator.world.Keys;
@@ -200,6 +201,18 @@ public final class ShardTruth {
   boolean agrees(FolderTruth disk, long endOffset) {
     Integer here = disk.made.crcBeforeOrNull(endOffset);
     return here != null && here.equals(committed.crcBeforeOrNull(endOffset));
+  }
+
+  /** True if the record has an EVENTUAL write, and is not in the committed log. */
+  boolean lacksEventualWrite(LogRecord record) {
+    Integer crc = committed.crcBeforeOrNull(record.endOffset());
+    OperationCursor cursor = new OperationCursor().wrap(record);
+    while ((crc == null || crc != record.crc()) && cursor.next()) {
+      if (cursor.isOfferable()) {
+        return true;
+      }
+    }
+    return false;
   }
 
   // What replicas do

@@ -1,6 +1,7 @@
 package io.cairn.replication.simulator.node;
 
 import io.cairn.replication.core.Invariant;
+import io.cairn.replication.core.host.History;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.IsrMember;
 import io.cairn.replication.core.metadata.PendingMembership;
@@ -9,12 +10,17 @@ import io.cairn.replication.simulator.check.ClusterTruth;
 import io.cairn.replication.simulator.world.World;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The machines of a run, their connections and their metadata quorum. */
 public final class Cluster {
+  /** The histories that nodes have kept of merged shards. */
+  final Map<Integer, History> merged = new TreeMap<>();
+
   public final World world;
   public final Parts parts;
   final Environment environment;

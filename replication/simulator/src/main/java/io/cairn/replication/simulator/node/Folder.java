@@ -1,5 +1,6 @@
 package io.cairn.replication.simulator.node;
 
+import io.cairn.replication.core.host.History;
 import io.cairn.replication.core.replica.CommitMark;
 import io.cairn.replication.simulator.check.FolderTruth;
 import io.cairn.replication.simulator.world.SimulatedDisk;
@@ -21,6 +22,13 @@ public final class Folder {
 
   Rot rot = Rot.NONE;
   CommitMark mark = CommitMark.NONE;
+
+  /** The history that was saved before the last trim. Kept only in runs with bit rot. */
+  History epochs = History.NONE;
+
+  /** False if the store has made room for a copy. */
+  boolean hasStore = true;
+
   final SimulatedDisk log;
   public final SimulatedStore store;
   public final FolderTruth truth;
@@ -38,6 +46,7 @@ public final class Folder {
 
   void replaceLog(SimulatedLog opened, Snapshot snapshot) {
     staged = snapshot;
+    epochs = snapshot.history();
     truth.onInstalled(snapshot);
     opened.reset(snapshot.offset(), snapshot.previousCrc(), snapshot.previousEpoch());
   }
@@ -46,6 +55,7 @@ public final class Folder {
     store.install(snapshot.entries(), snapshot.offset(), snapshot.clock());
     staged = null;
     rot = Rot.NONE;
+    hasStore = true;
   }
 
   boolean opens() {

@@ -1,9 +1,11 @@
 package io.cairn.replication.simulator.node;
 
+import io.cairn.replication.core.host.History;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.simulator.world.SimulatedLog;
 import io.cairn.replication.simulator.world.Snapshot;
+import io.cairn.replication.simulator.world.Trait;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -66,10 +68,14 @@ final class HeldShard {
     }
     Snapshot copy = process.cluster.parts.snapshot(folder.store, log);
     if (folder.rot == Folder.Rot.NONE) {
-      return copy;
+      return process.world.shape.has(Trait.BIT_ROT) ? copy.with(history()) : copy;
     }
     process.disk().damaged.add(number);
     return process.cluster.parts.verifiesCopies() ? null : copy.rotten();
+  }
+
+  History history() {
+    return process.cluster.parts.history(folder.epochs, log);
   }
 
   void close() {

@@ -10,6 +10,7 @@ import io.cairn.replication.simulator.check.FolderTruth;
 import io.cairn.replication.simulator.world.Chance;
 import io.cairn.replication.simulator.world.SimulatedDisk;
 import io.cairn.replication.simulator.world.SimulatedLog;
+import io.cairn.replication.simulator.world.Trait;
 import io.cairn.replication.simulator.world.World;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -105,6 +106,9 @@ final class LogThread implements Effect.LogHandler {
 
   @Override
   public void onTrimLog(Effect.TrimLog trim) {
+    if (world.shape.has(Trait.BIT_ROT)) {
+      replica.held.folder.epochs = replica.held.history();
+    }
     log.trim(trim.beforeOffset(log.isShortOfSpace()));
     reportDurable();
   }

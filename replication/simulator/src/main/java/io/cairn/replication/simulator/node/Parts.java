@@ -10,7 +10,9 @@ import io.cairn.replication.core.feed.FeedSource;
 import io.cairn.replication.core.feed.Opening;
 import io.cairn.replication.core.feed.ShardFeed;
 import io.cairn.replication.core.host.Adoption;
+import io.cairn.replication.core.host.History;
 import io.cairn.replication.core.host.Host;
+import io.cairn.replication.core.host.Remains;
 import io.cairn.replication.core.link.LinkReport;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
@@ -94,6 +96,16 @@ public class Parts {
   /** Makes a snapshot for another node. */
   public Snapshot snapshot(SimulatedStore store, SimulatedLog log) {
     return Snapshot.of(store, log);
+  }
+
+  /** Returns the history of a log, given the one that was saved before its last trim. */
+  public History history(History saved, SimulatedLog log) {
+    return saved.continuedBy(History.of(log));
+  }
+
+  /** Returns what a repair knows of a damaged replica. */
+  public Remains remains(Remains known) {
+    return known;
   }
 
   /** True if a damaged copy of a store is refused. */

@@ -2,6 +2,7 @@ package io.cairn.replication.simulator.node;
 
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.host.Adoption;
+import io.cairn.replication.core.host.History;
 import io.cairn.replication.core.host.Host;
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.metadata.ClusterMetadata;
@@ -12,6 +13,7 @@ import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.simulator.world.Event;
 import io.cairn.replication.simulator.world.Failure;
 import io.cairn.replication.simulator.world.Snapshot;
+import io.cairn.replication.simulator.world.Trait;
 import io.cairn.replication.simulator.world.World;
 import java.util.ArrayList;
 import java.util.List;
@@ -255,7 +257,13 @@ public final class Shards implements Host {
         process.nodeId(),
         shard);
     world.countIf(newest != null, Event.MOVES);
-    held.remove(shard);
+    HeldShard gone = held.remove(shard);
+    if (gone != null && newest == null && world.shape.has(Trait.BIT_ROT)) {
+      History history = gone.history();
+      if (history.lastEpoch() == History.of(cluster.metadata(), shard).lastEpoch()) {
+        cluster.merged.put(shard, history);
+      }
+    }
     process.disk().delete(shard, table.version());
   }
 

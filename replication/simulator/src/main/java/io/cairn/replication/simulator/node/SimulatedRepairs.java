@@ -1,23 +1,30 @@
 package io.cairn.replication.simulator.node;
 
+import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.commit.Outcome;
 import io.cairn.replication.core.host.Adoption;
+import io.cairn.replication.core.host.History;
+import io.cairn.replication.core.host.Remains;
 import io.cairn.replication.core.host.RepairHost;
 import io.cairn.replication.core.host.Repairs;
+import io.cairn.replication.core.log.EpochHistory;
+import io.cairn.replication.core.log.ReplicaLog;
+import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.replication.core.metadata.ShardKeys;
 import io.cairn.replication.core.metadata.ShardMetadata;
+import io.cairn.replication.core.record.LogRecord;
+import io.cairn.replication.core.replica.CommitMark;
 import io.cairn.replication.core.replica.Input;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.simulator.world.Chance;
 import io.cairn.replication.simulator.world.Event;
+import io.cairn.replication.simulator.world.SimulatedLog;
 import io.cairn.replication.simulator.world.Snapshot;
 import io.cairn.replication.simulator.world.World;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -35,8 +42,8 @@ final class SimulatedRepairs implements RepairHost {
   /** The copies for shards that have no folder yet. */
   private final Map<Integer, Snapshot> firstCopies = new TreeMap<>();
 
-  /** The damaged shards whose replica was not running when its repair began. */
-  private final Set<Integer> neverRan = new TreeSet<>();
+  /** By shard, the offset from which a replica that ran has saved its records when it stopped. */
+  private final Map<Integer, Long> savedFrom = new TreeMap<>();
 
   SimulatedRepairs(SimulatedProcess process, Shards shards, Adoption adoption) {
     this.process = process;
@@ -60,6 +67,7 @@ final class SimulatedRepairs implements RepairHost {
           }
           if (world.isLiveness() && disk.damaged.contains(shard) && isLastResort(shard)) {
             folder.rot = Folder.Rot.NONE; // the operator puts sound files back
+            folder.hasStore = true;
             if (shards.replicaOrNull(shard) != null) {
               disk.damaged.remove(shard);
             }
@@ -101,10 +109,8 @@ final class SimulatedRepairs implements RepairHost {
           }
           world.countIf(!disk.folders.containsKey(shard), Event.SPLITS_OF_DAMAGED_SHARDS);
           disk.damaged.add(shard);
-          if (replica == null) {
-            neverRan.add(shard);
-          } else {
-            neverRan.remove(shard);
+          if (replica != null) {
+            savedFrom.put(shard, replica.status().highWatermark());
             shards.close(shard);
             if (!process.cluster.parts.keepsDamagedFiles()) {
               replica.folder().install(Snapshot.EMPTY);
@@ -173,7 +179,12 @@ final class SimulatedRepairs implements RepairHost {
       hasEnded = true;
       Folder folder = disk.folders.get(agreed.shard());
       if (outcome == Outcome.DONE && folder != null) {
-        maybeSetAside(agreed.shard());
+        History successor = Invariant.checkPresent(made, "a copy").history();
+        if (maybeDeleteStore(agreed.shard(), folder, successor)) {
+          end(agreed.shard(), Outcome.FAILED); // the transfer is interrupted
+          return;
+        }
+        maybeSetAside(agreed.shard(), successor);
         folder.staged = made;
       } else if (outcome == Outcome.DONE && made != null) {
         firstCopies.put(agreed.shard(), made);
@@ -196,6 +207,7 @@ final class SimulatedRepairs implements RepairHost {
             world.count(Event.REPAIRS);
             disk.damaged.remove(shard);
           }
+          savedFrom.remove(shard);
           shards.hold(shard, folder).open();
           return Outcome.DONE;
         });
@@ -206,18 +218,89 @@ final class SimulatedRepairs implements RepairHost {
     job(
         shard,
         () -> {
-          maybeSetAside(shard);
+          History successor = historyOrNull(shard);
+          if (successor == null) {
+            return Outcome.FAILED;
+          }
+          maybeSetAside(shard, successor);
+          savedFrom.remove(shard);
           shards.deleteNow(shard);
           return Outcome.DONE;
         });
   }
 
-  /** A replica that ran has handed over its uncommitted records. Otherwise the files are kept. */
-  private void maybeSetAside(int shard) {
-    Folder folder = disk.folders.get(shard);
-    if (folder != null && neverRan.contains(shard)) {
-      process.cluster.truth.onSetAside(folder.truth);
+  /** Returns what the shard's leader has, or had when it was merged. Null if it does not tell. */
+  private @Nullable History historyOrNull(int shard) {
+    ClusterMetadata metadata = process.cluster.metadata();
+    ShardMetadata agreed = metadata.shards().get(shard);
+    if (agreed == null) {
+      History last = History.of(metadata, shard);
+      return process.cluster.merged.getOrDefault(shard, History.NONE).continuedBy(last);
     }
+    SimulatedProcess source =
+        agreed.hasLeader() ? process.cluster.node(agreed.leader()).processOrNull() : null;
+    RunningReplica leader = source == null ? null : source.shards().replicaOrNull(shard);
+    return leader != null
+            && leader.status().role() == ReplicaStatus.Role.LEADER
+            && leader.status().epoch() == agreed.epoch()
+            && leader.status().highWatermark() == leader.held.log.endOffset()
+        ? leader.held.history()
+        : null;
+  }
+
+  /** Sometimes the copy does not fit beside the old store. */
+  private boolean maybeDeleteStore(int shard, Folder folder, History successor) {
+    boolean deletes =
+        folder.hasStore
+            && !world.isLiveness()
+            && Repairs.isDispensable(process.agent().known(), shard, process.nodeId())
+            && chance.coin()
+            && leftoversOrNull(shard, folder, successor) != null;
+    if (deletes) {
+      world.count(Event.STORES_DELETED);
+      folder.hasStore = false;
+      folder.rot = Folder.Rot.VITAL;
+    }
+    return deletes;
+  }
+
+  private void maybeSetAside(int shard, History successor) {
+    Folder folder = disk.folders.get(shard);
+    if (folder != null && folder.staged == null) {
+      List<LogRecord> leftovers = leftoversOrNull(shard, folder, successor);
+      if (leftovers == null) {
+        world.count(Event.FILES_SET_ASIDE);
+        process.cluster.truth.onSetAside(folder.truth, folder.hasStore);
+      } else {
+        process.cluster.truth.onRepaired(folder.truth, leftovers);
+      }
+    }
+  }
+
+  /** Asks the product's rule. A replica that ran has saved its uncommitted records itself. */
+  private @Nullable List<LogRecord> leftoversOrNull(int shard, Folder folder, History successor) {
+    SimulatedLog log = new SimulatedLog(folder.log.copy());
+    long committed =
+        Math.max(log.startOffset(), folder.hasStore ? folder.store.appliedOffset() : 0);
+    long end = Math.min(log.endOffset(), savedFrom.getOrDefault(shard, Long.MAX_VALUE));
+    CommitMark mark =
+        new CommitMark(EpochHistory.epochBefore(log.epochHistory(), committed), committed);
+    Remains known =
+        new Remains(History.of(log), mark, committed, Math.max(end, committed), folder.hasStore);
+    return process
+        .cluster
+        .parts
+        .remains(known)
+        .leftoversOrNull(
+            successor,
+            (from, to, visitor) -> {
+              ReplicaLog.Reader reader = log.read(Math.max(from, log.startOffset()));
+              for (LogRecord record = reader.nextOrNull();
+                  record != null && record.baseOffset() < to;
+                  record = reader.nextOrNull()) {
+                visitor.accept(record);
+              }
+            });
   }
 
   @Override

@@ -43,6 +43,10 @@ public enum Event {
   BIT_ROT,
   /** Damaged replicas that a copy has replaced. */
   REPAIRS,
+  /** Damaged stores that made room for their copy. */
+  STORES_DELETED,
+  /** Repairs that reported lost writes. */
+  FILES_SET_ASIDE,
   /** New shards that a node could not make, because their parent was damaged. */
   SPLITS_OF_DAMAGED_SHARDS,
   CUTS,

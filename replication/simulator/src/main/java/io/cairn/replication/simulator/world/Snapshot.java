@@ -1,8 +1,10 @@
 package io.cairn.replication.simulator.world;
 
+import io.cairn.replication.core.host.History;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.replica.ShardClock;
 import io.cairn.replication.simulator.world.SimulatedStore.Versioned;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -13,13 +15,20 @@ import java.util.TreeMap;
  * @param offset the applied offset of the store
  * @param previousCrc the CRC of the record before the offset
  * @param previousEpoch the epoch of the record before the offset
+ * @param history the epochs that its source knows
  */
 public record Snapshot(
     Map<String, Versioned> entries,
     ShardClock.Mark clock,
     long offset,
     int previousCrc,
-    long previousEpoch) {
+    long previousEpoch,
+    History history) {
+
+  public Snapshot(
+      Map<String, Versioned> entries, ShardClock.Mark clock, long offset, int crc, long epoch) {
+    this(entries, clock, offset, crc, epoch, History.of(List.of(), epoch, offset));
+  }
 
   /** The snapshot of a shard without any write. */
   public static final Snapshot EMPTY = new Snapshot(Map.of(), ShardClock.Mark.NONE, 0, 0, 0);
@@ -33,6 +42,12 @@ public record Snapshot(
     }
     LogRecord last = log.endingAtOrAfter(offset);
     return new Snapshot(store.copy(), store.clock(), offset, last.crc(), last.epoch());
+  }
+
+  /** Returns this copy with the epochs of its source, as its receiver understands them. */
+  public Snapshot with(History sent) {
+    History known = History.of(sent.starts(), previousEpoch, offset).with(sent.startCrcs(), 0);
+    return new Snapshot(entries, clock, offset, previousCrc, previousEpoch, known);
   }
 
   /** Returns this copy as it is with a damaged block: a key is gone. */

@@ -1,4 +1,4 @@
-package io.cairn.node.data;
+package io.cairn.replication.core.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -18,11 +18,30 @@ class HistoryTest {
           0:10,2:10,3:70 | false
           3:59,4:90      | true
           2:50,4:90      | true
+          2:70,4:90      | true
           4:90,5:99      | false
           4:59           | true
           0:10           | false
           """)
   void aRecordIsLackingOnlyIfTheHistoryProvesIt(String history, boolean lacks) {
     assertThat(History.parse(history).lacks(new CommitMark(3, 60))).isEqualTo(lacks);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          0:10,1:10:7,3:20:8 | 3:25,4:90:9 | 0:10,1:10:7,3:25:8,4:90:9
+          1:10,3:20,4:22:7   | 3:25,5:90   | 1:10,3:25,5:90
+          1:10,3:20          | 4:80,5:90   | 4:80,5:90
+          """)
+  void aTrimmedLogContinuesTheSavedHistoryIfThatHasItsFirstEpoch(
+      String saved, String logged, String whole) {
+    History history = History.parse(saved).continuedBy(History.parse(logged));
+
+    assertThat(history.toText()).isEqualTo(whole);
+    assertThat(History.of(history.starts(), history.lastEpoch(), 90).epochEnds())
+        .isEqualTo(history.epochEnds());
   }
 }
