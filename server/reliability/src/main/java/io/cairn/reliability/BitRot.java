@@ -49,8 +49,9 @@ final class BitRot implements Nemesis {
             .findAny()
             .orElseGet(() -> cluster.any(random));
     boolean runs = random.nextInt(3) > 0;
+    member.cause(Alarm.BAD_DISK);
     if (!runs) {
-      member.killMinusNine();
+      kill(member);
       member.checkLog();
     }
     Path file = flipOrNull(member.data().resolve("shards/" + shard.getShard()), runs, random);
@@ -69,10 +70,16 @@ final class BitRot implements Nemesis {
       cluster.verify();
       stage.pause(0, 1_000);
       stage.tell("kill -9 during its repair");
-      member.killMinusNine();
+      kill(member);
       member.startAsItIs();
     }
     cluster.awaitSound(HEALED_SECONDS, true);
+  }
+
+  /** A damaged replica cannot offer the EVENTUAL writes that only it had when it was killed. */
+  private static void kill(ClusterMember member) {
+    member.cause(Alarm.LOST_WRITES);
+    member.killMinusNine();
   }
 
   /** Returns the file; null if there is none, or the node has deleted it meanwhile. */

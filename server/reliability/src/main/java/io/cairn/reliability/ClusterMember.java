@@ -5,15 +5,22 @@ import io.cairn.rig.LocalNode;
 import io.cairn.rig.LocalNodes;
 import io.cairn.rig.NotInTimeException;
 import io.cairn.rig.Program;
+import io.cairn.v1.ClusterGrpc;
+import io.cairn.v1.StatusRequest;
+import io.cairn.v1.StatusResponse;
+import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +39,7 @@ final class ClusterMember implements AutoCloseable {
   private final Path log;
   private final Map<String, String> environment;
   private final List<String> complaints = new ArrayList<>();
+  private final Set<Alarm> caused = EnumSet.noneOf(Alarm.class); // guarded by this
   private @Nullable FaultyDisk disk; // guarded by this
 
   /**
@@ -143,7 +151,30 @@ final class ClusterMember implements AutoCloseable {
     }
   }
 
-  /** Returns the problems found in the logs since the last call. */
+  /** Notes that a fault of the run makes this alarm true for this node. */
+  synchronized void cause(Alarm alarm) {
+    caused.add(alarm);
+  }
+
+  /** Complains of each alarm in the node's status that the run has not caused. */
+  synchronized void checkAlarms() {
+    if (!node.isRunning()) {
+      return;
+    }
+    try {
+      StatusResponse status =
+          ClusterGrpc.newBlockingStub(node.channel())
+              .withDeadlineAfter(1, TimeUnit.SECONDS)
+              .status(StatusRequest.getDefaultInstance());
+      for (String alarm : Alarm.falseOnes(status, caused)) {
+        complaints.add("node " + nodeId() + " raises a false alarm: " + alarm);
+      }
+    } catch (StatusRuntimeException silent) {
+      // It is still starting, and is asked again before the next fault.
+    }
+  }
+
+  /** Returns the problems found in the logs and the status since the last call. */
   synchronized List<String> takeComplaints() {
     List<String> taken = List.copyOf(complaints);
     complaints.clear();

@@ -227,6 +227,7 @@ final class ClusterRounds implements AutoCloseable {
         cluster.startAll();
         cluster.awaitInSync(WHOLE_AGAIN_SECONDS);
         readAll(registers);
+        cluster.members().forEach(ClusterMember::checkAlarms);
         RoundCheck.Found found = RoundCheck.check(registers, cluster);
         violations.addAll(found.violations());
         violations.addAll(mirror.check(found.content(), cluster));
@@ -272,6 +273,7 @@ final class ClusterRounds implements AutoCloseable {
     if (nemesis.needsAll()) {
       cluster.awaitInSync(WHOLE_AGAIN_SECONDS);
     }
+    cluster.members().forEach(ClusterMember::checkAlarms); // a restart ends some of them
     report.addFault(name);
     nemesis.strike(stage);
     if (backups != null) {

@@ -112,6 +112,7 @@ final class DirectoryNemeses {
       member.killMinusNine();
       member.checkLog();
       Path folder = member.data().resolve("shards").resolve(Integer.toString(shard));
+      member.cause(Alarm.BAD_DISK);
       Shell.run("rm", "-r", folder.toString());
       if (stage.random().nextBoolean()) {
         Files.createDirectory(folder); // where it would be mounted

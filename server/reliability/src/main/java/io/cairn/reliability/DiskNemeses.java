@@ -49,6 +49,7 @@ final class DiskNemeses {
               60,
               () -> member.node().describeOrNull() != null);
       stage.tell(String.format(Locale.ROOT, "full disk of node %d", member.nodeId()));
+      member.cause(Alarm.FULL_DISK);
       try {
         Shell.run(
             "sh",
