@@ -69,6 +69,13 @@ final class GapIterator implements AutoCloseable {
     return handles.readAppliedOffset(options);
   }
 
+  /** Returns a further iterator on the snapshot. It stays valid when this one is closed. */
+  RocksIterator newIterator(ReadOptions like) {
+    try (ReadOptions ofSnapshot = new ReadOptions(like).setSnapshot(snapshot)) {
+      return handles.db.newIterator(handles.data, ofSnapshot);
+    }
+  }
+
   /** Moves to the next key; false at the end. */
   boolean step() throws RocksDBException {
     PerfContext ofThread = handles.db.getPerfContext();

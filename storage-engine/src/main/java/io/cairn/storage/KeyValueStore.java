@@ -3,6 +3,8 @@ package io.cairn.storage;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,6 +59,18 @@ public interface KeyValueStore extends AutoCloseable {
   /** Returns the cursors that hold a snapshot now. */
   default List<OpenCursor> openCursors() {
     return List.of();
+  }
+
+  /**
+   * Measures the disk space of the values that are no longer the store's own, but that cursors
+   * still see. Reads samples of the data, so it may wait for the disk.
+   *
+   * @param cursors some of the {@link #openCursors}
+   * @param samples the result is exact to about one part in this many of the store's files
+   * @return the bytes that each group of cursors keeps together. The empty set has the live data.
+   */
+  default Map<Set<OpenCursor>, Long> keptBytes(List<OpenCursor> cursors, int samples) {
+    return Map.of();
   }
 
   /**
@@ -198,7 +212,8 @@ public interface KeyValueStore extends AutoCloseable {
    * Frees disk space that deleted keys take, and waits until that is done. Some may be left for the
    * next call. Reads and writes continue, and {@link #close} cuts the work short.
    *
-   * @param roomBytes about how much disk space the work may take meanwhile
+   * @param roomBytes about how much disk space the work may take meanwhile. It needs at least the
+   *     space of one table file.
    */
   default void reclaim(long roomBytes) {}
 

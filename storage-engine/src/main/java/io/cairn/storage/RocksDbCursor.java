@@ -3,6 +3,7 @@ package io.cairn.storage;
 import java.util.Arrays;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
+import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 
@@ -213,6 +214,16 @@ final class RocksDbCursor implements StoreCursor, OpenCursor {
     } finally {
       inUse.unlock();
       handles.exit();
+    }
+  }
+
+  /** Returns an iterator on the whole snapshot, or null if that is gone. Waits for a step. */
+  @Nullable RocksIterator newIteratorOrNull(ReadOptions like) {
+    inUse.lock();
+    try {
+      return freed ? null : keys.newIterator(like);
+    } finally {
+      inUse.unlock();
     }
   }
 

@@ -4,6 +4,8 @@ import io.cairn.storage.StoreException.Category;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDB;
@@ -129,6 +131,11 @@ public final class RocksDbStore implements KeyValueStore {
   @Override
   public List<OpenCursor> openCursors() {
     return handles.cursors();
+  }
+
+  @Override
+  public Map<Set<OpenCursor>, Long> keptBytes(List<OpenCursor> cursors, int samples) {
+    return call("measuring its snapshots", () -> new KeptValues(handles, cursors).measure(samples));
   }
 
   private StoreCursor scan(ScanRange range, boolean fillsCache) {
@@ -334,7 +341,7 @@ public final class RocksDbStore implements KeyValueStore {
 
   @Override
   public int backlog() {
-    return (int) measure(handles.backlog::files);
+    return call("reading statistics", handles.backlog::files);
   }
 
   @Override
@@ -354,31 +361,28 @@ public final class RocksDbStore implements KeyValueStore {
     }
   }
 
-  private interface Figure {
-    long read() throws RocksDBException;
+  private interface Call<T> {
+    T run() throws RocksDBException;
   }
 
-  private long measure(Figure figure) {
+  private <T> T call(String action, Call<T> call) {
     handles.enter();
     try {
-      return figure.read();
+      return call.run();
     } catch (RocksDBException e) {
-      throw handles.errors.of("reading statistics", e);
+      throw handles.errors.of(action, e);
     } finally {
       handles.exit();
     }
+  }
+
+  private long measure(Call<Long> figure) {
+    return call("reading statistics", figure);
   }
 
   @Override
   public long estimateKeys() {
-    handles.enter();
-    try {
-      return new KeyEstimate(handles).estimate();
-    } catch (RocksDBException e) {
-      throw handles.errors.of("estimating the keys", e);
-    } finally {
-      handles.exit();
-    }
+    return call("estimating the keys", () -> new KeyEstimate(handles).estimate());
   }
 
   @Override
@@ -422,14 +426,7 @@ public final class RocksDbStore implements KeyValueStore {
 
   @Override
   public Tidiness tidy(long roomBytes) {
-    handles.enter();
-    try {
-      return tidying.step(appliedOffset, roomBytes);
-    } catch (RocksDBException e) {
-      throw handles.errors.of("removing garbage", e);
-    } finally {
-      handles.exit();
-    }
+    return call("removing garbage", () -> tidying.step(appliedOffset, roomBytes));
   }
 
   @Override

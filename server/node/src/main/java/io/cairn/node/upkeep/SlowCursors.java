@@ -1,16 +1,20 @@
 package io.cairn.node.upkeep;
 
+import io.cairn.node.shard.TimeShare;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.OpenCursor;
 import io.cairn.storage.StoreClosedException;
 import io.cairn.storage.StoreException;
-import io.cairn.storage.StoreStatistics;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
-import java.util.LongSummaryStatistics;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -19,10 +23,10 @@ import org.slf4j.LoggerFactory;
  * Used by one thread.
  *
  * <p>Each check unpins all cursors, so none keeps a write buffer or a compacted file for longer. A
- * cursor then holds only its snapshot, which keeps overwritten values on disk: at most one more
- * copy of its store. The oldest cursor of a store may have that copy while the disk has room.
- * Further copies have a limit, so that the disk follows the live data. Beyond either limit, the
- * cursors that have gone unread the longest lose their snapshots.
+ * cursor then holds only its snapshot, which keeps overwritten and deleted values on disk. These
+ * are {@linkplain KeyValueStore#keptBytes measured}, and may take a few times the size of their
+ * stores, and a few times the room that is left. Beyond that, the cursors that have gone unread the
+ * longest lose their snapshots.
  */
 final class SlowCursors {
   private static final Logger LOG = LoggerFactory.getLogger(SlowCursors.class);
@@ -32,165 +36,155 @@ final class SlowCursors {
   /** A cursor counts as slow once it has been open for so many checks. */
   static final int SLOW_CHECKS = 5;
 
-  /** Further copies may take so many times the size of their stores. */
-  private static final int MOST_COPIES = 2;
+  /** Kept values may take so many times the size of their stores. */
+  private static final int MOST_COPIES = 3;
 
-  /** However small the stores are, they may take this much. */
+  /** However small the stores are, kept values may take this much of a disk that has room. */
   private static final long ALLOWED_BYTES = 256 << 20;
 
-  /** Stores may have grown since their readers came, so a copy counts as at least this part. */
-  private static final int ALLOWED_PARTS = 8;
+  /** The last fifth of the room is for the writes that come before a compaction frees the rest. */
+  private static final int TIMES_THE_ROOM = 4;
 
-  /** On a full disk, ending a reader that makes progress must free at least this part. */
-  private static final int NEGLIGIBLE_PARTS = 32;
+  /** Even on a full disk, readers may keep one part in this many of the reserve. */
+  private static final int RESERVE_PARTS = 32;
 
-  private static final class Reader {
-    private final OpenCursor cursor;
-    private final long firstCheck;
-    private long lastReadCheck;
+  /** A measurement is exact to about one part in this many of the limit. */
+  private static final int SAMPLES_PER_LIMIT = 16;
 
-    /** The size of its store before slow readers made it grow. */
-    private long baseBytes;
+  private static final int LEAST_SAMPLES = 16;
+  private static final int MOST_SAMPLES = 2048;
 
-    Reader(OpenCursor cursor, long check, long baseBytes) {
-      this.cursor = cursor;
-      this.baseBytes = baseBytes;
-      firstCheck = check;
-      lastReadCheck = check;
+  /** Measurements take at most one part in this many of the time. */
+  private static final int TIME_PARTS = 10;
+
+  private record Reader(long firstCheck, long lastReadCheck) {}
+
+  /** A store with slow readers. Their share of it changes only when one of these does. */
+  private record Subject(KeyValueStore store, List<OpenCursor> slow, long diskBytes, long offset) {}
+
+  private record Sampling(Subject subject, int samples) {}
+
+  private final long allowedBytes;
+  private final long reserveBytes;
+  private final LongSupplier nanos;
+  private final TimeShare measuring;
+  private Map<OpenCursor, Reader> readers = new HashMap<>();
+  private Map<Sampling, Map<Set<OpenCursor>, Long>> measured = Map.of();
+  private long checks;
+
+  /**
+   * @param reserveBytes the free space below which puts are refused
+   */
+  SlowCursors(long reserveBytes, LongSupplier nanos) {
+    this(ALLOWED_BYTES, reserveBytes, nanos);
+  }
+
+  SlowCursors(long allowedBytes, long reserveBytes, LongSupplier nanos) {
+    this.allowedBytes = allowedBytes;
+    this.reserveBytes = reserveBytes;
+    this.nanos = nanos;
+    long second = TimeUnit.SECONDS.toNanos(1);
+    measuring = new TimeShare(TIME_PARTS, second, second, nanos.getAsLong());
+  }
+
+  void check(List<KeyValueStore> stores, long freeBytes) {
+    List<Subject> subjects = unpin(stores);
+    long limitBytes =
+        Math.max(TIMES_THE_ROOM * (freeBytes - reserveBytes), reserveBytes / RESERVE_PARTS);
+    long diskBytes = subjects.stream().mapToLong(Subject::diskBytes).sum();
+    // No reader keeps more than one copy, and no store keeps more than it has.
+    boolean mayHaveTooManyCopies =
+        diskBytes > allowedBytes && subjects.stream().anyMatch(s -> s.slow.size() > MOST_COPIES);
+    long began = nanos.getAsLong();
+    if (diskBytes <= limitBytes && !mayHaveTooManyCopies) {
+      measured = Map.of();
+    } else if (measuring.isDue(began)) {
+      measure(subjects, Math.min(limitBytes, diskBytes) / SAMPLES_PER_LIMIT);
+      measuring.onWork(began, nanos.getAsLong() - began);
+      revokeBeyond(Math.min(limitBytes, Math.max(allowedBytes, MOST_COPIES * copyBytes())));
     }
   }
 
-  private final long allowedBytes;
-  private Map<OpenCursor, Reader> readers = new HashMap<>();
-  private long checks;
-
-  SlowCursors() {
-    this(ALLOWED_BYTES);
-  }
-
-  SlowCursors(long allowedBytes) {
-    this.allowedBytes = allowedBytes;
-  }
-
-  /**
-   * @param roomBytes the disk space that is left before puts are refused; may be negative
-   */
-  void check(List<KeyValueStore> stores, long roomBytes) {
+  private List<Subject> unpin(List<KeyValueStore> stores) {
     checks++;
     Map<OpenCursor, Reader> open = new HashMap<>();
-    List<Holding> holdings = new ArrayList<>();
+    List<Subject> subjects = new ArrayList<>();
     for (KeyValueStore store : stores) {
       try {
-        List<OpenCursor> cursors = store.openCursors();
-        if (!cursors.isEmpty()) {
-          holdings.add(unpin(cursors, store.statistics(), open));
+        List<OpenCursor> slow = new ArrayList<>();
+        for (OpenCursor cursor : store.openCursors()) {
+          Reader reader = readers.getOrDefault(cursor, new Reader(checks, checks));
+          open.put(cursor, cursor.unpin() ? new Reader(reader.firstCheck, checks) : reader);
+          if (checks - reader.firstCheck >= SLOW_CHECKS) {
+            slow.add(cursor);
+          }
+        }
+        if (!slow.isEmpty()) {
+          subjects.add(
+              new Subject(store, slow, store.statistics().diskBytes(), store.appliedOffset()));
         }
       } catch (StoreClosedException | StoreException failed) {
         LOG.debug("The cursors of a store are not checked: {}", failed.getMessage());
       }
     }
     readers = open;
-    revokeBeyondLimits(holdings, roomBytes);
+    return subjects;
   }
 
-  private Holding unpin(
-      List<OpenCursor> cursors, StoreStatistics store, Map<OpenCursor, Reader> open) {
-    Holding holding = new Holding(store.diskBytes() + store.memoryBytes());
-    for (OpenCursor cursor : cursors) {
-      Reader known = readers.get(cursor);
-      Reader reader = known == null ? new Reader(cursor, checks, holding.storeBytes) : known;
-      open.put(cursor, reader);
-      if (cursor.unpin()) {
-        reader.lastReadCheck = checks;
-      }
-      if (checks - reader.firstCheck >= SLOW_CHECKS) {
-        holding.slow.add(reader);
+  private void measure(List<Subject> subjects, long sampleBytes) {
+    Map<Sampling, Map<Set<OpenCursor>, Long>> newer = new HashMap<>();
+    for (Subject subject : subjects) {
+      long wanted = 2 * Long.highestOneBit(subject.diskBytes / Math.max(1, sampleBytes));
+      int samples = (int) Math.max(LEAST_SAMPLES, Math.min(MOST_SAMPLES, wanted));
+      Sampling sampling = new Sampling(subject, samples);
+      try {
+        Map<Set<OpenCursor>, Long> known = measured.get(sampling);
+        newer.put(sampling, known != null ? known : subject.store.keptBytes(subject.slow, samples));
+      } catch (StoreClosedException | StoreException failed) {
+        LOG.debug("The snapshots of a store are not measured: {}", failed.getMessage());
       }
     }
-    holding.estimate();
-    return holding;
+    measured = newer;
   }
 
-  private void revokeBeyondLimits(List<Holding> holdings, long roomBytes) {
-    long baseBytes = holdings.stream().mapToLong(holding -> holding.baseBytes).sum();
-    long mostFurtherBytes = Math.max(allowedBytes, MOST_COPIES * baseBytes);
-    long furtherBytes = holdings.stream().mapToLong(holding -> holding.furtherBytes).sum();
-    long firstBytes = holdings.stream().mapToLong(holding -> holding.firstBytes).sum();
-    List<Map.Entry<Reader, Holding>> candidates = new ArrayList<>();
-    holdings.forEach(each -> each.slow.forEach(reader -> candidates.add(Map.entry(reader, each))));
-    candidates.sort(
-        Map.Entry.comparingByKey(
-            Comparator.<Reader>comparingLong(reader -> reader.lastReadCheck)
-                .thenComparingLong(reader -> reader.firstCheck)));
+  /** Returns the size of one copy of the stores: the live data, or what one reader keeps. */
+  private long copyBytes() {
+    long bytes = 0;
+    for (Map<Set<OpenCursor>, Long> shares : measured.values()) {
+      Map<OpenCursor, Long> byCursor = new HashMap<>();
+      shares.forEach((group, kept) -> group.forEach(one -> byCursor.merge(one, kept, Long::sum)));
+      bytes += byCursor.values().stream().reduce(shares.getOrDefault(Set.of(), 0L), Math::max);
+    }
+    return bytes;
+  }
+
+  private void revokeBeyond(long limitBytes) {
+    Set<OpenCursor> holders = new HashSet<>();
+    measured.values().forEach(shares -> shares.keySet().forEach(holders::addAll));
+    List<OpenCursor> inTurn =
+        readers.entrySet().stream()
+            .filter(reader -> holders.contains(reader.getKey()))
+            .sorted(
+                Map.Entry.comparingByValue(
+                    Comparator.comparingLong(Reader::lastReadCheck)
+                        .thenComparingLong(Reader::firstCheck)))
+            .map(Map.Entry::getKey)
+            .toList();
     int revoked = 0;
-    for (Map.Entry<Reader, Holding> candidate : candidates) {
-      Holding holding = candidate.getValue();
-      boolean isRead = checks - candidate.getKey().lastReadCheck < SLOW_CHECKS;
-      long mostBytes = isRead ? Math.max(roomBytes, allowedBytes / NEGLIGIBLE_PARTS) : roomBytes;
-      boolean isInTheWay =
-          (furtherBytes > mostFurtherBytes && holding.furtherBytes > 0)
-              || (firstBytes + furtherBytes > mostBytes && holding.firstBytes > 0);
-      if (isInTheWay) {
-        if (!candidate.getKey().cursor.revoke()) {
-          break; // its turn comes again, and nobody else need go in its place
-        }
-        revoked++;
-        furtherBytes -= holding.furtherBytes;
-        firstBytes -= holding.firstBytes;
-        holding.remove(candidate.getKey());
-        furtherBytes += holding.furtherBytes;
-        firstBytes += holding.firstBytes;
-      }
+    // A cursor that is in a step gets its turn again, and nobody else need go in its place.
+    while (keptBy(holders) > limitBytes && inTurn.get(revoked).revoke()) {
+      holders.remove(inTurn.get(revoked++));
     }
     if (revoked > 0) {
       LOG.info("Slow reads kept too much overwritten data on disk, so {} were ended", revoked);
     }
   }
 
-  /** The disk space that the slow readers of one store may be holding. */
-  private final class Holding {
-    private final long storeBytes;
-    private final List<Reader> slow = new ArrayList<>();
-    private long baseBytes;
-
-    /** The values that the oldest snapshot keeps. */
-    private long firstBytes;
-
-    /** The values that only later snapshots keep. */
-    private long furtherBytes;
-
-    Holding(long storeBytes) {
-      this.storeBytes = storeBytes;
-    }
-
-    /** A revoked reader's values stay for a while, and must not pass for live data meanwhile. */
-    void remove(Reader revoked) {
-      slow.remove(revoked);
-      for (Reader other : slow) {
-        other.baseBytes = Math.min(other.baseBytes, revoked.baseBytes);
-      }
-      estimate();
-    }
-
-    /**
-     * RocksDB does not tell what snapshots keep, so this takes the least of three bounds. The store
-     * has grown by these values, they were written between the first and the last snapshot, and
-     * each snapshot keeps at most one copy.
-     */
-    void estimate() {
-      if (slow.isEmpty()) {
-        firstBytes = 0;
-        furtherBytes = 0;
-        return;
-      }
-      LongSummaryStatistics written =
-          slow.stream().mapToLong(reader -> reader.cursor.writtenSinceBytes()).summaryStatistics();
-      baseBytes = slow.stream().mapToLong(reader -> reader.baseBytes).min().orElseThrow();
-      long copiesBytes = (slow.size() - 1) * Math.max(baseBytes, allowedBytes / ALLOWED_PARTS);
-      long grownBytes = Math.max(0, storeBytes - baseBytes);
-      firstBytes = Math.min(written.getMax(), baseBytes);
-      furtherBytes =
-          Math.min(grownBytes, Math.min(written.getMax() - written.getMin(), copiesBytes));
-    }
+  private long keptBy(Set<OpenCursor> cursors) {
+    return measured.values().stream()
+        .flatMap(shares -> shares.entrySet().stream())
+        .filter(share -> !Collections.disjoint(cursors, share.getKey()))
+        .mapToLong(Map.Entry::getValue)
+        .sum();
   }
 }

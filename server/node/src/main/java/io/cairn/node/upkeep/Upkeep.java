@@ -37,6 +37,7 @@ public final class Upkeep {
     WATCHDOG,
     TICK,
     USAGE,
+    CURSORS,
     UPKEEP,
     RECLAIM,
     PROBE,
@@ -78,8 +79,7 @@ public final class Upkeep {
 
   private List<Chore> table(NodeConfig config, DataDirectory directory, WriteMemory memory) {
     Flusher flusher = new Flusher();
-    SlowCursors cursors = new SlowCursors();
-    long reserveBytes = config.log().diskReserveBytes();
+    SlowCursors cursors = new SlowCursors(config.log().diskReserveBytes(), System::nanoTime);
     long watchMillis = Math.max(10, config.log().slowSyncMillis() / 4);
     long scrubMillis = config.storage().scrubEveryMillis() > 0 ? Scrub.LOOK_MILLIS : 0;
     return List.of(
@@ -91,10 +91,7 @@ public final class Upkeep {
         new Chore(On.WATCHDOG, watchMillis, 4, disk::checkSyncs),
         new Chore(On.USAGE, 1_000, 3, this::measure),
         new Chore(
-            On.USAGE,
-            SlowCursors.CHECK_MILLIS,
-            15,
-            () -> cursors.check(stores(), freeBytes() - reserveBytes)),
+            On.CURSORS, SlowCursors.CHECK_MILLIS, 15, () -> cursors.check(stores(), freeBytes())),
         new Chore(On.UPKEEP, 500, 10, () -> keyCounts.update(shards.held())),
         new Chore(On.UPKEEP, 5_000, 1, disk::checkInodes),
         new Chore(On.UPKEEP, 5_000, 1, directory.setAside()::look),

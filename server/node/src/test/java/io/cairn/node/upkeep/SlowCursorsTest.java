@@ -26,10 +26,11 @@ class SlowCursorsTest {
   private static final int KEYS = 64;
   private static final int VALUE_BYTES = 1 << 10;
   private static final long DATA_BYTES = KEYS * VALUE_BYTES;
+  private static final long RESERVE_BYTES = 4 * DATA_BYTES;
   private static final long ROOM_BYTES = 1L << 40;
 
   @TempDir Path directory;
-  private final SlowCursors cursors = new SlowCursors(4 * DATA_BYTES);
+  private final SlowCursors cursors = new SlowCursors(4 * DATA_BYTES, RESERVE_BYTES, () -> 0);
   @AutoClose private StoreResources shared;
   @AutoClose private KeyValueStore store;
 
@@ -85,6 +86,7 @@ class SlowCursorsTest {
     for (int round = 0; round < 30; round++) {
       write(0);
       unread.add(store.scan(ScanRange.all()));
+      store.flush();
       assertThat(slow.next()).isTrue();
       cursors.check(List.of(store), ROOM_BYTES);
     }
@@ -103,6 +105,7 @@ class SlowCursorsTest {
         IntStream.range(0, 30).mapToObj(i -> store.scan(ScanRange.all())).toList();
     for (int round = 0; round < 30; round++) {
       write(round * KEYS / 2);
+      store.flush();
       cursors.check(List.of(store), ROOM_BYTES);
     }
 
@@ -117,7 +120,8 @@ class SlowCursorsTest {
 
     write(0);
     StoreCursor recent = store.scan(ScanRange.all());
-    checkUntilAllAreSlow(DATA_BYTES / 2);
+    store.flush();
+    checkUntilAllAreSlow(-1);
 
     assertThat(restOf(old)).isEqualTo(-1);
     assertThat(restOf(recent)).isEqualTo(KEYS);
@@ -126,21 +130,64 @@ class SlowCursorsTest {
   @Test
   void withoutRoomACursorThatIsReadMayKeepALittle() {
     StoreCursor export = store.scan(ScanRange.all());
-    try (StoreBatch batch = store.newBatch()) {
-      batch.put(new byte[8], 0, 4, 4, 4, store.appliedOffset(), 0, 0);
-      store.apply(batch, store.appliedOffset() + 1);
-    }
+    put(0, 1);
+    store.flush();
     for (int key = 0; key < KEYS / 2; key++) {
       assertThat(export.next()).isTrue();
-      cursors.check(List.of(store), -1);
+      cursors.check(List.of(store), RESERVE_BYTES - 1);
     }
 
     assertThat(restOf(export)).isEqualTo(KEYS / 2);
   }
 
+  @Test
+  void aKeyThatIsOverwrittenAgainAndAgainIsKeptOnce() {
+    StoreCursor export = store.scan(ScanRange.all());
+    for (int round = 1; round <= 5 * KEYS; round++) {
+      put(7, 8);
+      if (round % KEYS == 0) {
+        store.flush();
+      }
+    }
+    checkUntilAllAreSlow(DATA_BYTES / 16);
+
+    assertThat(restOf(export)).isEqualTo(KEYS);
+  }
+
+  @Test
+  void newKeysAreNotKeptForAReader() {
+    StoreCursor export = store.scan(ScanRange.all());
+    put(KEYS, 5 * KEYS);
+    store.flush();
+    checkUntilAllAreSlow(-1);
+
+    assertThat(restOf(export)).isEqualTo(KEYS);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void deletedValuesAreKeptUntilTheRoomRunsOut(boolean isClear) {
+    StoreCursor export = store.scan(ScanRange.all());
+    try (StoreBatch batch = store.newBatch()) {
+      if (isClear) {
+        batch.deleteRange(ByteBuffer.allocate(8).putInt(4, KEYS / 2).array(), 0, 4, 4, 4);
+      } else {
+        for (int key = 0; key < KEYS; key += 2) {
+          batch.delete(ByteBuffer.allocate(4).putInt(key).array(), 0, 4);
+        }
+      }
+      store.apply(batch, store.appliedOffset() + 1);
+    }
+    checkUntilAllAreSlow(DATA_BYTES / 2);
+    assertThat(export.next()).isTrue();
+
+    cursors.check(List.of(store), RESERVE_BYTES - 1);
+    assertThat(restOf(export)).isEqualTo(-1);
+  }
+
   private void checkUntilAllAreSlow(long roomBytes) {
     for (int i = 0; i <= SlowCursors.SLOW_CHECKS; i++) {
-      cursors.check(List.of(store), roomBytes);
+      cursors.check(List.of(store), RESERVE_BYTES + roomBytes);
     }
   }
 
@@ -159,8 +206,12 @@ class SlowCursorsTest {
   }
 
   private void write(int firstKey) {
+    put(firstKey, firstKey + KEYS);
+  }
+
+  private void put(int firstKey, int endKey) {
     try (StoreBatch batch = store.newBatch()) {
-      for (int key = firstKey; key < firstKey + KEYS; key++) {
+      for (int key = firstKey; key < endKey; key++) {
         byte[] entry = ByteBuffer.allocate(4 + VALUE_BYTES).putInt(key).array();
         batch.put(entry, 0, 4, 4, VALUE_BYTES, store.appliedOffset(), 0, 0);
       }
