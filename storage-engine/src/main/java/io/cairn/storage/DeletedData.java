@@ -1,13 +1,15 @@
 package io.cairn.storage;
 
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
-import java.util.function.Predicate;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.LiveFileMetaData;
-import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.RocksDBException;
+import org.rocksdb.SstFileMetaData;
 
 /**
  * The deleted keys and values that are still in a store's files. RocksDB drops them only when new
@@ -16,15 +18,12 @@ import org.rocksdb.RocksDBException;
  * <p>Any thread may call it between {@link RocksHandles#enter} and {@link RocksHandles#exit}.
  */
 final class DeletedData implements AutoCloseable {
-  /** RocksDB's own limit for the input of one compaction. */
-  private static final long USUAL_STEP_BYTES = 25 * (64L << 20);
+  private static final long UNKNOWN = -1;
+  private static final Span ALL =
+      new Span(StoreFormat.lowerBound(new byte[0]), StoreFormat.upperBound(new byte[0]), 0);
 
   private final RocksHandles handles;
-  private final CompactRangeOptions options =
-      new CompactRangeOptions()
-          .setExclusiveManualCompaction(false)
-          .setAllowWriteStall(true)
-          .setCanceled(false);
+  private final RangeCompaction compaction;
 
   /** A file of tombstones would otherwise only move to the last level. */
   private final CompactRangeOptions metaOptions =
@@ -35,8 +34,8 @@ final class DeletedData implements AutoCloseable {
               CompactRangeOptions.BottommostLevelCompaction.kForceOptimized)
           .setCanceled(false);
 
-  /** Held during a compaction, because the size of its steps is an option of the whole store. */
-  private final Object compacting = new Object();
+  /** The oldest snapshot during the last {@link #reclaim}, which could not drop what that saw. */
+  private volatile long sparedSequence = UNKNOWN;
 
   /** Encloses the ranges that were deleted since the last {@link #reclaim}. */
   private @Nullable Span ranges; // guarded by this
@@ -55,6 +54,7 @@ final class DeletedData implements AutoCloseable {
 
   DeletedData(RocksHandles handles) {
     this.handles = handles;
+    compaction = new RangeCompaction(handles);
   }
 
   void onDeleted(ScanRange range) {
@@ -77,12 +77,7 @@ final class DeletedData implements AutoCloseable {
   /** Takes each deleted key to be as large as the average. */
   long bytes() throws RocksDBException {
     List<LiveFileMetaData> files = handles.dataFiles();
-    long deletions =
-        inMemory("deletes")
-            + files.stream()
-                .filter(DeletedData::mayHideData)
-                .mapToLong(f -> f.numDeletions())
-                .sum();
+    long deletions = inMemory("deletes") + hidingData(files).mapToLong(f -> f.numDeletions()).sum();
     long bytes = property("cur-size-all-mem-tables");
     long entries = inMemory("entries");
     for (LiveFileMetaData file : files) {
@@ -107,20 +102,33 @@ final class DeletedData implements AutoCloseable {
     return handles.db.getLongProperty(handles.data, "rocksdb." + name);
   }
 
-  /** A deletion in the last level has nothing below it. */
-  private static boolean mayHideData(LiveFileMetaData file) {
-    return file.numDeletions() > 0 && file.level() < StoreOptions.MAX_LEVELS - 1;
+  /** A deletion in the last level hides only the values that a snapshot has kept. */
+  private Stream<LiveFileMetaData> hidingData(List<LiveFileMetaData> files)
+      throws RocksDBException {
+    boolean isSnapshotGone = oldestSnapshot() != sparedSequence;
+    return files.stream()
+        .filter(file -> file.numDeletions() > 0)
+        .filter(file -> file.level() < Tables.LAST_LEVEL || isSnapshotGone);
+  }
+
+  private long oldestSnapshot() throws RocksDBException {
+    return property("oldest-snapshot-sequence");
   }
 
   /** Deleted ranges come first and alone, because their files go without being written again. */
   void reclaim(long roomBytes) throws RocksDBException {
     Span taken = takeRangesOrNull();
     try {
-      handles.flush();
-      Span span = taken == null ? deletedKeysOrNull() : taken;
+      compaction.flush(roomBytes);
+      long snapshot = oldestSnapshot();
+      Span span = taken;
+      if (span == null) {
+        span = handles.room.isBehind(handles) ? ALL : deletedKeysOrNull();
+      }
       if (span != null) {
         compact(span, roomBytes);
       }
+      sparedSequence = taken == null ? snapshot : UNKNOWN;
     } catch (RocksDBException failed) {
       if (taken != null) {
         add(taken);
@@ -130,16 +138,11 @@ final class DeletedData implements AutoCloseable {
   }
 
   void reclaimOutside(ScanRange kept, long roomBytes) throws RocksDBException {
-    handles.flush();
-    byte[] open = {};
     if (kept.start().length > 0) {
-      compact(
-          new Span(StoreFormat.lowerBound(open), StoreFormat.lowerBound(kept.start()), 0),
-          roomBytes);
+      compact(new Span(ALL.start, StoreFormat.lowerBound(kept.start()), 0), roomBytes);
     }
     if (kept.end().length > 0) {
-      compact(
-          new Span(StoreFormat.upperBound(kept.end()), StoreFormat.upperBound(open), 0), roomBytes);
+      compact(new Span(StoreFormat.upperBound(kept.end()), ALL.end, 0), roomBytes);
     }
   }
 
@@ -148,30 +151,23 @@ final class DeletedData implements AutoCloseable {
    * are compacted together with the files that they overlap in the next level, which count too.
    */
   long bytesAcross(byte[] key) {
-    List<LiveFileMetaData> files = handles.dataFiles();
-    List<LiveFileMetaData> level0 =
-        files.stream().filter(file -> file.level() == 0 && overlaps(file, key, key)).toList();
-    int nextLevel =
-        files.stream().mapToInt(LiveFileMetaData::level).filter(n -> n > 0).min().orElse(0);
-    Predicate<LiveFileMetaData> isBelow =
-        file ->
-            file.level() == nextLevel
-                && level0.stream()
-                    .anyMatch(above -> overlaps(file, above.smallestKey(), above.largestKey()));
-    return files.stream()
-        .filter(isBelow.or(file -> overlaps(file, key, key)))
-        .mapToLong(LiveFileMetaData::size)
-        .sum();
+    Tables tables = new Tables(handles);
+    List<SstFileMetaData> level0 = across(tables, 0, key);
+    Set<SstFileMetaData> files = new HashSet<>(tables.input(level0, 0, tables.nextLevel(0)));
+    for (int level = 1; level <= Tables.LAST_LEVEL; level++) {
+      files.addAll(across(tables, level, key));
+    }
+    return Tables.bytes(List.copyOf(files));
   }
 
-  private static boolean overlaps(LiveFileMetaData file, byte[] first, byte[] last) {
-    return Arrays.compareUnsigned(file.smallestKey(), last) < 0
-        && Arrays.compareUnsigned(first, file.largestKey()) <= 0;
+  private static List<SstFileMetaData> across(Tables tables, int level, byte[] key) {
+    return tables.between(level, key, key).stream()
+        .filter(file -> !Arrays.equals(file.smallestKey(), key))
+        .toList();
   }
 
-  private @Nullable Span deletedKeysOrNull() {
-    return handles.dataFiles().stream()
-        .filter(DeletedData::mayHideData)
+  private @Nullable Span deletedKeysOrNull() throws RocksDBException {
+    return hidingData(handles.dataFiles())
         .map(file -> new Span(file.smallestKey(), file.largestKey(), 0))
         .reduce(Span::with)
         .orElse(null);
@@ -188,37 +184,19 @@ final class DeletedData implements AutoCloseable {
     handles.db.compactRange(handles.meta, null, null, metaOptions);
   }
 
-  /** A compaction frees its input only at its end, so on a full disk it takes small steps. */
   private void compact(Span span, long roomBytes) throws RocksDBException {
-    synchronized (compacting) {
-      boolean isTight = roomBytes < USUAL_STEP_BYTES;
-      if (isTight) {
-        limitSteps(Math.max(1, roomBytes));
-      }
-      try {
-        handles.db.compactRange(handles.data, span.start, span.end, options);
-      } finally {
-        if (isTight) {
-          limitSteps(USUAL_STEP_BYTES);
-        }
-      }
-    }
-  }
-
-  private void limitSteps(long bytes) throws RocksDBException {
-    handles.db.setOptions(
-        handles.data, MutableColumnFamilyOptions.builder().setMaxCompactionBytes(bytes).build());
+    compaction.run(span.start, span.end, roomBytes);
   }
 
   /** Ends a running {@link #reclaim} and all later ones, so that the store can close at once. */
   void cancel() {
-    options.setCanceled(true);
+    compaction.cancel();
     metaOptions.setCanceled(true);
   }
 
   @Override
   public void close() {
-    options.close();
+    compaction.close();
     metaOptions.close();
   }
 }

@@ -217,6 +217,16 @@ public interface KeyValueStore extends AutoCloseable {
    */
   default void reclaim(long roomBytes) {}
 
+  /**
+   * Keeps the store's own compactions within so much disk space, until the next call. It stops them
+   * while the largest would not fit. Reads no data.
+   *
+   * @return true if they have work left, which {@link #reclaim} then does in smaller steps
+   */
+  default boolean fitCompactions(long roomBytes) {
+    return false;
+  }
+
   /** Like {@link #reclaim}, for all keys before and after the range. */
   default void reclaimOutside(ScanRange range, long roomBytes) {}
 

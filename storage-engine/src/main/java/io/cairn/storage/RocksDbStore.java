@@ -430,6 +430,11 @@ public final class RocksDbStore implements KeyValueStore {
   }
 
   @Override
+  public boolean fitCompactions(long roomBytes) {
+    return call("limiting the compactions", () -> handles.room.fit(handles, roomBytes));
+  }
+
+  @Override
   public void adapt(long roomBytes) {
     handles.enter();
     try {

@@ -51,6 +51,7 @@ final class RocksHandles {
   final FlushOptions flushOptions;
   final DeletedData deleted;
   final TreeShape shape;
+  final CompactionRoom room;
   final Backlog backlog;
   final StoreRows rows;
   final Gaps gaps;
@@ -121,6 +122,7 @@ final class RocksHandles {
     ColumnFamilyOptions dataOptions = own(new ColumnFamilyOptions(familyOptions));
     shape = new TreeShape(options, storeBytes);
     shape.begin(dataOptions);
+    room = new CompactionRoom(options, storeBytes, dataOptions);
     writeOptions = own(new WriteOptions().setDisableWAL(true).setNoSlowdown(true));
     readOptions = own(new ReadOptions());
     cachedReadOptions = own(new ReadOptions().setReadTier(ReadTier.BLOCK_CACHE_TIER));

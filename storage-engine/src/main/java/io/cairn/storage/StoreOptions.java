@@ -79,7 +79,7 @@ public record StoreOptions(
         (int) (8 * KIB),
         List.of(Compression.LZ4),
         10,
-        1000,
+        2000,
         Math.max(3, Math.min(8, processors))); // 3 are one flush and two compactions
   }
 

@@ -10,6 +10,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -18,7 +19,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Gives the space of deleted and replaced data back to the disk. The stores take turns. In its
  * turn, a store is compacted if much of it is deleted or the disk is short of space, and then
- * {@linkplain KeyValueStore#tidy searched for other garbage}. Used by one thread.
+ * {@linkplain KeyValueStore#tidy searched for other garbage}. It is also compacted here if the disk
+ * has no room for its own compactions. Used by one thread.
  */
 final class Reclaimer {
   private static final Logger LOG = LoggerFactory.getLogger(Reclaimer.class);
@@ -40,10 +42,17 @@ final class Reclaimer {
   /** Pauses are this many times shorter while the disk is short of space. */
   private static final int HURRY = 10;
 
+  /** The pause after a failure. Even in a hurry it outlasts RocksDB's recovery from a full disk. */
+  private static final long FAILURE_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(60);
+
   /** Searches that find little take one part in this many of the thread's time. */
   private static final int SEARCH_PARTS = 50;
 
-  private record Pause(long beganNanos, long nanos) {}
+  private record Pause(long beganNanos, long nanos) {
+    boolean isOver(long nowNanos, boolean hurries) {
+      return (nowNanos - beganNanos) * (hurries ? HURRY : 1) >= nanos;
+    }
+  }
 
   /** In the order of the stores' last turns. */
   private final Map<KeyValueStore, Pause> pauses = new LinkedHashMap<>();
@@ -65,41 +74,60 @@ final class Reclaimer {
     long now = nanos.getAsLong();
     pauses.keySet().retainAll(new HashSet<>(stores));
     stores.forEach(store -> pauses.putIfAbsent(store, new Pause(now, PAUSE_NANOS)));
+    // A quarter is left for the flushes and the logs that are written meanwhile.
+    long roomBytes = freeBytes / 4 * 3;
+    Set<KeyValueStore> behind = fitCompactions(stores, roomBytes);
     List<KeyValueStore> due =
         pauses.entrySet().stream()
-            .filter(
-                e -> (now - e.getValue().beganNanos) * (isShort ? HURRY : 1) >= e.getValue().nanos)
+            .filter(e -> e.getValue().isOver(now, isShort || behind.contains(e.getKey())))
             .map(Map.Entry::getKey)
             .toList();
     for (KeyValueStore store : due) {
       try {
-        if (takeTurn(store, freeBytes, isShort)) {
+        if (takeTurn(store, freeBytes, roomBytes, isShort, behind.contains(store))) {
           return true;
         }
       } catch (StoreClosedException | StoreException failed) {
         // Nothing is lost. If the store is broken, the applier gets the same error and decides.
         LOG.debug("A store keeps its deleted data for now: {}", failed.getMessage());
-        pause(store, PAUSE_NANOS);
+        pause(store, FAILURE_PAUSE_NANOS);
       }
     }
     return false;
   }
 
-  private boolean takeTurn(KeyValueStore store, long freeBytes, boolean isShort) {
+  /** Returns the stores that wait for a compaction which they have no room to do themselves. */
+  private static Set<KeyValueStore> fitCompactions(List<KeyValueStore> stores, long roomBytes) {
+    Set<KeyValueStore> behind = new HashSet<>();
+    for (KeyValueStore store : stores) {
+      try {
+        if (store.fitCompactions(roomBytes)) {
+          behind.add(store);
+        }
+      } catch (StoreClosedException | StoreException failed) {
+        LOG.debug("A store keeps its limits for now: {}", failed.getMessage());
+      }
+    }
+    return behind;
+  }
+
+  private boolean takeTurn(
+      KeyValueStore store, long freeBytes, long roomBytes, boolean isShort, boolean isBehind) {
     long began = nanos.getAsLong();
     long deleted = store.deletedBytes();
     StoreStatistics sizes = store.statistics();
     // The work begins with a flush. One that finds no space would stop the store's deletes, too.
-    long roomBytes = freeBytes - sizes.memoryBytes();
+    long leftBytes = freeBytes - sizes.memoryBytes();
     long leastBytes = Math.max(LEAST_BYTES, (sizes.diskBytes() + sizes.memoryBytes()) / LEAST_PART);
-    boolean compacts = roomBytes > LEAST_BYTES && deleted >= (isShort ? 1 : leastBytes);
+    boolean compacts =
+        leftBytes > LEAST_BYTES && (isBehind || deleted >= (isShort ? 1 : leastBytes));
     if (compacts) {
-      store.reclaim(freeBytes / 2);
+      store.reclaim(roomBytes);
     } else if (!searches.isDue(began)) {
       return false; // it keeps its place in the queue
     }
     long pauseNanos = Math.max(PAUSE_NANOS, PAUSE_PER_COMPACTION * (nanos.getAsLong() - began));
-    boolean hasGarbage = roomBytes > SEARCH_ROOM_BYTES && search(store, freeBytes / 2);
+    boolean hasGarbage = leftBytes > SEARCH_ROOM_BYTES && search(store, roomBytes);
     pause(store, hasGarbage ? 0 : pauseNanos);
     return compacts || hasGarbage;
   }

@@ -11,10 +11,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** File systems in memory that really fill up. Mounting them needs root. */
-final class SmallDisks {
+public final class SmallDisks {
   private final List<Path> mounts = new ArrayList<>();
 
-  void mount(Path directory, long bytes) throws IOException, InterruptedException {
+  public void mount(Path directory, long bytes) throws IOException, InterruptedException {
     Files.createDirectories(directory);
     assertThat(run("mount", "-t", "tmpfs", "-o", "size=" + bytes, "tmpfs", directory.toString()))
         .as("only root can mount a file system")
@@ -27,7 +27,7 @@ final class SmallDisks {
     resize(disk, (long) (usedBytes(disk) / share));
   }
 
-  static void leaveFree(Path disk, long bytes) throws IOException, InterruptedException {
+  public static void leaveFree(Path disk, long bytes) throws IOException, InterruptedException {
     resize(disk, usedBytes(disk) + bytes);
   }
 
@@ -35,13 +35,13 @@ final class SmallDisks {
     assertThat(run("mount", "-o", "remount,size=" + bytes, disk.toString())).isTrue();
   }
 
-  static long usedBytes(Path disk) throws IOException {
+  public static long usedBytes(Path disk) throws IOException {
     FileStore store = Files.getFileStore(disk);
     return store.getTotalSpace() - store.getUsableSpace();
   }
 
   /** Chronicle Queue releases its mappings a little after it is closed. */
-  void unmountAll() {
+  public void unmountAll() {
     mounts.forEach(disk -> await().until(() -> run("umount", disk.toString())));
   }
 

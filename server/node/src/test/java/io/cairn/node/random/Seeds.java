@@ -23,7 +23,7 @@ public final class Seeds {
   }
 
   /** Returns the failure of a step, with the command that repeats the run. */
-  static AssertionError failure(Class<?> test, long seed, String step, Throwable cause) {
+  public static AssertionError failure(Class<?> test, long seed, String step, Throwable cause) {
     return new AssertionError(
         "Seed "
             + seed

@@ -21,6 +21,7 @@ class ReclaimerTest {
   /** A store of 1 GiB. A compaction takes a second, and a step of a search 100 ms. */
   private final class Store {
     long deletedBytes;
+    boolean isBehind;
     Tidiness left = Tidiness.DONE;
     int compactions;
     int steps;
@@ -32,6 +33,7 @@ class ReclaimerTest {
                 switch (method.getName()) {
                   case "hashCode" -> hashCode();
                   case "equals" -> proxy == arguments[0];
+                  case "fitCompactions" -> isBehind;
                   case "deletedBytes" -> deletedBytes;
                   case "statistics" -> new StoreStatistics(GIB, 0, 0, 0, false, 0);
                   case "reclaim" -> {
@@ -61,6 +63,16 @@ class ReclaimerTest {
     tenMinutes(List.of(store), 0, true);
     assertThat(store.compactions).isZero();
     tenMinutes(List.of(store), GIB, true);
+    assertThat(store.compactions).isGreaterThan(100);
+  }
+
+  @Test
+  void aStoreWithoutRoomForItsOwnCompactionsGetsTurnsInAHurry() {
+    Store store = new Store();
+    tenMinutes(List.of(store), GIB, false);
+    assertThat(store.compactions).isZero();
+    store.isBehind = true;
+    tenMinutes(List.of(store), GIB, false);
     assertThat(store.compactions).isGreaterThan(100);
   }
 
