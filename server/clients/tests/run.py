@@ -52,12 +52,14 @@ SCENARIOS = [
     "samples",
     "hung_node",
     "killed_leader",
+    "fallback_without_quorum",
     "web_applications",
 ]
 # These run only if they are named, or with "all". They need root.
 LONG_SCENARIOS = ["cut_off_behind_balancer", "web_applications_through_all_faults"]
 OF_THE_MANUAL = {
     "samples": manual.samples,
+    "fallback_without_quorum": manual.fallback_without_quorum,
     "web_applications": manual.web_applications,
     "web_applications_through_all_faults": manual.web_applications_through_all_faults,
 }

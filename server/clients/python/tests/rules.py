@@ -293,6 +293,38 @@ class Transactions(Case):
         ):
             self.assertRaises(TypeError, store.transact, work)
         self.assertEqual(list(store.transact(lambda tx: iter([tx.get("a")]))), ["1"])
+        self.assertEqual(list(store.transact(lambda tx: (key for key in []))), [])
+
+    def test_coroutines_that_have_not_run_are_an_error_wherever_they_are(self):
+        kept = []
+
+        async def restock(tx):
+            tx.put("stock", "1")
+
+        works = (
+            lambda tx: (tx.put("order", "1"), {"rest": [restock(tx)]}),
+            lambda tx: (tx.put("order", "1"), kept.append(restock(tx))),
+            lambda tx: (tx.put("order", "1"), len([restock(tx)])),
+            lambda tx: (tx.put("order", "1"), map(tx.delete, ["a"])),
+        )
+
+        async def with_asyncio():
+            async with cairn_client.aio.connect(self.node.address, timeout=PATIENCE) as store:
+                for work in (*works, lambda tx: tx.exists("a") and tx.put("order", "1")):
+                    with self.assertRaises(TypeError):
+                        await store.transact(work)
+                self.assertNotIn(b"order", self.data)
+                await (await store.transact(lambda tx: [tx.put("c", "1"), asyncio.sleep(0)]))[1]
+
+        with self.assertWarnsRegex(RuntimeWarning, "restock' was never awaited") as warned:
+            restock(None)
+        self.assertEqual(warned.filename, __file__)
+        if IS_ASYNCIO:
+            asyncio.run(with_asyncio())
+        else:
+            for work in works:
+                self.assertRaises(TypeError, self.connect().transact, work)
+            self.assertNotIn(b"order", self.data)
 
 
 @unittest.skipIf(IS_ASYNCIO, "for the blocking client")
@@ -665,6 +697,32 @@ class Cancellation(Case):
 
     def test_put_all(self):
         self.cancel_at_each_await(lambda store: store.put_all((str(n), "") for n in range(30)))
+
+    def test_put_all_accounts_for_every_entry_when_all_other_tasks_are_cancelled(self):
+        async def attempt(turns, spared=None):
+            keys = [f"{turns}/{spared}/{number}" for number in range(31)]
+            async with self.new_store() as store:
+                await store.get("a")
+                writing = asyncio.create_task(store.put_all(dict.fromkeys(keys, "")))
+                for _ in range(turns):
+                    await asyncio.sleep(0)
+                for task in asyncio.all_tasks() - {writing, asyncio.current_task()}:
+                    if task.get_name() != spared:
+                        task.cancel()
+                try:
+                    await asyncio.wait_for(writing, PATIENCE)
+                except cairn_client.PutAllError as error:
+                    keys = [key for at, key in enumerate(keys) if at not in error.failures]
+            self.assertEqual([key for key in keys if key.encode() not in self.data], [])
+
+        def lose_the_first_attempt(request, context):
+            if request.write_id.attempt == 1:
+                refuse(context, "OVERLOADED", "UNKNOWN")
+
+        self.node.before["Txn"] = lose_the_first_attempt
+        for turns in range(5):
+            asyncio.run(attempt(turns))
+        asyncio.run(attempt(1, "cairn-connection"))  # its end would end the calls in flight
 
     def test_a_put_that_takes_the_lock_after_the_cancellation_is_undone(self):
         gate = threading.Event()
