@@ -15,7 +15,7 @@ import threading
 import time
 import types
 import unittest
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import Future, ThreadPoolExecutor
 from unittest import mock
 
 import cairn_client
@@ -294,6 +294,71 @@ class Transactions(Case):
             self.assertRaises(TypeError, store.transact, work)
         self.assertEqual(list(store.transact(lambda tx: iter([tx.get("a")]))), ["1"])
         self.assertEqual(list(store.transact(lambda tx: (key for key in []))), [])
+
+    def test_a_future_that_cannot_reach_the_transaction_is_only_a_result(self):
+        later = Future()
+        with cairn_client.connect(self.node.address, timeout=PATIENCE) as store:
+            self.assertIs(store.transact(lambda _: later), later)
+
+    def test_work_that_is_left_halfway_in_another_thread_is_an_error(self):
+        has_begun, may_go_on = threading.Event(), threading.Event()
+
+        def move(tx):
+            tx.put("c", "1")
+            has_begun.set()
+            may_go_on.wait()
+            tx.put("d", "1")
+
+        def work(tx):
+            job = self.pool.submit(move, tx)
+            has_begun.wait()
+            return job
+
+        self.stack.callback(may_go_on.set)
+        with cairn_client.connect(self.node.address, timeout=PATIENCE) as store:
+            self.assertRaises(TypeError, store.transact, work)
+        self.assertNotIn(b"c", self.data)
+
+    def test_a_generator_that_shares_the_state_of_the_function_is_not_its_work(self):
+        state = {"prefix": "c"}
+        keys = (f"{state['prefix']}{number}" for number in itertools.count())
+
+        def work(tx):
+            state["tx"] = tx
+            tx.put(next(keys), "1")
+
+        with cairn_client.connect(self.node.address, timeout=PATIENCE) as store:
+            store.transact(work)
+        self.assertIn(b"c0", self.data)
+
+    @unittest.skipUnless(IS_ASYNCIO, "for the asyncio client")
+    def test_of_the_coroutines_in_a_closure_only_one_that_never_runs_is_an_error(self):
+        state, kept = {}, []
+
+        async def unrelated():
+            await state["ended"].wait()
+
+        async def cancels(tx):
+            state["tx"] = tx
+            kept.append(asyncio.create_task(tx.get("a")))
+            kept[-1].cancel()
+            tx.put("c", "1")
+
+        async def forgets(tx):
+            kept.append(tx.get("a"))
+            tx.put("d", "1")
+
+        async def run():
+            state["ended"] = asyncio.Event()
+            kept.append(asyncio.create_task(unrelated()))
+            async with cairn_client.aio.connect(self.node.address, timeout=PATIENCE) as store:
+                await store.transact(cancels)
+                with self.assertRaises(TypeError):
+                    await store.transact(forgets)
+            kept[-1].close()
+
+        asyncio.run(run())
+        self.assertEqual(self.data.keys(), {b"a", b"b", b"c"})
 
     def test_coroutines_that_have_not_run_are_an_error_wherever_they_are(self):
         kept = []

@@ -9,6 +9,7 @@ import functools
 import gc
 import inspect
 import itertools
+import threading
 import types
 import warnings
 from collections import deque
@@ -16,7 +17,6 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from concurrent.futures import Future
 from typing import Any
 
-_LAZY = (Awaitable, Iterator, AsyncIterator)
 _CONTAINERS = (list, tuple, set, dict, deque)
 _CODE = (types.FunctionType, types.MethodType, functools.partial, types.CellType, types.FrameType)
 _MAX_OBJECTS = 10_000  # bounds the time of a search
@@ -27,12 +27,13 @@ class Operations:
 
     def __init__(self) -> None:
         self.has_ended = False
+        self._thread = threading.get_ident()
         self._is_used = False
         self._is_incomplete = False
         self._reading: list[None] = []  # a counter that needs no lock
 
     def require_open(self) -> None:
-        self._is_used = True
+        self._is_used |= threading.get_ident() == self._thread
         if self.has_ended:
             self._is_incomplete = True
             raise RuntimeError("the transaction has ended: use it only inside its function")
@@ -50,19 +51,26 @@ class Operations:
         finally:
             self._reading.pop()
 
-    def end(self, result: object, work: object, is_referenced: bool) -> None:
-        """Notes what is unfinished now that `work` has returned.
+    def end(self, result: object) -> None:
+        """Notes what is unfinished in the result, while something still refers to the transaction.
 
         A future may be meant for after the commit. It is suspect, as is any object that leads to
-        the transaction, only if the function itself has done nothing.
+        the transaction, only if the function has done nothing on its own thread.
         """
         self.has_ended = True
         is_idle = not self._is_used
         is_future = inspect.isawaitable(result) or isinstance(result, Future)
         if is_idle and is_future and not getattr(result, "done", bool)():
             self._is_incomplete = True
-        # The function may also have put such work into a list of its closure.
-        if is_referenced and self in (*_needed_by(result, is_idle), *_needed_by(work)):
+        if self in _needed_by(result, _is_lazy, is_idle):
+            self._is_incomplete = True
+
+    def note_forgotten(self, work: object) -> None:
+        """Notes the coroutines that the function has put into its closure, and never started.
+
+        The tasks and iterators there may be older than the transaction, and merely share its state.
+        """
+        if self in _needed_by(work, _is_unstarted):
             self._is_incomplete = True
 
     def require_complete(self) -> None:
@@ -79,14 +87,24 @@ class Handle:
     _operations: Operations
 
 
-def _needed_by(root: object, through_objects: bool = False) -> Iterator[Operations]:
-    """Yields the transactions that the coroutines, tasks and iterators in `root` refer to."""
+def _is_lazy(each: object) -> bool:
+    return issubclass(type(each), (Awaitable, Iterator, AsyncIterator))
+
+
+def _is_unstarted(each: object) -> bool:
+    return type(each) is types.CoroutineType and inspect.getcoroutinestate(each) == "CORO_CREATED"
+
+
+def _needed_by(
+    root: object, is_work: Callable[[object], bool], through_objects: bool = False
+) -> Iterator[Operations]:
+    """Yields the transactions that the pieces of work in `root` refer to."""
     queue = deque([(root, False)])
     seen: set[tuple[int, bool]] = set()
     while queue:
         each, is_in_lazy = queue.popleft()
         kind = type(each)  # unlike isinstance, this runs no code of a proxy
-        is_lazy = issubclass(kind, _LAZY)
+        is_lazy = is_work(each)
         is_followed = is_lazy or through_objects or issubclass(kind, _CONTAINERS + _CODE)
         if issubclass(kind, Handle):
             if is_in_lazy:
@@ -106,7 +124,7 @@ def _is_data(each: object) -> bool:
 
 
 def _on_dropped(warn: Callable[[object], None], coroutine: Any) -> None:
-    for operations in _needed_by(coroutine):
+    for operations in _needed_by(coroutine, _is_lazy):
         operations._is_incomplete = True
     if coroutine.cr_origin:
         warn(coroutine)

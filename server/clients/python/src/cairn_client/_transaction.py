@@ -233,10 +233,10 @@ async def transact(
                 raise
         else:
             # Usually nothing refers to the transaction any more, so nothing can use it later.
-            is_referenced = sys.getrefcount(transaction) > references
-            operations.end(result, work, is_referenced)
-            if is_referenced:  # lets the tasks run that the function has started
-                await calls.nodes.runtime.mailbox().get(0)
+            if sys.getrefcount(transaction) > references:
+                operations.end(result)
+                await calls.nodes.runtime.mailbox().get(0)  # lets the function's tasks start
+                operations.note_forgotten(work)
             operations.require_complete()
             if await transaction._commit(guard):
                 return result
