@@ -43,6 +43,8 @@ const errors_1 = require("./errors");
 const long_1 = require("./long");
 const offsets_1 = require("./offsets");
 const range_1 = require("./range");
+// Taken now, because a transaction would never end while a program's test has faked the timers.
+const nextTurn = promises_1.setImmediate;
 // Maps hold keys as strings with one character per byte, which sort as the keys do.
 const idOf = (key) => key.toString('latin1');
 const keyOf = (id) => Buffer.from(id, 'latin1');
@@ -239,7 +241,7 @@ class Transaction {
             throw new TypeError('transact cannot run a generator: pass an ordinary or async function');
         }
         this.#state = this.#unfinishedReads > 0 ? 'incomplete' : 'returned';
-        await (0, promises_1.setImmediate)(); // a read that needed no request may have a continuation that is still to run
+        await nextTurn(); // a read that needed no request may have a continuation that is still to run
         if (this.#state === 'incomplete') {
             throw new TypeError("the transaction's function has left work undone, so nothing was written: await each" +
                 ' read inside it, for example with for...of or Promise.all instead of forEach');

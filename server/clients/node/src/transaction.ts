@@ -1,4 +1,4 @@
-import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import { isGeneratorObject } from 'node:util/types';
 import * as check from './arguments';
 import { type Decode, encode, STRONG } from './arguments';
@@ -18,6 +18,9 @@ interface Write {
   ttlMillis?: Long;
   keepExpiry?: boolean;
 }
+
+// Taken now, because a transaction would never end while a program's test has faked the timers.
+const nextTurn = setImmediate;
 
 // Maps hold keys as strings with one character per byte, which sort as the keys do.
 const idOf = (key: Buffer) => key.toString('latin1');

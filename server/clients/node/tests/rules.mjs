@@ -8,6 +8,7 @@ import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
+import timers from 'node:timers/promises';
 import { inspect, promisify } from 'node:util';
 import * as cairn from 'cairn-client';
 import { Balancer, NEVER, Node, refusal, VERSION } from './mock.mjs';
@@ -195,6 +196,13 @@ describe('many keys', () => {
 });
 
 describe('a transaction', () => {
+  test("needs no timer that a program's test has replaced", async (t) => {
+    const store = connect(t, await Node.start(t));
+    const fake = t.mock.method(timers, 'setImmediate');
+    await store.transact((tx) => tx.put('a', '1'));
+    equal(fake.mock.callCount(), 0);
+  });
+
   async function rangesOf(t, scans) {
     const node = await Node.start(t);
     await connect(t, node).transact((tx) => Promise.all(scans.map((scan) => tx.scan(scan))));
