@@ -144,6 +144,7 @@ class LastCopyTest {
     cluster.awaitInSync(3);
     stopAsLeader(2);
     damageStore(2);
+    makeLeader(4 - cluster.leader()); // node 2 may have followed its successor before it stopped
     trimLogsOf(1, 3);
     moveFrom(3);
     makeLeader(4);
