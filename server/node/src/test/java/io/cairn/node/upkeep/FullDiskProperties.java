@@ -192,7 +192,7 @@ class FullDiskProperties {
               now -> now.runningCompactions() == 0 || now.backgroundErrors() > 0);
     }
 
-    void deleteOnFullDisk() throws IOException, InterruptedException {
+    void deleteOnFullDisk() {
       Deletion deletion = draw(Deletion.values());
       Readers readers = draw(Readers.values());
       Prelude prelude = draw(Prelude.values());
@@ -208,7 +208,8 @@ class FullDiskProperties {
               readers,
               prelude));
       emptyInfoLogs();
-      SmallDisks.leaveFree(disk, freeBytes);
+      // A disk cannot shrink below what a compaction that has just begun writes meanwhile.
+      await().pollDelay(Duration.ZERO).untilAsserted(() -> SmallDisks.leaveFree(disk, freeBytes));
       if (readers != Readers.NONE) {
         StoreCursor reader = store.scan(ScanRange.all());
         if (readers != Readers.UNREAD) {
