@@ -40,6 +40,9 @@ final class DeletedData implements AutoCloseable {
   /** Encloses the ranges that were deleted since the last {@link #reclaim}. */
   private @Nullable Span ranges; // guarded by this
 
+  /** The sequence number at which the first of the {@link #ranges} was deleted. */
+  private volatile long firstRangeSequence;
+
   /** Stored keys from {@code start} to {@code end}, among which this many bytes are deleted. */
   private record Span(byte[] start, byte[] end, long bytes) {
     Span with(@Nullable Span other) {
@@ -59,6 +62,9 @@ final class DeletedData implements AutoCloseable {
 
   void onDeleted(ScanRange range) {
     long bytes = new RangeSize(handles, range).bytes();
+    if (inRanges() == 0) {
+      firstRangeSequence = handles.db.getLatestSequenceNumber();
+    }
     add(
         new Span(
             StoreFormat.lowerBound(range.start()), StoreFormat.upperBound(range.end()), bytes));
@@ -85,7 +91,10 @@ final class DeletedData implements AutoCloseable {
       entries += file.numEntries();
     }
     long ofKeys = deletions * Math.max(1, bytes / Math.max(1, entries - deletions));
-    return ofKeys + inRanges();
+    long oldest = oldestSnapshot();
+    // While a snapshot keeps the ranges, compacting them would only copy them.
+    return ofKeys
+        + (oldest != 0 && oldest < firstRangeSequence ? Math.min(1, inRanges()) : inRanges());
   }
 
   synchronized long inRanges() {
@@ -117,16 +126,22 @@ final class DeletedData implements AutoCloseable {
 
   /** Deleted ranges come first and alone, because their files go without being written again. */
   void reclaim(long roomBytes) throws RocksDBException {
+    handles.room.exclusively(handles, () -> reclaimNext(roomBytes));
+  }
+
+  private void reclaimNext(long roomBytes) throws RocksDBException {
+    if (!compaction.prepare(roomBytes)) {
+      return;
+    }
     Span taken = takeRangesOrNull();
     try {
-      compaction.flush(roomBytes);
       long snapshot = oldestSnapshot();
       Span span = taken;
       if (span == null) {
         span = handles.room.isBehind(handles) ? ALL : deletedKeysOrNull();
       }
       if (span != null) {
-        compact(span, roomBytes);
+        compaction.run(span.start, span.end, roomBytes);
       }
       sparedSequence = taken == null ? snapshot : UNKNOWN;
     } catch (RocksDBException failed) {
@@ -185,7 +200,7 @@ final class DeletedData implements AutoCloseable {
   }
 
   private void compact(Span span, long roomBytes) throws RocksDBException {
-    compaction.run(span.start, span.end, roomBytes);
+    handles.room.exclusively(handles, () -> compaction.run(span.start, span.end, roomBytes));
   }
 
   /** Ends a running {@link #reclaim} and all later ones, so that the store can close at once. */

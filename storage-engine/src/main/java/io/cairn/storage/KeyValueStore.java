@@ -198,7 +198,10 @@ public interface KeyValueStore extends AutoCloseable {
   /** Estimates the number of keys. Reads samples of the data, so it may wait for the disk. */
   long estimateKeys();
 
-  /** Estimates how many bytes deleted keys still take; 0 if none do. Reads no data. */
+  /**
+   * Estimates how many bytes deleted keys still take; 0 if none do. Cleared ranges hardly count
+   * while a cursor still sees them. Reads no data.
+   */
   default long deletedBytes() {
     return 0;
   }

@@ -20,7 +20,7 @@ import org.rocksdb.SstFileMetaData;
  * once, so that level is first {@linkplain #stage moved away} piece by piece. And it takes a file
  * together with all that lies below it, so the files are {@linkplain #mark marked} to be cut.
  *
- * <p>Any thread, between {@link RocksHandles#enter} and {@link RocksHandles#exit}.
+ * <p>Any thread, within {@link CompactionRoom#exclusively}.
  */
 final class RangeCompaction implements AutoCloseable {
   /** Only stores of hundreds of GiB use this level and those above it for themselves. */
@@ -45,20 +45,36 @@ final class RangeCompaction implements AutoCloseable {
     this.handles = handles;
   }
 
-  /** Flushes, without starting a compaction that may not fit. */
-  void flush(long roomBytes) throws RocksDBException {
-    handles.room.exclusively(handles, () -> flushPaused(roomBytes));
+  /**
+   * Flushes, without starting a compaction that may not fit. If none would, also drops the {@link
+   * DeadFiles}.
+   *
+   * @return false if a compaction should wait, because the other half of a split has yet to drop
+   *     the same files, or because rewriting the files that it shares would only fill the disk
+   */
+  boolean prepare(long roomBytes) throws RocksDBException {
+    if (!flushAndStop(roomBytes)) {
+      return true;
+    }
+    return !DeadFiles.drop(handles) && new Tables(handles).sharedBytes(0) <= roomBytes / 4 * 3;
   }
 
-  private void flushPaused(long roomBytes) throws RocksDBException {
-    handles.room.limit(handles, roomBytes, true);
+  /** Returns true if RocksDB's own compactions may not fit, and have been stopped. */
+  private boolean flushAndStop(long roomBytes) throws RocksDBException {
+    boolean isPaused = handles.room.limit(handles, roomBytes, true);
     handles.flush();
+    if (!isPaused || !handles.room.isTooLittle(handles, roomBytes)) {
+      return false;
+    }
+    handles.db.abortAllCompactions();
+    handles.db.resumeAllCompactions();
+    return true;
   }
 
   /** Compacts the stored keys from {@code first} to {@code last}. */
   void run(byte[] first, byte[] last, long roomBytes) throws RocksDBException {
     try {
-      handles.room.exclusively(handles, () -> compact(first, last, roomBytes));
+      compact(first, last, roomBytes);
     } catch (RocksDBException failed) {
       if (!options.canceled()) {
         endRefusals(failed);
@@ -69,14 +85,13 @@ final class RangeCompaction implements AutoCloseable {
 
   private void compact(byte[] first, byte[] last, long roomBytes) throws RocksDBException {
     long stepBytes = Math.min(MOST_STAGED_BYTES, 2 * CompactionRoom.stepBytes(roomBytes));
-    flushPaused(roomBytes);
-    boolean isStaged = handles.room.isTooLittle(handles, roomBytes);
+    boolean isStaged = flushAndStop(roomBytes);
     if (isStaged) {
       stage(stepBytes);
     }
     mark(first, last);
     handles.flush();
-    if (isStaged || handles.room.limit(handles, roomBytes, false)) {
+    if (isStaged || (handles.room.limit(handles, roomBytes, false) && flushAndStop(roomBytes))) {
       stage(stepBytes);
     }
     handles.db.compactRange(handles.data, first, last, options);

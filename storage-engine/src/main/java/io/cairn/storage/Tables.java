@@ -1,9 +1,13 @@
 package io.cairn.storage;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.rocksdb.LevelMetaData;
 import org.rocksdb.SstFileMetaData;
 
@@ -65,6 +69,40 @@ final class Tables {
       next++;
     }
     return next;
+  }
+
+  boolean isBeingCompacted() {
+    return levels.stream()
+        .flatMap(level -> level.files().stream())
+        .anyMatch(SstFileMetaData::beingCompacted);
+  }
+
+  /**
+   * True if the range of a file of the last level encloses a file with further levels between them.
+   * RocksDB would delete both together, although that file may hide values in those levels.
+   */
+  boolean enclosesHighFile(SstFileMetaData last) {
+    return IntStream.range(1, LAST_LEVEL)
+        .filter(level -> nextLevel(level) < LAST_LEVEL)
+        .mapToObj(this::in)
+        .flatMap(List::stream)
+        .anyMatch(
+            file ->
+                KEYS.compare(last.smallestKey(), file.smallestKey()) <= 0
+                    && KEYS.compare(file.largestKey(), last.largestKey()) <= 0);
+  }
+
+  /** Returns the size of the files of a level that have further hard links. */
+  long sharedBytes(int level) {
+    return bytes(in(level).stream().filter(Tables::isShared).toList());
+  }
+
+  private static boolean isShared(SstFileMetaData file) {
+    try {
+      return (Integer) Files.getAttribute(Path.of(file.path(), file.fileName()), "unix:nlink") > 1;
+    } catch (IOException | UnsupportedOperationException unknown) {
+      return false;
+    }
   }
 
   private static long idleBytes(List<SstFileMetaData> files) {

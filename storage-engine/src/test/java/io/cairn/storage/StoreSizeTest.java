@@ -2,6 +2,7 @@ package io.cairn.storage;
 
 import static io.cairn.storage.StoreTesting.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
 import java.nio.file.Path;
@@ -101,6 +102,53 @@ class StoreSizeTest {
     assertThat(store.deletedBytes()).isZero();
     assertThat(StoreTesting.scan(store, ScanRange.all().withKeysOnly())).hasSize(251);
     assertThat(store.get(key(7))).isNotNull();
+  }
+
+  @Test
+  void aRangeThatACursorStillSeesIsNotWorthACompaction() {
+    put(0, 1_000, 4_000);
+    store.flush();
+    StoreCursor older = store.scan(ScanRange.all());
+    deleteRange(0, 500);
+    store.scan(ScanRange.all());
+    assertThat(store.deletedBytes()).isBetween(1L, 10_000L);
+    older.close();
+    assertThat(store.deletedBytes()).isCloseTo(2_000_000, withinPercentage(20));
+  }
+
+  /** Level 0 is larger than the room, and a copy shares it, as after a split. */
+  @ParameterizedTest
+  @CsvSource({"false", "true"})
+  void withoutRoomOnlyFilesWithoutAVisibleKeyAreDropped(boolean hasReader) {
+    for (int file = 0; file < 4; file++) {
+      put(250 * file, 250 * (file + 1), 4_000);
+      store.reclaimOutside(new ScanRange(key(2_000), new byte[0], false, false), 1 << 30);
+    }
+    put(600, 1_000, 4_000);
+    store.checkpoint(directory.resolve("copy"));
+    store.fitCompactions(1 << 20);
+    List<String> shared = store.tableFiles();
+    long full = store.statistics().diskBytes();
+    StoreCursor reader = hasReader ? store.scan(ScanRange.all()) : null;
+    deleteRange(0, 600);
+    put(300, 301, 10);
+
+    store.reclaim(1 << 20);
+    store.reclaim(1 << 20);
+
+    assertThat(full - store.statistics().diskBytes())
+        .isCloseTo(hasReader ? 0 : 1_000_000, within(50_000L));
+    assertThat(store.handles().dataFiles())
+        .filteredOn(file -> file.size() > 50_000)
+        .allMatch(file -> shared.stream().anyMatch(name -> file.fileName().endsWith(name)));
+    int seen = 0;
+    while (reader != null && reader.next()) {
+      seen++;
+    }
+    assertThat(seen).isEqualTo(hasReader ? 1_000 : 0);
+    store.crash();
+    open();
+    assertThat(StoreTesting.scan(store, ScanRange.all().withKeysOnly())).hasSize(401);
   }
 
   @Test

@@ -45,6 +45,9 @@ final class Reclaimer {
   /** The pause after a failure. Even in a hurry it outlasts RocksDB's recovery from a full disk. */
   private static final long FAILURE_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(60);
 
+  /** Lets {@link SlowCursors} end the readers for which a compaction would keep what is deleted. */
+  private static final long READERS_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(30);
+
   /** Searches that find little take one part in this many of the thread's time. */
   private static final int SEARCH_PARTS = 50;
 
@@ -57,6 +60,7 @@ final class Reclaimer {
   /** In the order of the stores' last turns. */
   private final Map<KeyValueStore, Pause> pauses = new LinkedHashMap<>();
 
+  private final Set<KeyValueStore> waitedForReaders = new HashSet<>();
   private final LongSupplier nanos;
   private final TimeShare searches;
 
@@ -73,6 +77,7 @@ final class Reclaimer {
   boolean takeTurns(List<KeyValueStore> stores, long freeBytes, boolean isShort) {
     long now = nanos.getAsLong();
     pauses.keySet().retainAll(new HashSet<>(stores));
+    waitedForReaders.retainAll(pauses.keySet());
     stores.forEach(store -> pauses.putIfAbsent(store, new Pause(now, PAUSE_NANOS)));
     // A quarter is left for the flushes and the logs that are written meanwhile.
     long roomBytes = freeBytes / 4 * 3;
@@ -121,6 +126,11 @@ final class Reclaimer {
     long leastBytes = Math.max(LEAST_BYTES, (sizes.diskBytes() + sizes.memoryBytes()) / LEAST_PART);
     boolean compacts =
         leftBytes > LEAST_BYTES && (isBehind || deleted >= (isShort ? 1 : leastBytes));
+    if (compacts && isShort && !store.openCursors().isEmpty() && waitedForReaders.add(store)) {
+      pause(store, READERS_PAUSE_NANOS);
+      return false;
+    }
+    waitedForReaders.remove(store);
     if (compacts) {
       store.reclaim(roomBytes);
     } else if (!searches.isDue(began)) {

@@ -265,9 +265,11 @@ class FullDiskProperties {
           .untilAsserted(
               () -> {
                 nanos += SECONDS.toNanos(1);
-                read.removeIf(reader -> !readsOn(reader));
-                cursors.check(List.of(store), freeBytes());
                 reclaimer.takeTurns(List.of(store), freeBytes(), freeBytes() < RESERVE_BYTES);
+                for (long millis = 0; millis < 1_000; millis += SlowCursors.CHECK_MILLIS) {
+                  read.removeIf(reader -> !readsOn(reader));
+                  cursors.check(List.of(store), freeBytes());
+                }
                 assertThat(freeBytes())
                     .as("the free space")
                     .isGreaterThanOrEqualTo(wantedFreeBytes);

@@ -34,6 +34,7 @@ class ReclaimerTest {
                   case "hashCode" -> hashCode();
                   case "equals" -> proxy == arguments[0];
                   case "fitCompactions" -> isBehind;
+                  case "openCursors" -> List.of();
                   case "deletedBytes" -> deletedBytes;
                   case "statistics" -> new StoreStatistics(GIB, 0, 0, 0, false, 0);
                   case "reclaim" -> {
