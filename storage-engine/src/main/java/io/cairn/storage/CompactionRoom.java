@@ -70,10 +70,22 @@ final class CompactionRoom {
     }
     try {
       standingRoomBytes = roomBytes;
+      deleteObsoleteFiles(handles);
       limit(handles, roomBytes, false);
       return isBehind(handles);
     } finally {
       lock.unlock();
+    }
+  }
+
+  /**
+   * If a read is under way when a compaction ends, RocksDB keeps the input until the next flush or
+   * compaction. On a full disk that may never come. Allowing deletions again makes it look now.
+   */
+  private static void deleteObsoleteFiles(RocksHandles handles) throws RocksDBException {
+    if (handles.db.getLongProperty("rocksdb.obsolete-sst-files-size") > 0) {
+      handles.db.disableFileDeletions();
+      handles.db.enableFileDeletions();
     }
   }
 

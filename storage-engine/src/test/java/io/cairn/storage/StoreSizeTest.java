@@ -4,10 +4,14 @@ import static io.cairn.storage.StoreTesting.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 import static org.assertj.core.api.Assertions.withinPercentage;
+import static org.awaitility.Awaitility.await;
 
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -236,6 +240,40 @@ class StoreSizeTest {
     deleteRange(0, sessions);
     tidy();
     assertThat(store.deadlines(null, Long.MAX_VALUE - 1, 1)).isEmpty();
+  }
+
+  @Test
+  void theInputOfACompactionGoesAlthoughAReadHeldItAtTheEnd() throws Exception {
+    RocksHandles handles = store.handles();
+    put(0, 1_000, 100);
+    AtomicBoolean reads = new AtomicBoolean(true);
+    CompletableFuture<Void> reader =
+        CompletableFuture.runAsync(
+            () -> {
+              while (reads.get()) {
+                store.bytesIn(ScanRange.all());
+              }
+            });
+    try {
+      await()
+          .pollInterval(Duration.ofMillis(1))
+          .atMost(Duration.ofMinutes(2))
+          .until(
+              () -> {
+                put(0, 1_000, 100);
+                handles.db.compactRange(handles.data);
+                return tablesOnDisk() > handles.db.getLiveFilesMetaData().size();
+              });
+    } finally {
+      reads.set(false);
+      reader.get();
+    }
+    store.fitCompactions(Long.MAX_VALUE);
+    await().until(() -> tablesOnDisk() == handles.db.getLiveFilesMetaData().size());
+  }
+
+  private int tablesOnDisk() {
+    return directory.resolve("store").toFile().list((in, name) -> name.endsWith(".sst")).length;
   }
 
   @Test
