@@ -218,6 +218,14 @@ final class PeerRouter
     proposeToQuorum(change.shard(), change);
   }
 
+  @Override
+  public void ifRunning(ProcessId process, Runnable task) {
+    PeerNetwork peers = network;
+    if (peers != null) {
+      peers.ifRunning(process, task);
+    }
+  }
+
   // Events of the other nodes
 
   @Override

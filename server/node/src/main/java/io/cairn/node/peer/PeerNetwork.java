@@ -1,5 +1,7 @@
 package io.cairn.node.peer;
 
+import com.google.common.util.concurrent.FutureCallback;
+import com.google.common.util.concurrent.Futures;
 import io.cairn.node.config.Address;
 import io.cairn.node.data.AddressAdvice;
 import io.cairn.node.data.NodeStartException;
@@ -7,7 +9,10 @@ import io.cairn.node.shard.HeapAccount;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.tls.TlsFiles;
 import io.cairn.node.upkeep.FileBudget;
+import io.cairn.peer.v1.ClockAnswer;
+import io.cairn.peer.v1.ClockQuestion;
 import io.cairn.peer.v1.Hello;
+import io.cairn.peer.v1.PeerGrpc;
 import io.cairn.peer.v1.PeerMessage;
 import io.cairn.peer.v1.Probe;
 import io.cairn.replication.core.cluster.LinkHost;
@@ -20,6 +25,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Server;
 import io.grpc.ServerStreamTracer;
+import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.netty.shaded.io.netty.channel.EventLoop;
 import java.io.IOException;
@@ -228,6 +234,37 @@ public final class PeerNetwork implements LinkHost, AutoCloseable {
     if (link != null) {
       link.sendHeartbeat(message);
     }
+  }
+
+  /**
+   * Runs the task on a network thread if the process answers a call, and otherwise never. Any call
+   * would do, and an earlier release answers that it does not know this one.
+   */
+  public void ifRunning(ProcessId process, Runnable task) {
+    Channel channel = channelOrNull(process.nodeId());
+    if (channel == null) {
+      return;
+    }
+    Futures.addCallback(
+        PeerGrpc.newFutureStub(channel)
+            .withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS)
+            .readClock(ClockQuestion.newBuilder().setClusterId(hello().getClusterId()).build()),
+        new FutureCallback<ClockAnswer>() {
+          @Override
+          public void onSuccess(@Nullable ClockAnswer answer) {
+            if (!isReplaced(process)) {
+              task.run();
+            }
+          }
+
+          @Override
+          public void onFailure(Throwable failed) {
+            if (Status.fromThrowable(failed).getCode() == Status.Code.UNIMPLEMENTED) {
+              onSuccess(null);
+            }
+          }
+        },
+        Runnable::run);
   }
 
   /** The channel to a node, for calls outside the stream of messages; null if there is none. */

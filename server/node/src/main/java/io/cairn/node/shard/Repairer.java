@@ -37,6 +37,9 @@ public final class Repairer implements RepairHost {
     void askHistory(int shard, Consumer<@Nullable History> then);
 
     void proposeForRepair(IsrChange change);
+
+    /** Runs the task on any thread if the process answers a call, and otherwise never. */
+    void ifRunning(ProcessId process, Runnable task);
   }
 
   private static final Logger LOG = LoggerFactory.getLogger(Repairer.class);
@@ -164,6 +167,11 @@ public final class Repairer implements RepairHost {
   @Override
   public void propose(IsrChange change) {
     links.proposeForRepair(change);
+  }
+
+  @Override
+  public void proposeIfRunning(ProcessId process, IsrChange change) {
+    links.ifRunning(process, () -> links.proposeForRepair(change));
   }
 
   private interface Job {

@@ -65,6 +65,11 @@ class ShardsTest {
         }
 
         @Override
+        public void ifRunning(ProcessId process, Runnable task) {
+          throw new AssertionError("nothing is damaged");
+        }
+
+        @Override
         public void proposeForRepair(IsrChange change) {
           throw new AssertionError("nothing is damaged");
         }

@@ -1,6 +1,7 @@
 package io.cairn.replication.core.host;
 
 import io.cairn.replication.core.metadata.IsrChange;
+import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ShardKeys;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.replica.Input;
@@ -54,4 +55,7 @@ public interface RepairHost {
 
   /** Proposes a change whose result will show in the metadata. */
   void propose(IsrChange change);
+
+  /** Asks a process whether it runs, and proposes the change only if it answers. */
+  void proposeIfRunning(ProcessId process, IsrChange change);
 }

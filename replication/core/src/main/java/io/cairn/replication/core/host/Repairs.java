@@ -6,6 +6,7 @@ import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.replication.core.metadata.IsrMember;
+import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.replica.ReplicaStatus;
@@ -234,12 +235,27 @@ public final class Repairs {
       repair.nextStepNanos = nowNanos + AGAIN_NANOS;
       repair.proposedAtVersion = agreed.version();
       if (change.applyTo(metadata) instanceof ChangeResult.Applied) {
-        host.propose(change);
+        propose(change, metadata);
       }
     } else if (agreed.hasLeader() && agreed.leader() != self.nodeId()) {
       repair.job = Job.COPY;
       repair.source = agreed.leader();
       host.copy(agreed);
+    }
+  }
+
+  /**
+   * The metadata may still name a leader that has just been lost with its disk. If its last
+   * follower left then, no replica could ever be elected, not even after the operator has mended
+   * its files.
+   */
+  private void propose(IsrChange change, ClusterMetadata metadata) {
+    if (change instanceof IsrChange.AlterIsr leaving && leaving.isr().size() == 1) {
+      NodeMetadata leader =
+          Invariant.checkPresent(metadata.nodes().get(leaving.leader()), "a node");
+      host.proposeIfRunning(leader.process(), change);
+    } else {
+      host.propose(change);
     }
   }
 

@@ -16,11 +16,14 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class RepairsTest {
   private static final long STEP_NANOS = 100_000_000;
 
   private final MetadataFixture cluster = MetadataFixture.atNewestLevel();
+  private boolean leaderAnswers = true;
 
   @Test
   void restartedReplicasThatAreAllDamagedStayInSyncAndTryTheirOwnFiles() {
@@ -38,6 +41,26 @@ class RepairsTest {
     assertThat(cluster.isr()).containsExactly(1, 2, 3);
     assertThat(nodes).allMatch(node -> node.reopenings > 0);
     assertThat(cluster.shard().epoch() - epoch).as("leaders within a minute").isBetween(3L, 30L);
+  }
+
+  /** A leader that does not answer may have been lost with its disk. */
+  @ParameterizedTest
+  @CsvSource({"true, 1", "false, 2"})
+  void theLastFollowerLeavesOnlyALeaderThatAnswers(boolean answers, int inSync) {
+    leaderAnswers = answers;
+    List<DamagedNode> followers =
+        cluster.isr().stream()
+            .filter(nodeId -> nodeId != cluster.shard().leader())
+            .map(DamagedNode::new)
+            .toList();
+
+    for (int step = 0; step < 600; step++) {
+      for (DamagedNode node : followers) {
+        node.advance(step * STEP_NANOS);
+      }
+    }
+
+    assertThat(cluster.isr()).hasSize(inSync);
   }
 
   /** A node whose replica cannot be opened. */
@@ -95,6 +118,13 @@ class RepairsTest {
     public void propose(IsrChange change) {
       if (cluster.metadata.apply(change) instanceof ChangeResult.Applied applied) {
         cluster.metadata = applied.metadata();
+      }
+    }
+
+    @Override
+    public void proposeIfRunning(ProcessId process, IsrChange change) {
+      if (leaderAnswers) {
+        propose(change);
       }
     }
 

@@ -11,6 +11,7 @@ import io.cairn.replication.core.log.EpochHistory;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.IsrChange;
+import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ShardKeys;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.record.LogRecord;
@@ -299,6 +300,22 @@ final class SimulatedRepairs implements RepairHost {
                   record != null && record.baseOffset() < to;
                   record = reader.nextOrNull()) {
                 visitor.accept(record);
+              }
+            });
+  }
+
+  @Override
+  public void proposeIfRunning(ProcessId asked, IsrChange change) {
+    SimulatedNode node = process.cluster.node(asked.nodeId());
+    process
+        .wiring()
+        .call(
+            node,
+            back -> {
+              SimulatedProcess other = node.processOrNull();
+              if (other != null && other.self().equals(asked)) {
+                other.schedule(
+                    0, () -> back.execute(() -> process.schedule(0, () -> propose(change))));
               }
             });
   }
