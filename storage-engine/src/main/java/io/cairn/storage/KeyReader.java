@@ -1,6 +1,7 @@
 package io.cairn.storage;
 
 import java.util.List;
+import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.KeyMayExist;
 import org.rocksdb.ReadOptions;
@@ -30,6 +31,7 @@ final class KeyReader {
   private static final int MAX_ASSUMED_MISSES = 15;
 
   private final RocksHandles handles;
+  private final LongAdder readNanos = new LongAdder();
 
   /**
    * Number of {@link #getCached} calls that will first check whether their block is in the cache,
@@ -53,7 +55,7 @@ final class KeyReader {
     handles.enter();
     try {
       StoredRecord row = row(key);
-      return isKnown(row) ? row : read(handles.readOptions, key, handles.rows.stamp());
+      return isKnown(row) ? row : readTimed(handles.readOptions, key, handles.rows.stamp());
     } catch (RocksDBException e) {
       throw handles.errors.of("get", e);
     } finally {
@@ -166,7 +168,20 @@ final class KeyReader {
         return row;
       }
     }
-    return read(atSnapshot, key, stamp);
+    return readTimed(atSnapshot, key, stamp);
+  }
+
+  private @Nullable StoredRecord readTimed(ReadOptions readOptions, byte[] key, long stamp)
+      throws RocksDBException {
+    long began = System.nanoTime();
+    StoredRecord record = read(readOptions, key, stamp);
+    readNanos.add(System.nanoTime() - began);
+    return record;
+  }
+
+  /** See {@link KeyValueStore#readNanos}. */
+  long readNanos() {
+    return readNanos.sum();
   }
 
   /** Reads a key's record into this thread's buffer, and copies it from there into the result. */

@@ -173,6 +173,14 @@ public interface KeyValueStore extends AutoCloseable {
   StoreStatistics statistics();
 
   /**
+   * Returns the time that all threads have spent in {@link #get} and {@link #multiGet} so far,
+   * without that for cached rows.
+   */
+  default long readNanos() {
+    return 0;
+  }
+
+  /**
    * Returns the work that flushes and compactions have left, measured in files of level 0. A store
    * that keeps up has less than 8. Its writers must slow down as the number grows, because at about
    * 200 it is {@link StoreException.Category#BUSY}. Reads no data.
@@ -262,8 +270,8 @@ public interface KeyValueStore extends AutoCloseable {
   }
 
   /**
-   * Adapts the store's compactions to its size, and to its load since the last call. The calls must
-   * be several seconds apart, because a store that was not written between two counts as idle.
+   * Adapts the store's compactions and the form of its new files to its size, and to its reads
+   * since the last call. Call it a few times a minute.
    *
    * @param roomBytes as for {@link #reclaim}
    */

@@ -109,6 +109,11 @@ public final class RocksDbStore implements KeyValueStore {
   }
 
   @Override
+  public long readNanos() {
+    return reader.readNanos();
+  }
+
+  @Override
   public void prefetch(byte[] key) {
     reader.prefetch(key);
   }
@@ -439,6 +444,7 @@ public final class RocksDbStore implements KeyValueStore {
     handles.enter();
     try {
       handles.shape.adapt(handles, roomBytes);
+      handles.indexes.adapt(handles);
     } catch (RocksDBException e) {
       throw handles.errors.of("adapting the compactions", e);
     } finally {

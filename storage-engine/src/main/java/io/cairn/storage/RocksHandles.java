@@ -51,6 +51,7 @@ final class RocksHandles {
   final FlushOptions flushOptions;
   final DeletedData deleted;
   final TreeShape shape;
+  final TableIndexes indexes;
   final CompactionRoom room;
   final Backlog backlog;
   final StoreRows rows;
@@ -116,8 +117,10 @@ final class RocksHandles {
       dbOptions.setMaxOpenFiles(openFiles);
     }
     long storeBytes = bytesIn(path);
+    indexes = own(new TableIndexes(options, resources, storeBytes));
+    boolean partitions = indexes.isPartitioned();
     ColumnFamilyOptions familyOptions =
-        own(resources.use((cache, buffers) -> RocksOptions.family(options, cache, storeBytes)));
+        own(resources.use((cache, buffers) -> RocksOptions.family(options, cache, partitions)));
     familyOptions.setDisableAutoCompactions(!compacts);
     ColumnFamilyOptions dataOptions = own(new ColumnFamilyOptions(familyOptions));
     shape = new TreeShape(options, storeBytes);

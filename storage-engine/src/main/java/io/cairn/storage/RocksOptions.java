@@ -54,9 +54,6 @@ final class RocksOptions {
   /** The same for the bytes that compactions have left to do. */
   private static final long MOST_PENDING_BYTES = 256L << 30;
 
-  /** Holds the filters and indexes of about a hundred million keys. */
-  private static final long ROOMY_CACHE_BYTES = 256 << 20;
-
   private RocksOptions() {}
 
   static DBOptions db(StoreOptions options, WriteBufferManager writeBuffers) {
@@ -79,32 +76,25 @@ final class RocksOptions {
         .setKeepLogFileNum(LOG_FILES);
   }
 
-  /**
-   * True if new files get filters and indexes in small parts. A get then reads only its part if the
-   * cache has lost them, but takes a third longer if all is in the cache.
-   */
-  static boolean partitions(long cacheBytes, long storeBytes) {
-    return cacheBytes < ROOMY_CACHE_BYTES || storeBytes > cacheBytes / 4;
-  }
-
   /** RocksDB can change these options of an open store, but its Java builder has no setter. */
-  static MutableColumnFamilyOptions partitioning() {
+  static MutableColumnFamilyOptions partitioning(boolean partitions) {
+    String index = partitions ? "kTwoLevelIndexSearch" : "kBinarySearch";
     try {
       Constructor<MutableColumnFamilyOptions> ofText =
           MutableColumnFamilyOptions.class.getDeclaredConstructor(String[].class, String[].class);
       ofText.setAccessible(true);
       return ofText.newInstance(
           new String[] {"block_based_table_factory"},
-          new String[] {"{index_type=kTwoLevelIndexSearch;partition_filters=true}"});
+          new String[] {"{index_type=" + index + ";partition_filters=" + partitions + "}"});
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException("this version of RocksDB is not supported", e);
     }
   }
 
   /**
-   * @param storeBytes size of the store's files so far
+   * @param partitions see {@link TableIndexes}
    */
-  static ColumnFamilyOptions family(StoreOptions options, Cache cache, long storeBytes) {
+  static ColumnFamilyOptions family(StoreOptions options, Cache cache, boolean partitions) {
     BlockBasedTableConfig table =
         new BlockBasedTableConfig()
             .setBlockCache(cache)
@@ -114,7 +104,7 @@ final class RocksOptions {
             .setCacheIndexAndFilterBlocks(true)
             .setCacheIndexAndFilterBlocksWithHighPriority(true)
             .setPinL0FilterAndIndexBlocksInCache(true);
-    if (partitions(options.blockCacheBytes(), storeBytes)) {
+    if (partitions) {
       table.setIndexType(IndexType.kTwoLevelIndexSearch).setPartitionFilters(true);
     }
     if (options.bloomBitsPerKey() == 0) {
@@ -126,10 +116,10 @@ final class RocksOptions {
   }
 
   private static ColumnFamilyOptions family(StoreOptions options, BlockBasedTableConfig table) {
-    // These two have no setter in Java.
+    // This has no setter in Java. The same for blocks would hash every key of each block that a get
+    // loads, to protect a copy that is no more at risk than a cached row.
     Properties protection = new Properties();
     protection.setProperty("memtable_protection_bytes_per_key", "8");
-    protection.setProperty("block_protection_bytes_per_key", "8");
     ColumnFamilyOptions family = ColumnFamilyOptions.getColumnFamilyOptionsFromProps(protection);
     if (family == null) {
       throw new IllegalStateException("RocksDB does not know the options " + protection);

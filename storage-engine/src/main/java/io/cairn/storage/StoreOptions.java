@@ -76,7 +76,7 @@ public record StoreOptions(
         256 * MIB,
         32 * MIB,
         6,
-        (int) (8 * KIB),
+        (int) (4 * KIB),
         List.of(Compression.LZ4),
         10,
         2000,

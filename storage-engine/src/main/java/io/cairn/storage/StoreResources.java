@@ -1,6 +1,7 @@
 package io.cairn.storage;
 
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.rocksdb.Cache;
 import org.rocksdb.LRUCache;
 import org.rocksdb.RocksDB;
@@ -16,7 +17,12 @@ import org.rocksdb.WriteBufferManager;
  */
 public final class StoreResources implements AutoCloseable {
   /** Share of the cache reserved for index and filter blocks, which then outlast data blocks. */
-  private static final double HIGH_PRIORITY_SHARE = 0.3;
+  private static final double HIGH_PRIORITY_SHARE = 0.5;
+
+  /** The cache is divided to spread its locks, but each part must hold many whole filters. */
+  private static final long LEAST_PART_BYTES = 16 << 20;
+
+  private static final int MOST_PARTS = 64;
 
   /** The row cache gets one part in this many of the memory for cached data. */
   private static final int ROW_CACHE_PARTS = 4;
@@ -29,6 +35,10 @@ public final class StoreResources implements AutoCloseable {
 
   final RowCache rows;
   final AtomicInteger openStores = new AtomicInteger();
+
+  /** The size of the filters and indexes of all open stores; see {@link TableIndexes}. */
+  final AtomicLong indexBytes = new AtomicLong();
+
   private final long gapsBytes;
   private final Cache cache;
   private final WriteBufferManager writeBuffers;
@@ -61,12 +71,10 @@ public final class StoreResources implements AutoCloseable {
     long rowBytes = Math.min(options.blockCacheBytes() / ROW_CACHE_PARTS, MOST_ROW_CACHE_BYTES);
     // Write buffers count towards the cache, so one number limits both. They never stall writers:
     // each store's own limit answers BUSY instead.
+    long bytes = options.blockCacheBytes() - rowBytes + options.writeBuffersBytes();
+    long parts = Long.highestOneBit(Math.max(1, Math.min(MOST_PARTS, bytes / LEAST_PART_BYTES)));
     Cache cache =
-        new LRUCache(
-            options.blockCacheBytes() - rowBytes + options.writeBuffersBytes(),
-            -1,
-            false,
-            HIGH_PRIORITY_SHARE);
+        new LRUCache(bytes, Long.numberOfTrailingZeros(parts), false, HIGH_PRIORITY_SHARE);
     return new StoreResources(
         new RowCache(rowBytes),
         cache,

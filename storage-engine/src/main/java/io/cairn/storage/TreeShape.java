@@ -1,16 +1,19 @@
 package io.cairn.storage;
 
+import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.RocksDBException;
+import org.rocksdb.SstFileMetaData;
 
 /**
- * The options of a store that follow its size and its load.
+ * Decides how many files gather in level 0.
  *
  * <p>A compaction of level 0 rewrites the whole level below it, however little it brings. A large
  * store therefore lets more files gather there, which halves the work of its compactions. Reads
- * must look into each of these files, so the store does that only while it is mostly written.
+ * must look into each of these files. So they are compacted early once they have cost the reads as
+ * much as that compaction will.
  *
  * <p>Any thread, between {@link RocksHandles#enter} and {@link RocksHandles#exit}.
  */
@@ -26,16 +29,15 @@ final class TreeShape {
   /** Level 0 and the output of its compaction take this many times its size. */
   private static final int ROOM_PARTS = 3;
 
-  /** The additional files cost a get about as much as they save on this many written bytes. */
-  private static final int BYTES_PER_GET = 512;
+  /** Asking the filter of one file takes about as long as compacting this many bytes. */
+  private static final int BYTES_PER_GET = 64;
 
-  /** The same for a scan, which filters do not spare a read of each file. */
-  private static final int BYTES_PER_SCAN = 32 << 10;
+  /** The same for a scan, which reads a block of each file. */
+  private static final int BYTES_PER_SCAN = 4 << 10;
 
-  private final long cacheBytes;
   private final long writeBufferBytes;
 
-  /** The reads since the last {@link #adapt}, in the written bytes that outweigh them. */
+  /** What each file in level 0 has cost the reads since the last {@link #adapt}. */
   private final LongAdder readBytes = new LongAdder();
 
   /** The files that level 0 may hold at the store's size. */
@@ -43,16 +45,16 @@ final class TreeShape {
 
   // Guarded by this
   private int trigger;
-  private boolean isPartitioned;
-  private long writtenBeforeBytes;
+  private String oldestFile = "";
+
+  /** What level 0 has cost the reads since it has had its {@link #oldestFile}. */
+  private long slowedBytes;
 
   /**
    * @param storeBytes size of the store's files so far
    */
   TreeShape(StoreOptions options, long storeBytes) {
-    cacheBytes = options.blockCacheBytes();
     writeBufferBytes = options.writeBufferBytes();
-    isPartitioned = RocksOptions.partitions(cacheBytes, storeBytes);
     trigger = filesIn(storeBytes / LEVEL_0_PARTS); // no compaction competes with the replay
     depth = trigger;
   }
@@ -83,21 +85,18 @@ final class TreeShape {
   }
 
   /**
-   * Adapts the options to the store's size, and to its load since the last call.
+   * Adapts the options to the store's size, and to its reads since the last call.
    *
    * @param roomBytes the disk space that a compaction may take
    */
   synchronized void adapt(RocksHandles handles, long roomBytes) throws RocksDBException {
-    long storeBytes = handles.db.getLongProperty(handles.data, "rocksdb.live-sst-files-size");
-    if (!isPartitioned && RocksOptions.partitions(cacheBytes, storeBytes)) {
-      handles.db.setOptions(handles.data, RocksOptions.partitioning());
-      isPartitioned = true;
-    }
-    long writtenBytes = handles.writtenBytes() - writtenBeforeBytes;
-    writtenBeforeBytes += writtenBytes;
     long liveBytes = handles.db.getLongProperty(handles.data, "rocksdb.estimate-live-data-size");
     int newDepth = filesIn(Math.min(liveBytes / LEVEL_0_PARTS, roomBytes / ROOM_PARTS));
-    int newTrigger = writtenBytes > readBytes.sumThenReset() ? newDepth : FEW_FILES;
+    long bytesPerFile = readBytes.sumThenReset();
+    int newTrigger =
+        newDepth == FEW_FILES || isWorthCompacting(new Tables(handles), bytesPerFile)
+            ? FEW_FILES
+            : newDepth;
     if (newDepth != depth || newTrigger != trigger) {
       handles.db.setOptions(
           handles.data,
@@ -108,5 +107,13 @@ final class TreeShape {
       depth = newDepth;
       trigger = newTrigger;
     }
+  }
+
+  private boolean isWorthCompacting(Tables tables, long bytesPerFile) {
+    List<SstFileMetaData> files = tables.in(0);
+    String oldest = files.isEmpty() ? "" : files.get(files.size() - 1).fileName();
+    slowedBytes = (oldest.equals(oldestFile) ? slowedBytes : 0) + files.size() * bytesPerFile;
+    oldestFile = oldest;
+    return slowedBytes > Tables.bytes(tables.input(files, 0, tables.nextLevel(0)));
   }
 }

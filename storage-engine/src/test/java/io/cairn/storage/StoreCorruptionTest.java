@@ -24,6 +24,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Damaged files cause a clear error, never a wrong value, an absent key or an early end. */
 class StoreCorruptionTest {
@@ -101,8 +103,15 @@ class StoreCorruptionTest {
   }
 
   /** The end of a table has its filters, indexes and properties, most of which no scan reads. */
-  @Test
-  void verifyingFindsDamageInEveryBlockOfATable() throws IOException {
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void verifyingFindsDamageInEveryBlockOfATable(boolean isPartitioned) throws IOException {
+    if (isPartitioned) {
+      path = directory.resolve("partitioned");
+      try (KeyValueStore store = RocksDbStore.open(path, StoreTesting.PARTITIONED, resources)) {
+        fill(store);
+      }
+    }
     Path table = dataFile();
     long beforeFooter = Files.size(table) - 53;
     List<Long> missed = new ArrayList<>();

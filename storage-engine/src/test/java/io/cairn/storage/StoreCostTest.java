@@ -18,6 +18,7 @@ import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.Options;
+import org.rocksdb.PerfContext;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 
@@ -62,6 +63,31 @@ class StoreCostTest {
   }
 
   @Test
+  void aGetFromTheDiskReadsOneSmallBlock() {
+    int keys = 20_000;
+    StoreOptions options = StoreOptions.defaults().withBlockCacheBytes(16 << 20);
+    try (StoreResources resources = StoreResources.open(options);
+        RocksDbStore store = RocksDbStore.open(directory, options, resources);
+        StoreBatch batch = store.newBatch()) {
+      Random random = new Random(1);
+      byte[] value = new byte[1024];
+      for (int i = 0; i < keys; i++) {
+        random.nextBytes(value);
+        StoreTesting.put(batch, bytes("k" + (keys + i)), value, i);
+      }
+      store.apply(batch, keys);
+      store.flush();
+      PerfContext counts = store.handles().db.getPerfContext();
+      counts.reset();
+      for (int i = 0; i < keys; i += keys / 100) {
+        assertThat(store.get(bytes("k" + (keys + i)))).isNotNull();
+      }
+      assertThat(counts.getBlockReadCount()).isEqualTo(100);
+      assertThat(counts.getBlockReadByte() / 100).isBetween(1024L, 4_400L);
+    }
+  }
+
+  @Test
   void filesOfAscendingKeysAreWrittenOnce() throws Exception {
     StoreOptions options = StoreOptions.defaults();
     try (StoreResources resources = StoreResources.open(options);
@@ -82,18 +108,11 @@ class StoreCostTest {
     }
   }
 
-  @Test
-  void onlyASmallCacheOrALargeStorePaysForPartitions() {
-    assertThat(RocksOptions.partitions(4L << 30, 0)).isFalse();
-    assertThat(RocksOptions.partitions(4L << 30, 3L << 30)).isTrue();
-    assertThat(RocksOptions.partitions(64 << 20, 0)).isTrue();
-  }
-
   /** Earlier releases have the same RocksDB, and ask it for one filter and index for each file. */
   @Test
   void aNodeOfAnEarlierReleaseReadsPartitionedFiles() throws RocksDBException {
-    try (StoreResources resources = StoreResources.open(StoreTesting.SMALL);
-        KeyValueStore store = RocksDbStore.open(directory, StoreTesting.SMALL, resources)) {
+    try (StoreResources resources = StoreResources.open(StoreTesting.PARTITIONED);
+        KeyValueStore store = RocksDbStore.open(directory, StoreTesting.PARTITIONED, resources)) {
       StoreTesting.apply(store, "key", "value", 0);
     }
     try (BloomFilter filter = new BloomFilter(10);

@@ -276,19 +276,6 @@ class StoreSizeTest {
     return directory.resolve("store").toFile().list((in, name) -> name.endsWith(".sst")).length;
   }
 
-  @Test
-  void aStoreThatOutgrowsTheCachePartitionsItsNewFiles() throws Exception {
-    put(0, 1 + (int) (StoreOptions.defaults().blockCacheBytes() / (4 << 16)), 1 << 16);
-    store.flush();
-    assertThat(store.handles().db.getPropertiesOfAllTables().values())
-        .allMatch(table -> table.getIndexPartitions() == 0);
-    store.adapt(Long.MAX_VALUE);
-    put(0, 1_000, 100);
-    store.flush();
-    assertThat(store.handles().db.getPropertiesOfAllTables().values())
-        .anyMatch(table -> table.getIndexPartitions() > 0 && table.getFilterSize() > 0);
-  }
-
   private void tidy() {
     for (int steps = 0; store.tidy(Long.MAX_VALUE) != KeyValueStore.Tidiness.DONE; steps++) {
       assertThat(steps).isLessThan(20);

@@ -19,6 +19,10 @@ final class StoreTesting {
           100,
           2);
 
+  /** The cache has no room for whole filters and indexes. */
+  static final StoreOptions PARTITIONED =
+      SMALL.withBlockCacheBytes(1 << 20).withWriteBufferBytes(8 << 20);
+
   private StoreTesting() {}
 
   static byte[] bytes(String text) {

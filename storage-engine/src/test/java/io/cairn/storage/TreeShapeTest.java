@@ -12,7 +12,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.rocksdb.RocksDBException;
 
 /** A store of 8 MiB with write buffers of 64 KiB has the shape of 4 GiB with the defaults. */
@@ -73,18 +73,32 @@ class TreeShapeTest {
     assertThat(settledFilesInLevel0()).isEqualTo(6);
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"get", "scan", "nothing"})
-  void theFilesAreCompactedWhenTheWritesNoLongerOutweighTheReads(String kind)
-      throws RocksDBException {
+  @Test
+  void theEndOfTheWritesBeginsNoCompaction() throws RocksDBException {
     load(LARGE_KEYS, ROOM);
     mostFilesInLevel0(6);
-    read(kind, kind.equals("get") ? 1_000 : 20);
     store.adapt(ROOM);
-    if (kind.equals("nothing")) {
+    read("get", 1_000);
+    store.adapt(ROOM);
+    assertThat(settledFilesInLevel0()).isEqualTo(6);
+  }
+
+  /** The compaction reads 8.7 MB, and each round of reads costs 2.5 MB in six files. */
+  @ParameterizedTest
+  @CsvSource({"get, 6400", "scan, 100"})
+  void theFilesAreCompactedOnceTheyHaveCostTheReadsAsMuch(String kind, int reads)
+      throws RocksDBException {
+    load(LARGE_KEYS, ROOM);
+    for (int cycle = 0; cycle < 2; cycle++) {
+      assertThat(mostFilesInLevel0(6)).isEqualTo(6);
+      for (int round = 1; round <= 4; round++) {
+        read(kind, reads);
+        store.adapt(ROOM);
+        assertThat(settledFilesInLevel0()).as("round %d", round).isEqualTo(round < 4 ? 6 : 0);
+      }
+      store.handles().db.compactRange(store.handles().data);
       store.adapt(ROOM);
     }
-    assertThat(settledFilesInLevel0()).isZero();
   }
 
   @Test
@@ -129,7 +143,7 @@ class TreeShapeTest {
     for (int i = 0; i < count; i++) {
       if (kind.equals("get")) {
         assertThat(store.get(key(i))).isNotNull();
-      } else if (kind.equals("scan")) {
+      } else {
         assertThat(StoreTesting.scan(store, new ScanRange(key(i), key(i + 1), false, true)))
             .hasSize(1);
       }

@@ -36,9 +36,6 @@ final class SideBySide {
   private static final long UNMEASURED_MILLIS = 1_000;
   private static final long SLOW_DISK_MICROS = 1_000;
 
-  /** Within this time after its writes have ended, Cairn compacts what has gathered in level 0. */
-  private static final long LATE_COMPACTION_MILLIS = 33_000;
-
   private final Options options;
   private final List<Side> sides;
   private final List<Workload> loads;
@@ -200,9 +197,7 @@ final class SideBySide {
     Activity ofNodes = new Activity(servers(side));
     Measured result = runLoad(side, load);
     ProcessorTime.Used client = ofClient.usedSince();
-    long lateMillis =
-        side.isThisBuild() && load.isLimitedByCompactions() ? LATE_COMPACTION_MILLIS : 0;
-    long debtNanos = isCharged ? Activity.awaitRest(servers(side), lateMillis) : 0;
+    long debtNanos = isCharged ? Activity.awaitRest(servers(side)) : 0;
     Activity.Used used = ofNodes.usedSince();
     if (round > 0) {
       double seconds = (used.processor().workNanos() + client.workNanos()) / 1e9;

@@ -152,11 +152,6 @@ record Workload(
     };
   }
 
-  /** True if the load mostly writes, all over the data and as fast as it can. */
-  boolean isLimitedByCompactions() {
-    return operation.writtenKeys() >= 0.5 && work.hotKeys() == 0 && work.perSecond() == 0;
-  }
-
   private boolean isNoneOf(Operation... lacking) {
     return !List.of(lacking).contains(operation);
   }

@@ -69,14 +69,7 @@ public final class Activity {
    */
   public static long awaitRest(List<ProcessHandle> processes)
       throws IOException, InterruptedException {
-    return awaitRest(processes, 0);
-  }
-
-  /** The same for processes that may begin a compaction after they have been quiet for a while. */
-  public static long awaitRest(List<ProcessHandle> processes, long leastMillis)
-      throws IOException, InterruptedException {
     return awaitRest(
-        leastMillis,
         () -> {
           Activity before = new Activity(processes);
           Thread.sleep(STEP_MILLIS);
@@ -84,11 +77,9 @@ public final class Activity {
         });
   }
 
-  static long awaitRest(long leastMillis, Steps steps) throws IOException, InterruptedException {
+  static long awaitRest(Steps steps) throws IOException, InterruptedException {
     long busyNanos = 0;
-    for (int step = 0, quiet = 0;
-        quiet * STEP_MILLIS < QUIET_MILLIS || step * STEP_MILLIS < leastMillis;
-        step++) {
+    for (int step = 0, quiet = 0; quiet * STEP_MILLIS < QUIET_MILLIS; step++) {
       if (step == MOST_STEPS) {
         throw new IOException("the nodes are still busy ten minutes after their load");
       }

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.cairn.rig.load.ProcessorTime;
 import java.util.ArrayDeque;
-import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
@@ -25,21 +24,12 @@ class ActivityTest {
   void theDebtIsTheBusyTimeEvenAfterAPause() throws Exception {
     Queue<Activity.Used> steps = new ArrayDeque<>(List.of(COMPUTING, QUIET, QUIET, WRITING));
 
-    assertThat(Activity.awaitRest(0, () -> Objects.requireNonNullElse(steps.poll(), QUIET)))
+    assertThat(Activity.awaitRest(() -> Objects.requireNonNullElse(steps.poll(), QUIET)))
         .isEqualTo(2 * STEP_NANOS);
   }
 
   @Test
-  void aCompactionThatBeginsLateCountsIfItIsAwaited() throws Exception {
-    Queue<Activity.Used> steps = new ArrayDeque<>(Collections.nCopies(40, QUIET));
-    steps.add(COMPUTING);
-
-    assertThat(Activity.awaitRest(11_000, () -> Objects.requireNonNullElse(steps.poll(), QUIET)))
-        .isEqualTo(STEP_NANOS);
-  }
-
-  @Test
   void nodesThatNeverRestEndTheRun() {
-    assertThatIOException().isThrownBy(() -> Activity.awaitRest(0, () -> WRITING));
+    assertThatIOException().isThrownBy(() -> Activity.awaitRest(() -> WRITING));
   }
 }
