@@ -102,6 +102,20 @@ final class ReadBug {
                     }
                   }));
 
+  /** A read is confirmed by the answers to a round that had begun before the read came. */
+  static final PlantedBug READ_WITH_TOO_EARLY_A_ROUND =
+      new PlantedBug(
+          "a read missed what was committed",
+          DEPOSED.without(READ_LEASE, LONG_READ_LEASE),
+          MutantMachine.parts(
+              setup ->
+                  new MutantMachine(setup) {
+                    @Override
+                    public boolean hasLedAfter(long round) {
+                      return super.hasLedAfter(round - 1);
+                    }
+                  }));
+
   /** A slow read is answered although what it saw is from an older epoch. */
   static final PlantedBug BARRIER_WITHOUT_AN_EPOCH =
       new PlantedBug(

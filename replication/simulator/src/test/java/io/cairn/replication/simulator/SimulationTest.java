@@ -99,6 +99,7 @@ class SimulationTest {
           CRASHES,
           PARTITIONS,
           OVERLOADS,
+          READS_AFTER_THEIR_ROUND,
           LEASE_READS ->
           1_000;
       case TRANSACTIONS_NOT_DONE, PAUSES, SESSION_READS, CLOCK_JUMPS, SPLITS, MOVES -> 500;

@@ -4,8 +4,8 @@ import io.cairn.replication.core.replica.WriteResult;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A read that waits until the replica allows it (a read barrier). Its methods are called on its
- * {@link ReplyLane}; none may throw.
+ * A read that waits until the replica allows it (a read barrier). It is answered on its {@link
+ * ReplyLane}. No method may throw.
  */
 public abstract non-sealed class PendingRead extends PendingCall {
   private WriteResult.@Nullable Refusal refusal;
@@ -18,6 +18,15 @@ public abstract non-sealed class PendingRead extends PendingCall {
   protected abstract void onReadable();
 
   protected abstract void onRefused(WriteResult.Refusal reason);
+
+  /**
+   * Called once the answer is known, by the thread that steps the replica, so it must be quick.
+   *
+   * @return false if nobody waits for the answer, which saves the lane a wake-up
+   */
+  protected boolean takesAnswer() {
+    return true;
+  }
 
   /**
    * Stores why the read is refused. Called by the thread that steps the replica. Handing this call

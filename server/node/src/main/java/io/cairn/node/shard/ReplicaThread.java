@@ -483,6 +483,9 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler, Writ
 
   private void answerLater(PendingCall call) {
     call.onReleased(turnNanos);
+    if (call instanceof PendingRead read && !read.takesAnswer()) {
+      return;
+    }
     int at = 0;
     while (at < answers.size() && answers.get(at).lane() != call.lane()) {
       at++;

@@ -116,6 +116,9 @@ public final class ReplyLane {
     } else {
       PendingRead read = (PendingRead) ((ReadBarrier) item).context();
       read.refuse(WriteResult.Refusal.NOT_LEADER);
+      if (!read.takesAnswer()) {
+        return;
+      }
       call = read;
     }
     executor.execute(

@@ -245,6 +245,7 @@ final class Followers {
 
   private void sendRound(Consumer<Effect> effects) {
     round++;
+    status.onRoundBegun();
     sentHighWatermark = status.highWatermark();
     ticksSinceRound = 0;
     for (FollowerProgress follower : byNode.values()) {

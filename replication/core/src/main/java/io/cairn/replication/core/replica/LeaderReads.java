@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>It has a read lease, which such a round gave it in advance.
  * </ul>
  *
- * <p>In the first and the last case most reads do not come here at all ({@link ReadRule}).
+ * <p>In the first and the last case most reads do not come here at all ({@link ReadRule}). Nor does
+ * one that has waited for the disk during a whole round.
  */
 final class LeaderReads {
 
@@ -175,8 +176,11 @@ final class LeaderReads {
    * that arrived meanwhile.
    */
   void maybeConfirm(Consumer<Effect> effects) {
+    long acked = ackedRound();
+    if (!sealed) {
+      status.onRoundsAcked(followers.round() - acked);
+    }
     if (waiting.hasUnconfirmedReads()) {
-      long acked = ackedRound();
       waiting.confirmReads(acked, effects);
       if (acked >= followers.round() && waiting.hasUnconfirmedReads()) {
         followers.beginRound(effects);

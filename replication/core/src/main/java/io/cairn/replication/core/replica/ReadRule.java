@@ -9,11 +9,16 @@ import java.util.function.LongSupplier;
  * <p>A read takes three steps, in this order:
  *
  * <ol>
- *   <li>It notes {@link ReplicaStatus#epoch} and {@link ReplicaStatus#leadsAlone}, and stops if
- *       there is a {@link ReplicaStatus#readRefusalOrNull refusal}.
+ *   <li>It notes {@link ReplicaStatus#epoch} and then {@link ReplicaStatus#leadsAlone}, and stops
+ *       if there is a {@link ReplicaStatus#readRefusalOrNull refusal}.
  *   <li>It looks up its keys, first in the pending tail and then in the store.
  *   <li>It asks this rule. If the answer is no, it waits for a {@link ReadBarrier#committed}.
  * </ol>
+ *
+ * <p>A read that may take long also notes the {@link ReplicaStatus#round}. If the replica {@link
+ * ReplicaStatus#hasLedAfter has led after} it, that is as good as having led alone. It does not
+ * matter who asked for the later round, or whether the store was read before or after it, because
+ * the store has only committed values.
  */
 public final class ReadRule {
   private ReadRule() {}

@@ -98,6 +98,8 @@ public final class ReplicaStatus {
   private volatile long epoch;
   private volatile int leader = NodeMetadata.NONE;
   private volatile boolean leadsAlone;
+  private final AtomicLong round = new AtomicLong();
+  private volatile long confirmedRound;
   private volatile long leaseEndNanos = NO_LEASE;
   private volatile long freshSinceNanos = NEVER_FRESH;
   private volatile boolean holdsShard;
@@ -216,6 +218,19 @@ public final class ReplicaStatus {
    */
   public boolean leadsAlone() {
     return leadsAlone;
+  }
+
+  /** Returns the number of heartbeat rounds that this replica has begun, in all of its epochs. */
+  public long round() {
+    return round.get();
+  }
+
+  /**
+   * True if all replicas that could be elected have acknowledged a later round than this one. So
+   * nobody else led when {@link #round} returned it, provided that the epoch has not changed.
+   */
+  public boolean hasLedAfter(long earlierRound) {
+    return confirmedRound > earlierRound;
   }
 
   /**
@@ -350,6 +365,18 @@ public final class ReplicaStatus {
 
   void leadsAlone(boolean value) {
     leadsAlone = value;
+  }
+
+  void onRoundBegun() {
+    round.incrementAndGet();
+  }
+
+  /** Notes that all rounds are acknowledged but the newest {@code open} ones. */
+  void onRoundsAcked(long open) {
+    long acked = round.get() - open;
+    if (acked > confirmedRound) {
+      confirmedRound = acked;
+    }
   }
 
   void leaseUntil(long endNanos) {

@@ -85,6 +85,22 @@ class ReadRoundTest {
     return rounds;
   }
 
+  @Test
+  void aSlowReadIsConfirmedByAnyWholeRoundThatBeganAfterItCame() {
+    ReplicaStatus status = leader.status();
+    read("earlier");
+    long noted = status.round();
+    ack(TWO);
+    ack(THREE);
+    assertThat(status.hasLedAfter(noted)).as("that round was under way").isFalse();
+
+    read("later");
+    ack(TWO);
+    assertThat(status.hasLedAfter(noted)).as("node 3 may lead by now").isFalse();
+    ack(THREE);
+    assertThat(status.hasLedAfter(noted)).isTrue();
+  }
+
   /** The first heartbeat round carries the high watermark. Later ones carry nothing new. */
   @Test
   void anIdleLeaderSendsARoundEveryFifthTick() {

@@ -84,18 +84,46 @@ final class Reads {
     } else if (seen != null && session != null && session.mayAnswer(offset)) {
       checkSession(seen, saw);
       answer.run();
+    } else if (pending == null && process.chance.coin()) {
+      getFromDisk(get, strong, client, refuse);
     } else {
       requests.later(() -> strong.confirm(offset, saw, new PendingRead(false, answer, refuse)));
     }
   }
 
+  /** Reads the store late, so that a round may end before. A lone read asks for one first. */
+  private void getFromDisk(
+      Request.Get get,
+      StrongRead strong,
+      Consumer<Response> client,
+      Consumer<WriteResult.Refusal> refuse) {
+    KeySelection.Range only = KeySelection.Range.only(get.firstKey());
+    if (process.chance.coin()) {
+      strong.beginRound();
+    }
+    requests.afterDiskRead(
+        () -> {
+          if (!stillHas(only)) {
+            refuse.accept(WriteResult.Refusal.MOVED);
+            return;
+          }
+          folder.truth.requireKept(get.key(), folder.store);
+          Map<String, @Nullable Versioned> saw =
+              Collections.singletonMap(get.key(), folder.store.get(get.key()));
+          Runnable answer = () -> client.accept(requests.response(null, only, saw));
+          strong.confirm(ReadBarrier.NOTHING_PENDING, saw, new PendingRead(false, answer, refuse));
+        });
+  }
+
   /** Returns why the replica cannot read these keys now, or null. */
   private WriteResult.@Nullable Refusal refusalOrNull(Consistency level, KeySelection.Range keys) {
+    return stillHas(keys) ? machine.readRefusalOrNull(level) : WriteResult.Refusal.MOVED;
+  }
+
+  private boolean stillHas(KeySelection.Range keys) {
     ClusterMetadata table = process.shards().table();
     ShardMetadata agreed = table.shards().get(replica.shard());
-    return agreed != null && cluster.parts.stillHas(table.keysOf(agreed), keys)
-        ? machine.readRefusalOrNull(level)
-        : WriteResult.Refusal.MOVED;
+    return agreed != null && cluster.parts.stillHas(table.keysOf(agreed), keys);
   }
 
   private @Nullable Versioned find(String key, PendingTail.@Nullable Entry pending) {

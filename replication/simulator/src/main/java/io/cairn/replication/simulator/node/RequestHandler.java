@@ -60,6 +60,11 @@ final class RequestHandler {
     after(process.handOffMicros(), step);
   }
 
+  /** Runs a step when the disk has been read, which may outlast a change of leader. */
+  void afterDiskRead(Runnable step) {
+    after(process.chance.between(50, process.stalls() ? 200_000 : 3_000), step);
+  }
+
   private void after(int micros, Runnable step) {
     steps++;
     replica.schedule(

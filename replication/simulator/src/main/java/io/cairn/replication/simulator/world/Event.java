@@ -15,6 +15,7 @@ public enum Event {
   EXPIRIES,
   SCANS,
   LEASE_READS,
+  READS_AFTER_THEIR_ROUND,
   SESSION_READS,
   /** Session reads with a limit on staleness. */
   FRESH_READS,

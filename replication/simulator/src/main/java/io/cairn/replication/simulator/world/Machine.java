@@ -91,6 +91,11 @@ public class Machine {
     return ReadRule.mayAnswer(status(), barrier.epoch(), ledAlone, barrier.offset(), clock);
   }
 
+  /** See {@link ReplicaStatus#hasLedAfter}. */
+  public boolean hasLedAfter(long round) {
+    return status().hasLedAfter(round);
+  }
+
   public long recoverFromOffset() {
     return replica.recoverFromOffset();
   }

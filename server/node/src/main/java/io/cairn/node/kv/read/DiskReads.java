@@ -20,9 +20,8 @@ import org.jspecify.annotations.Nullable;
  * Reads that may wait for the disk. A reader thread performs reads until none is left.
  *
  * <p>While reads are waiting, the threads gather those that are done into one group. The group
- * shares a message to the client and, if its reads are STRONG, a round with the followers. Each of
- * these costs more than a read. A read is held for only a fraction of its time in the queue, so
- * there is no delay without a queue.
+ * shares a message to the client, which costs more than a read. A read is held for only a fraction
+ * of its time in the queue, so there is no delay without a queue.
  *
  * <p>The queue sheds load by the rule of {@link StandingQueue}. It needs no limit of its own,
  * because each call holds a share of the node's bytes in flight.
@@ -113,6 +112,11 @@ public final class DiskReads implements Executor {
       longest = Math.max(longest, since == 0 ? 0 : nanoTime.getAsLong() - since);
     }
     return TimeUnit.NANOSECONDS.toMillis(longest);
+  }
+
+  /** True if no read is under way. Any thread. */
+  synchronized boolean isIdle() {
+    return atWork == 0;
   }
 
   @Override

@@ -57,16 +57,14 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
 
   // Captured before the key is read. ReadRule uses them to decide whether the read may answer at
   // once.
+  private ReplicaStatus status;
   private long epoch;
+  private long round;
   private boolean ledAlone;
 
   private @Nullable SessionRead session;
   private boolean waited;
-  private boolean isOnReader;
-
-  /** True if a read from the disk has yet to ask the replica, which it does with its group. */
-  private boolean isUnconfirmed;
-
+  private @Nullable EarlyRound earlyRound;
   private ReplicaStatus.Due overdue = ReplicaStatus.NOTHING_OVERDUE;
   private @Nullable Value found;
 
@@ -84,6 +82,7 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
     this.diskReads = diskReads;
     this.shards = around.shards();
     this.shard = shards.of(key);
+    this.status = shard.status();
     this.key = key;
     this.level = Checks.level(level);
     this.seen = level == io.cairn.v1.Consistency.CONSISTENCY_SESSION ? allSeen : null;
@@ -172,8 +171,9 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
   }
 
   private void look() {
-    ReplicaStatus status = shard.status();
+    status = shard.status();
     epoch = status.epoch();
+    round = status.round();
     ledAlone = status.leadsAlone();
     overdue = status.overdue();
     WriteResult.Refusal refusal = status.readRefusalOrNull(level);
@@ -205,7 +205,7 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
       }
       StoredRecord record = shard.store().getCached(key);
       if (record != null && record.isNotCached()) {
-        diskReads.add(this);
+        readFromDisk();
       } else {
         onStored(record);
       }
@@ -213,6 +213,34 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
       onRefused(WriteResult.Refusal.NOT_SERVING);
     } catch (RuntimeException failed) {
       fail(failed);
+    }
+  }
+
+  /**
+   * A lone read asks for its round at once, so that the network and the disk work at the same time.
+   * Among many, most are confirmed by a round that an earlier one asks for when it ends.
+   */
+  private void readFromDisk() {
+    if (!isCertain(ReadBarrier.NOTHING_PENDING) && diskReads.isIdle()) {
+      earlyRound = trace().add(new OwnRound());
+      shard.whenCommitted(epoch, ReadBarrier.NOTHING_PENDING, earlyRound);
+    }
+    diskReads.add(this);
+  }
+
+  private final class OwnRound extends EarlyRound {
+    OwnRound() {
+      super(ReadCall.this.lane(), caller.arrivedNanos());
+    }
+
+    @Override
+    void goOn() {
+      respondOrAsk(ReadBarrier.NOTHING_PENDING);
+    }
+
+    @Override
+    protected void flush() {
+      caller.flush();
     }
   }
 
@@ -256,7 +284,6 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
     if (caller.isGone()) {
       return;
     }
-    isOnReader = true;
     try {
       onStored(shard.store().get(key));
     } catch (RuntimeException failed) {
@@ -266,11 +293,7 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
 
   @Override
   public void finish() {
-    if (isUnconfirmed) {
-      shard.whenCommitted(epoch, ReadBarrier.NOTHING_PENDING, trace().add(this));
-    } else {
-      caller.flush();
-    }
+    caller.flush();
   }
 
   @Override
@@ -338,19 +361,27 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
       answers.refuseRead(caller, answers.notAdmitted(Failure.OVERLOADED));
       return;
     }
-    boolean certain =
-        session != null
-            ? session.mayAnswer(pendingOffset)
-            : level == Consistency.EVENTUAL
-                || ReadRule.mayAnswer(
-                    shard.status(), epoch, ledAlone, pendingOffset, System::nanoTime);
-    if (certain) {
+    if (earlyRound == null || earlyRound.onRead()) {
+      respondOrAsk(pendingOffset);
+    }
+  }
+
+  private void respondOrAsk(long pendingOffset) {
+    if (isCertain(pendingOffset)) {
       onReadable();
-    } else if (isOnReader) {
-      isUnconfirmed = true;
     } else {
       shard.whenCommitted(epoch, pendingOffset, trace().add(this));
     }
+  }
+
+  private boolean isCertain(long pendingOffset) {
+    if (session != null ? session.mayAnswer(pendingOffset) : level == Consistency.EVENTUAL) {
+      return true;
+    }
+    // The store that was read must be that of the replica whose leadership is confirmed.
+    boolean hasLed = ledAlone || status.hasLedAfter(round);
+    return status.equals(shard.status())
+        && ReadRule.mayAnswer(status, epoch, hasLed, pendingOffset, System::nanoTime);
   }
 
   @Override
