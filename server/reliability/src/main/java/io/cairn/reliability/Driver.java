@@ -4,6 +4,7 @@ import io.cairn.reliability.Experiment.Report;
 import io.cairn.reliability.size.Ageing;
 import io.cairn.reliability.size.JobCosts;
 import io.cairn.reliability.size.Overload;
+import io.cairn.reliability.size.ScaleOut;
 import io.cairn.reliability.sweep.Sweep;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -70,6 +71,11 @@ public final class Driver {
   @Command
   int overload(@Parameters(paramLabel = "CASES") Pattern cases) throws Exception {
     return Overload.run(cairn.toRealPath(), folder(), cases) ? 0 : 1;
+  }
+
+  @Command(name = "scale-out")
+  int scaleOut() throws Exception {
+    return ScaleOut.run(cairn.toRealPath(), folder()) ? 0 : 1;
   }
 
   @Command

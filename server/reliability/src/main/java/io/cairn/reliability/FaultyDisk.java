@@ -24,6 +24,9 @@ public final class FaultyDisk {
   /** The delay of a disk that hangs. A new delay also applies to operations that already wait. */
   public static final long HANG = Long.MAX_VALUE;
 
+  /** With this environment, a compaction waits once for each range that it has read ahead. */
+  public static final Map<String, String> READS_AHEAD = Map.of("FAULTY_DISK_READS_AHEAD", "1");
+
   /** The ways in which an operation fails. */
   public enum Fault {
     NO_SPACE_ONCE(1, false),

@@ -115,10 +115,18 @@ static void linger(_Atomic long *millis) {
     usleep(wanted - waited / 1000 > 5 ? 5000 : 1000 * wanted - waited);
 }
 
+// What this thread has last had read into the file cache, by descriptor. A compaction reads several files in turn.
+enum { AHEAD = 64 };
+static __thread struct { int fd; off_t from, to; } ahead[AHEAD];
+
+static int is_read_ahead(int fd, off_t position) {
+  return fd > 0 && ahead[fd % AHEAD].fd == fd && ahead[fd % AHEAD].from <= position && position < ahead[fd % AHEAD].to;
+}
+
 // Returns the error of an operation, or 0. The caller then shares `moment`.
 static int begin(const char *call, int kind, const char *path, int fd, off_t position, size_t bytes) {
   _Atomic long *delay = kind & SYNCS ? &disk->sync_millis : kind & READS ? &disk->read_millis : 0;
-  if (delay && *delay) linger(delay);
+  if (delay && *delay && !(kind & READS && is_read_ahead(fd, position))) linger(delay);
   if (position < 0) position = lseek(fd, 0, fcntl(fd, F_GETFL) & O_APPEND ? SEEK_END : SEEK_CUR);
   long fault = disk->fault;
   int can_fail = fault == IO_ERROR || (fault == CRASH && !(kind & READS)) ||
@@ -217,6 +225,17 @@ OPEN(open64)
 FREE_SPACE(statvfs)
 FREE_SPACE(statvfs64)
 ssize_t read(int fd, void *to, size_t n) GUARD(read, READS, fd, 0, -1, n, fd, to, n)
+// With FAULTY_DISK_READS_AHEAD, a slow disk delays this call instead of each read that follows it.
+ssize_t readahead(int fd, off64_t at, size_t n) {
+  REAL(readahead);
+  char path[TEXT];
+  if (getenv("FAULTY_DISK_READS_AHEAD") && concerns(fd, 0, path)) {
+    linger(&disk->read_millis);
+    ahead[fd % AHEAD].fd = fd, ahead[fd % AHEAD].from = at, ahead[fd % AHEAD].to = at + n;
+  }
+  return real(fd, at, n);
+}
+
 ssize_t pread(int fd, void *to, size_t n, off_t at) GUARD(pread, READS, fd, 0, at, n, fd, to, n, at)
 ssize_t pread64(int fd, void *to, size_t n, off_t at) GUARD(pread64, READS, fd, 0, at, n, fd, to, n, at)
 ssize_t write(int fd, const void *from, size_t n) GUARD(write, WRITES, fd, 0, -1, n, fd, from, n)

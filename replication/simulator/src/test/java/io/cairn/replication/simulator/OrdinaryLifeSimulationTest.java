@@ -15,6 +15,7 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Runs {@link OrdinaryLife}. {@code -Dcairn.first.seed=S} begins with another seed, and {@code
@@ -40,6 +41,24 @@ class OrdinaryLifeSimulationTest {
       double peakLoad = chance.pick(List.of(0.02, 0.3, 0.6, 0.8));
       boolean hasFarSite = nodes == 3 && chance.perMille(300);
       live(new Setup(seed, nodes, shards, peakLoad, hasFarSite, chance.coin()), 14 * 24);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {3, 6})
+  void oneShardSpreadsOverSlowDisks(int nodes) {
+    live(new Setup(FIRST_SEED, nodes, 1, 0.75, false, false, true), 14);
+  }
+
+  @Tag("slow")
+  @Tag("soak")
+  @Execution(ExecutionMode.CONCURRENT)
+  @ParameterizedTest
+  @CsvSource({"3, 1, 6", "6, 1, 6", "6, 12, 3"})
+  void weeksPassQuietlyOnSlowDisks(int nodes, int shards, int seeds) {
+    for (long seed = FIRST_SEED; seed < FIRST_SEED + seeds; seed++) {
+      double peakLoad = new Chance(~seed).pick(List.of(0.3, 0.5, 0.75));
+      live(new Setup(seed, nodes, shards, peakLoad, false, false, true), 14 * 24);
     }
   }
 

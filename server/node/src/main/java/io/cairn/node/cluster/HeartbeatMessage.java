@@ -84,7 +84,8 @@ record HeartbeatMessage(
         wire.getLoad(),
         wire.hasMiddle() ? Key.of(wire.getMiddle().toByteArray()) : null,
         wire.getCommittedEndOffset(),
-        wire.getEmpty());
+        wire.getEmpty(),
+        wire.getReadMillis());
   }
 
   PeerMessage toMessage() {
@@ -114,7 +115,8 @@ record HeartbeatMessage(
               .setDataBytes(shard.bytes())
               .setLoad(shard.load())
               .setCommittedEndOffset(shard.committed())
-              .setEmpty(shard.isEmpty());
+              .setEmpty(shard.isEmpty())
+              .setReadMillis(shard.readMillis());
       if (shard.middle() != null) {
         log.setMiddle(ByteString.copyFrom(shard.middle().toByteArray()));
       }

@@ -261,6 +261,12 @@ public final class Shard {
     return own == null ? 0 : own.applier.workedNanos();
   }
 
+  /** See {@link KeyValueStore#readNanos}; 0 if this node does not hold the shard. */
+  public long readNanos() {
+    RunningReplica own = slot.runningOrNull();
+    return own == null ? 0 : own.store().readNanos();
+  }
+
   /** Proposes a write. Its context is a {@link PendingWrite} answered on this {@link ReplyLane}. */
   public void propose(Proposal proposal, ReplyLane lane) {
     requestedKeys.add(proposal);

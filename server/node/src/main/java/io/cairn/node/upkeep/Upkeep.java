@@ -70,7 +70,7 @@ public final class Upkeep {
   public Upkeep(Shards shards, DataDirectory directory, NodeConfig config, long writeMemoryBytes) {
     this.shards = shards;
     heap = HeapBudget.ofThisProcess(config);
-    meter = new UsageMeter(shards.engines());
+    meter = new UsageMeter(shards.engines(), config.storage().readThreads());
     disk = new DiskWatch(shards.known(), shards.engines(), directory, config);
     probe = new DiskProbe(directory.path(), disk::folders);
     scrub = new Scrub(shards, directory.shards(), config.storage());

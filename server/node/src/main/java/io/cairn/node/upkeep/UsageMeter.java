@@ -27,15 +27,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Measures the free space of the disk, how busy the processors are, and the sizes and the load of
- * the shards.
+ * Measures the free space of the disk, how busy the processors and the readers are, and the sizes
+ * and the load of the shards.
  */
 final class UsageMeter {
   private static final Logger LOG = LoggerFactory.getLogger(UsageMeter.class);
 
   /**
-   * A node is busy if it uses this share of its processors' time, and a shard if its replica or its
-   * applier works for this share of the time. Only one thread at a time works for each.
+   * A node is busy if it uses this share of its processors' or its reader threads' time, and a
+   * shard if its replica or its applier works for this share of the time. Only one thread at a time
+   * works for each.
    */
   private static final double BUSY = 0.7;
 
@@ -46,10 +47,14 @@ final class UsageMeter {
    */
   private static final double SPARE = 0.5;
 
-  /** Operations a second below which a shard is not worth dividing for its load. */
+  /**
+   * The {@linkplain ShardUsage#weight weight} below which a shard is not worth dividing for its
+   * load.
+   */
   private static final double LEAST_LOAD = 1_000;
 
   private final Engines engines;
+  private final int readThreads;
   private final DoubleSupplier machineLoad;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private volatile Usage usage = Usage.UNKNOWN;
@@ -80,20 +85,33 @@ final class UsageMeter {
    * @param writes the operations that went into its log
    * @param worked nanoseconds in which its replica worked
    * @param applied nanoseconds in which its applier worked
+   * @param read nanoseconds in which gets waited for its store
    */
-  record Load(@Nullable ReplicaStatus of, Rate operations, Rate writes, Rate worked, Rate applied) {
-    static final Load NONE = new Load(null, Rate.NONE, Rate.NONE, Rate.NONE, Rate.NONE);
+  record Load(
+      @Nullable ReplicaStatus of,
+      Rate operations,
+      Rate writes,
+      Rate worked,
+      Rate applied,
+      Rate read) {
+    static final Load NONE = new Load(null, Rate.NONE, Rate.NONE, Rate.NONE, Rate.NONE, Rate.NONE);
 
     /** A snapshot makes a new replica whose log end has jumped, which is no load. */
     Load next(
-        ReplicaStatus replica, long allOperations, long workedNanos, long appliedNanos, long now) {
+        ReplicaStatus replica,
+        long allOperations,
+        long workedNanos,
+        long appliedNanos,
+        long readNanos,
+        long now) {
       Load last = replica.equals(of) ? this : NONE;
       return new Load(
           replica,
           last.operations.next(allOperations, now),
           last.writes.next(replica.logEndOffset(), now),
           last.worked.next(workedNanos, now),
-          last.applied.next(appliedNanos, now));
+          last.applied.next(appliedNanos, now),
+          last.read.next(readNanos, now));
     }
 
     boolean isAtLimit() {
@@ -112,14 +130,15 @@ final class UsageMeter {
   }
 
   /** Measures the disk at once, because the first heartbeat reports its size. */
-  UsageMeter(Engines engines) {
-    this(engines, () -> load(OperatingSystemMXBean::getCpuLoad));
+  UsageMeter(Engines engines, int readThreads) {
+    this(engines, readThreads, () -> load(OperatingSystemMXBean::getCpuLoad));
   }
 
   /**
    * @param machineLoad returns the share of the machine's time that was used since the last call
    */
-  UsageMeter(Engines engines, DoubleSupplier machineLoad) {
+  UsageMeter(Engines engines, int readThreads, DoubleSupplier machineLoad) {
+    this.readThreads = readThreads;
     this.machineLoad = machineLoad;
     this.engines = engines;
     measure(false, false, Map.of(), Set.of());
@@ -144,7 +163,10 @@ final class UsageMeter {
             quotaShare, processors.perSecond() / 1e9 / Runtime.getRuntime().availableProcessors());
     machineSamples = Math.min(Rate.SECONDS, machineSamples + 1);
     machineShare += (machineLoad.getAsDouble() - machineShare) / machineSamples;
-    Map<Integer, Load> newer = new HashMap<>();
+    loads = loadsOf(held, now);
+    double readers = loads.values().stream().mapToDouble(load -> load.read.perSecond()).sum() / 1e9;
+    boolean waitsForDisk = readers > BUSY * readThreads;
+    boolean isSaturated = ownShare > BUSY || waitsForDisk;
     Map<Integer, ShardUsage> shards = new HashMap<>();
     Map<Integer, Look> newerLooks = new HashMap<>();
     Set<Integer> copied = new HashSet<>();
@@ -153,7 +175,34 @@ final class UsageMeter {
       if (shard.feedSourceOrNull() instanceof ReplicaFeedSource feeds && feeds.takeCopied()) {
         copied.add(shard.number());
       }
-      Load load =
+      Load load = loads.getOrDefault(shard.number(), Load.NONE);
+      Look look = look(shard, load);
+      newerLooks.put(shard.number(), look);
+      long operations = Math.round(load.operations.perSecond());
+      long readMillis = Math.round(load.read.perSecond() / 1e6);
+      boolean isHeavy = ShardUsage.weight(operations, readMillis) >= LEAST_LOAD;
+      shards.put(
+          shard.number(),
+          new ShardUsage(
+              bytes(shard, ranges.get(shard.number())),
+              operations,
+              middleOrNull(shard, isHeavy && (isSaturated || load.isAtLimit())),
+              shard.status().highWatermark(),
+              look.isEmpty,
+              readMillis));
+    }
+    looks = newerLooks;
+    double writes = loads.values().stream().mapToDouble(load -> load.writes.perSecond()).sum();
+    boolean isBusy = waitsForDisk || !canRelieve(Math.max(ownShare, machineShare), writes);
+    measure(isBusy, isSaturated, shards, copied);
+    listeners.forEach(Runnable::run);
+  }
+
+  private Map<Integer, Load> loadsOf(List<Shard> held, long now) {
+    Map<Integer, Load> newer = new HashMap<>();
+    for (Shard shard : held) {
+      newer.put(
+          shard.number(),
           loads
               .getOrDefault(shard.number(), Load.NONE)
               .next(
@@ -161,25 +210,10 @@ final class UsageMeter {
                   shard.operations(),
                   shard.workedNanos(),
                   shard.appliedNanos(),
-                  now);
-      newer.put(shard.number(), load);
-      Look look = look(shard, load);
-      newerLooks.put(shard.number(), look);
-      boolean limits = ownShare > BUSY || load.isAtLimit();
-      shards.put(
-          shard.number(),
-          new ShardUsage(
-              bytes(shard, ranges.get(shard.number())),
-              Math.round(load.operations.perSecond()),
-              middleOrNull(shard, limits && load.operations.perSecond() >= LEAST_LOAD),
-              shard.status().highWatermark(),
-              look.isEmpty));
+                  shard.readNanos(),
+                  now));
     }
-    loads = newer;
-    looks = newerLooks;
-    double writes = newer.values().stream().mapToDouble(load -> load.writes.perSecond()).sum();
-    measure(!canRelieve(Math.max(ownShare, machineShare), writes), ownShare > BUSY, shards, copied);
-    listeners.forEach(Runnable::run);
+    return newer;
   }
 
   /** Reads only move to the new leader, so for them any machine will do that is not busy itself. */

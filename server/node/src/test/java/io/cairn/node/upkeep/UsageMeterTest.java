@@ -36,7 +36,7 @@ class UsageMeterTest {
   }
 
   private UsageMeter meter() {
-    return new UsageMeter(new TestEngines(directory, TestStores.UNUSED), () -> machineLoad);
+    return new UsageMeter(new TestEngines(directory, TestStores.UNUSED), 8, () -> machineLoad);
   }
 
   private boolean isBusyAfter(UsageMeter meter, int seconds, double load) {
@@ -67,7 +67,7 @@ class UsageMeterTest {
     UsageMeter.Load load = UsageMeter.Load.NONE;
     for (long second = 1; second < 5 * Rate.SECONDS; second++) {
       long now = second * 1_000_000_000;
-      load = load.next(status, 0, (long) (replicaShare * now), (long) (applierShare * now), now);
+      load = load.next(status, 0, (long) (replicaShare * now), (long) (applierShare * now), 0, now);
     }
     return load.isAtLimit();
   }
@@ -79,8 +79,11 @@ class UsageMeterTest {
     ReplicaStatus empty = new Replica(self, 0, ReplicaOptions.defaults(), Start.empty()).status();
     ReplicaStatus copied = new Replica(self, 0, ReplicaOptions.defaults(), Start.empty()).status();
     UsageMeter.Load load =
-        UsageMeter.Load.NONE.next(empty, 0, 0, 0, second).next(copied, 64_000, 0, 0, 2 * second);
+        UsageMeter.Load.NONE
+            .next(empty, 0, 0, 0, 0, second)
+            .next(copied, 64_000, 0, 0, 0, 2 * second);
     assertThat(load.operations().perSecond()).isZero();
-    assertThat(load.next(copied, 65_000, 0, 0, 3 * second).operations().perSecond()).isPositive();
+    assertThat(load.next(copied, 65_000, 0, 0, 0, 3 * second).operations().perSecond())
+        .isPositive();
   }
 }

@@ -26,6 +26,12 @@ public final class LeaderGathering {
   /** Operations a second of the whole cluster, below which calls rarely share a batch. */
   private static final long LEAST_LOAD = 1_000;
 
+  /**
+   * Leaders do not gather while their gets wait for the disks this long in a second, all added up.
+   * Each disk and each cache then serves its own keys, which one leader would give up.
+   */
+  private static final long MOST_READ_MILLIS = 1_000;
+
   private final Timeouts timeouts;
 
   /** The time under load. From {@link Timeouts#noticeTicks} on, leaders gather. */
@@ -45,7 +51,8 @@ public final class LeaderGathering {
   }
 
   /**
-   * @param saturated the nodes that use nearly all the processor time that they can get
+   * @param saturated the nodes that use nearly all the processor time or disk time that they can
+   *     get
    * @param busy the nodes whose machines have no processor time to spare, whoever uses it
    */
   public Aim next(
@@ -85,7 +92,8 @@ public final class LeaderGathering {
       // A new controller must not spread the leaders that it is about to gather.
       return isLoaded && !isStrained ? Aim.KEEP : Aim.SPREAD;
     }
-    return isLoaded && !isStrained ? Aim.GATHER : Aim.KEEP;
+    long readMillis = usages.values().stream().mapToLong(Placement.ShardUsage::readMillis).sum();
+    return isLoaded && !isStrained && readMillis < MOST_READ_MILLIS ? Aim.GATHER : Aim.KEEP;
   }
 
   /**

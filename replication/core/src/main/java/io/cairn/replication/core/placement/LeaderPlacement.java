@@ -10,6 +10,7 @@ import io.cairn.replication.core.metadata.SplitChange;
 import io.cairn.replication.core.metadata.SplitChange.PlanSplit;
 import io.cairn.replication.core.record.Key;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -48,6 +49,9 @@ final class LeaderPlacement {
    * out the number of leaders needs no margin, because the way back does.
    */
   private static final int NOISE_DIVISOR = 8;
+
+  /** A shard is divided only for a node that leads less than this share of its leader's load. */
+  private static final double RELIEVER_SHARE = 0.75;
 
   private final ClusterMetadata metadata;
   private final Placement.Facts facts;
@@ -127,9 +131,7 @@ final class LeaderPlacement {
     busiestFirst().stream()
         .filter(
             shard ->
-                shard.hasLeader()
-                    && !facts.restless().contains(shard.shard())
-                    && !facts.chosen().contains(shard.shard()))
+                shard.hasLeader() && !isRestless(shard) && !facts.chosen().contains(shard.shard()))
         .filter(shard -> successors(shard).anyMatch(nodeId -> nodeId == target))
         .findFirst()
         .ifPresent(shard -> changes.add(new Transfer(shard.shard(), shard.epoch(), target)));
@@ -146,34 +148,54 @@ final class LeaderPlacement {
   private void spread() {
     int most = metadata.level() >= FeatureLevel.SHARD_BATCH ? MAX_BATCHED_TRANSFERS : MAX_TRANSFERS;
     Map<Integer, Long> led = ledLoad();
-    Map<Integer, Long> noise = new TreeMap<>();
-    Map<Integer, Integer> counts = new TreeMap<>();
-    for (ShardMetadata shard : metadata.shards().values()) {
-      noise.merge(shard.leader(), (load(shard) - MIN_LOAD) / NOISE_DIVISOR, Long::sum);
-      counts.merge(shard.leader(), 1, Integer::sum);
-    }
+    Tally tally = new Tally();
     Set<Integer> targets = new TreeSet<>();
     for (ShardMetadata shard : busiestFirst()) {
-      long load = load(shard);
-      int count = counts.getOrDefault(shard.leader(), 0);
-      long margin = noise.getOrDefault(shard.leader(), 0L);
-      Integer target =
-          relieverOrNull(
-              shard,
-              nodeId ->
-                  Placement.WORTH * load
-                      + (count > counts.getOrDefault(nodeId, 0) + 1 ? 0 : margin),
-              led);
+      Integer target = isRestless(shard) ? null : tally.betterLeaderOrNull(shard);
       if (target != null && changes.size() < most) {
         if (targets.add(target) || !facts.busy().contains(target)) {
           changes.add(new Transfer(shard.shard(), shard.epoch(), target));
         }
-        led.merge(shard.leader(), -load, Long::sum);
-        led.merge(target, load, Long::sum);
-        counts.merge(shard.leader(), -1, Integer::sum);
-        counts.merge(target, 1, Integer::sum);
+        tally.move(shard, target);
       }
     }
+  }
+
+  /** How much each node leads. */
+  private final class Tally {
+    final Map<Integer, Long> led = ledLoad();
+    private final Map<Integer, Long> noise = new TreeMap<>();
+    private final Map<Integer, Integer> counts = new TreeMap<>();
+
+    Tally() {
+      for (ShardMetadata shard : metadata.shards().values()) {
+        noise.merge(shard.leader(), (load(shard) - MIN_LOAD) / NOISE_DIVISOR, Long::sum);
+        counts.merge(shard.leader(), 1, Integer::sum);
+      }
+    }
+
+    /** Returns a node whose leading the shard would even out the load by a margin, or null. */
+    @Nullable Integer betterLeaderOrNull(ShardMetadata shard) {
+      int count = counts.getOrDefault(shard.leader(), 0);
+      long margin = noise.getOrDefault(shard.leader(), 0L);
+      return relieverOrNull(
+          shard,
+          nodeId ->
+              Placement.WORTH * load(shard)
+                  + (count > counts.getOrDefault(nodeId, 0) + 1 ? 0 : margin),
+          led);
+    }
+
+    void move(ShardMetadata shard, int target) {
+      led.merge(shard.leader(), -load(shard), Long::sum);
+      led.merge(target, load(shard), Long::sum);
+      counts.merge(shard.leader(), -1, Integer::sum);
+      counts.merge(target, 1, Integer::sum);
+    }
+  }
+
+  private boolean isRestless(ShardMetadata shard) {
+    return facts.restless().contains(shard.shard());
   }
 
   /** Equal shards take turns: a move raises the epoch, so the next one falls on another shard. */
@@ -192,7 +214,7 @@ final class LeaderPlacement {
   private @Nullable Integer relieverOrNull(
       ShardMetadata shard, IntToDoubleFunction leastDifference, Map<Integer, Long> led) {
     Long own = led.get(shard.leader());
-    if (own == null || facts.restless().contains(shard.shard())) {
+    if (own == null) {
       return null;
     }
     return successors(shard)
@@ -207,21 +229,20 @@ final class LeaderPlacement {
   }
 
   /**
-   * Plans the division of a shard that keeps its leader busy, if another node can lead half of it.
-   * Divides one shard at a time, because one division may be enough.
+   * Plans a division on a busy node that another node could relieve, but whose shards are all too
+   * large to move there. It halves the node's smallest shard, which is the quickest way to a part
+   * that fits. Divides one shard at a time, because one division may be enough.
    */
   void divide() {
     if (metadata.shards().size() >= SplitChange.MAX_SHARDS) {
       return;
     }
-    Map<Integer, Long> led = ledLoad();
-    for (ShardMetadata shard : busiestFirst()) {
+    Tally tally = new Tally();
+    List<ShardMetadata> quietestFirst = busiestFirst();
+    Collections.reverse(quietestFirst);
+    for (ShardMetadata shard : quietestFirst) {
       Key middle = facts.usage(shard).middle();
-      Integer target =
-          middle == null || shard.pending() != null
-              ? null
-              : relieverOrNull(shard, nodeId -> Placement.WORTH * load(shard) / 2, led);
-      if (middle == null || target == null || facts.busy().contains(target)) {
+      if (middle == null || shard.pending() != null || !needsDivision(shard, tally)) {
         continue;
       }
       if (middle.length() == 0) {
@@ -239,8 +260,18 @@ final class LeaderPlacement {
     }
   }
 
+  private boolean needsDivision(ShardMetadata shard, Tally tally) {
+    double difference = (1 - RELIEVER_SHARE) * tally.led.getOrDefault(shard.leader(), 0L);
+    Integer target = relieverOrNull(shard, nodeId -> difference, tally.led);
+    return target != null
+        && !facts.busy().contains(target)
+        && metadata.shards().values().stream()
+            .filter(other -> other.leader() == shard.leader())
+            .allMatch(other -> tally.betterLeaderOrNull(other) == null);
+  }
+
   private long load(ShardMetadata shard) {
-    return Math.max(MIN_LOAD, facts.usage(shard).load());
+    return Math.max(MIN_LOAD, facts.usage(shard).weight());
   }
 
   /** Returns, for each live node, the total load of the shards that it leads. */

@@ -103,11 +103,35 @@ public final class Placement {
    *     keeps it busy.
    * @param committed the offset below which its log is committed
    * @param isEmpty true if it has no key. Its bytes may still count what was deleted.
+   * @param readMillis how long the leader's gets wait for its store in a second, all added up
    */
   public record ShardUsage(
-      long bytes, long load, @Nullable Key middle, long committed, boolean isEmpty) {
+      long bytes,
+      long load,
+      @Nullable Key middle,
+      long committed,
+      boolean isEmpty,
+      long readMillis) {
     /** Before anything was measured. */
     public static final ShardUsage UNKNOWN = new ShardUsage(0, 0, null, 0, false);
+
+    /** A millisecond of reading the disk weighs as much as this many operations from memory. */
+    private static final int OPERATIONS_PER_READ_MILLI = 10;
+
+    /** For a shard that is served from memory. */
+    public ShardUsage(
+        long bytes, long load, @Nullable Key middle, long committed, boolean isEmpty) {
+      this(bytes, load, middle, committed, isEmpty, 0);
+    }
+
+    /** Returns what leading the shard asks of a node, in operations a second. */
+    public long weight() {
+      return weight(load, readMillis);
+    }
+
+    public static long weight(long load, long readMillis) {
+      return load + OPERATIONS_PER_READ_MILLI * readMillis;
+    }
   }
 
   /**
@@ -115,7 +139,7 @@ public final class Placement {
    *
    * @param disks each node's disk, by node id
    * @param shards each shard's size and load, by shard number
-   * @param busy nodes whose machines have too little processor time left to relieve another
+   * @param busy nodes that have too little processor time or disk time left to relieve another
    * @param full nodes that refuse puts. Their leaderships move away, and none moves there.
    * @param lost nodes that have been away for so long that they are replaced
    * @param repaired shards whose pending change replaces a lost node

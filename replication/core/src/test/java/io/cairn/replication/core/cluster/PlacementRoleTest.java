@@ -213,11 +213,25 @@ class PlacementRoleTest {
     assertThat(leaders()).hasSize(1).isSubsetOf(2, 3);
   }
 
-  /** Spreads a load evenly over the shards, and carries out the plans. */
+  @Test
+  void leadersDoNotGatherWhileTheirGetsWaitForTheDisks() {
+    movesIn(200, 0);
+    assertThat(movesIn(600, 6_000, 1_200)).isZero();
+    assertThat(leaders()).hasSize(3);
+    movesIn(200, 6_000, 600);
+    assertThat(leaders()).hasSize(1);
+  }
+
   private int movesIn(int seconds, long load) {
+    return movesIn(seconds, load, 0);
+  }
+
+  /** Spreads a load evenly over the shards, and carries out the plans. */
+  private int movesIn(int seconds, long load, long readMillis) {
     int moves = 0;
     for (int second = 0; second < seconds; second++) {
-      Placement.ShardUsage each = new Placement.ShardUsage(0, load / 6, null, second, false);
+      Placement.ShardUsage each =
+          new Placement.ShardUsage(0, load / 6, null, second, false, readMillis / 6);
       for (int node : List.of(1, 2, 3)) {
         report(
             node,

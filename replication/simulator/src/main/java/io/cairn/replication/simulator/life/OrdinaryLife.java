@@ -58,9 +58,22 @@ public final class OrdinaryLife {
    * @param hasFarSite true if node 3 is in a zone of its own, 100 ms away. Otherwise there are
    *     three zones nearby.
    * @param isGated true if a client port is open only while its node's readiness probe passes
+   * @param hasSlowDisks true if all operations are gets, of which each takes a disk 8 ms
    */
   public record Setup(
-      long seed, int nodes, int shards, double peakLoad, boolean hasFarSite, boolean isGated) {}
+      long seed,
+      int nodes,
+      int shards,
+      double peakLoad,
+      boolean hasFarSite,
+      boolean isGated,
+      boolean hasSlowDisks) {
+    /** A cluster that serves its data from memory. */
+    public Setup(
+        long seed, int nodes, int shards, double peakLoad, boolean hasFarSite, boolean isGated) {
+      this(seed, nodes, shards, peakLoad, hasFarSite, isGated, false);
+    }
+  }
 
   private enum Fault {
     PAUSE,
@@ -89,7 +102,7 @@ public final class OrdinaryLife {
   public OrdinaryLife(Setup setup, Parts parts, Transcript transcript) {
     world = new World(setup.seed, unused -> Shape.ordinary(setup.nodes, setup.shards), transcript);
     chance = world.chance;
-    service = new Service(world, setup.peakLoad, setup.hasFarSite, setup.isGated);
+    service = new Service(world, setup);
     cluster = new Cluster(world, parts, service);
     moves = new Moves(service);
     cluster.authority.listen(this::onAgreed);
@@ -115,6 +128,9 @@ public final class OrdinaryLife {
         nodes.forEach(node -> restart(node.id()));
       } else if (hour % 6 == 0) {
         watch();
+      }
+      if (hour % 24 == 12) {
+        service.requireDisksKeepUp();
       }
       if (hour == faultHour) {
         suffer(chance.pick(List.of(Fault.values())));

@@ -9,8 +9,10 @@ import io.cairn.replication.core.placement.Placement;
 import io.cairn.replication.core.placement.SizeSplits;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.simulator.node.Environment;
+import io.cairn.replication.simulator.world.Failure;
 import io.cairn.replication.simulator.world.Keys;
 import io.cairn.replication.simulator.world.World;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -28,6 +30,12 @@ final class Service extends Environment {
   /** The operations a second that saturate a node. Following costs half as much as leading. */
   private static final double CAPACITY = 20_000;
 
+  /** The gets a second that saturate a slow disk: eight at a time, of 8 ms each. */
+  private static final double DISK_CAPACITY = 1_000;
+
+  private static final int READ_MILLIS = 8;
+  private static final double BUSY = 0.7;
+
   private static final long DISK_BYTES = 8L << 40;
   private static final double FIRST_SHARD_BYTES = 5.9 * (1L << 30);
   private static final double GROWTH_A_DAY = 0.04;
@@ -40,6 +48,7 @@ final class Service extends Environment {
   private final World world;
   private final boolean hasFarSite;
   private final boolean isGated;
+  private final boolean hasSlowDisks;
   private final double peakLoad;
 
   /** Three nodes split their shards four times as late, so they get that much more data. */
@@ -55,15 +64,14 @@ final class Service extends Environment {
   /** A shard's fractions of the data and of the load, and the key that halves its data. */
   private record Share(double data, double load, Key middle) {}
 
-  /**
-   * @param peakLoad the highest load of the first day, as a fraction of what all nodes can serve
-   */
-  Service(World world, double peakLoad, boolean hasFarSite, boolean isGated) {
+  Service(World world, OrdinaryLife.Setup setup) {
     this.world = world;
     scale = world.shape.nodes() > Placement.DEFAULT_FACTOR ? 1 : 4;
-    this.peakLoad = peakLoad * world.shape.nodes() * CAPACITY / 2;
-    this.hasFarSite = hasFarSite;
-    this.isGated = isGated;
+    hasFarSite = setup.hasFarSite();
+    isGated = setup.isGated();
+    hasSlowDisks = setup.hasSlowDisks();
+    peakLoad =
+        setup.peakLoad() * world.shape.nodes() * (hasSlowDisks ? DISK_CAPACITY : CAPACITY / 2);
     heat = Keys.REGISTERS.stream().mapToInt(letter -> world.chance.between(1, 4)).toArray();
     for (int from = 1; from <= world.shape.nodes(); from++) {
       for (int to = 1; to <= world.shape.nodes(); to++) {
@@ -171,6 +179,9 @@ final class Service extends Environment {
   /** Each measurement of a shard's load is off by up to a tenth. */
   @Override
   public Usage usage(int nodeId, Usage measured) {
+    if (hasSlowDisks) {
+      return usageOfSlowDisk(nodeId, measured);
+    }
     double allLoad = peakLoad * growth() * daylight();
     Map<Integer, Placement.ShardUsage> led = new TreeMap<>();
     double work = 0;
@@ -186,6 +197,50 @@ final class Service extends Environment {
         }
       }
     }
-    return new Usage(disk(nodeId), work > 0.7 * CAPACITY, work > CAPACITY, led, Set.of());
+    return new Usage(disk(nodeId), work > BUSY * CAPACITY, work > CAPACITY, led, Set.of());
+  }
+
+  private Usage usageOfSlowDisk(int nodeId, Usage measured) {
+    double asked = getsOf(nodeId);
+    double served = Math.min(asked, DISK_CAPACITY);
+    boolean isBusy = served > BUSY * DISK_CAPACITY;
+    Map<Integer, Placement.ShardUsage> led = new TreeMap<>();
+    for (ShardMetadata shard : metadata.shards().values()) {
+      Placement.ShardUsage own = measured.shards().get(shard.shard());
+      if (own != null && shard.leader() == nodeId) {
+        double gets = getsOf(shard) * served / asked * world.chance.between(90, 110) / 100;
+        led.put(
+            shard.shard(),
+            new Placement.ShardUsage(
+                bytes(shard),
+                (long) gets,
+                isBusy ? share(shard).middle : null,
+                own.committed(),
+                false,
+                (long) (gets * READ_MILLIS)));
+      }
+    }
+    return new Usage(disk(nodeId), isBusy, isBusy, led, Set.of());
+  }
+
+  private double getsOf(ShardMetadata shard) {
+    return peakLoad * growth() * daylight() * share(shard).load;
+  }
+
+  private double getsOf(int nodeId) {
+    return metadata.shards().values().stream()
+        .filter(shard -> shard.leader() == nodeId)
+        .mapToDouble(this::getsOf)
+        .sum();
+  }
+
+  /** Fails if a slow disk is asked for more than it can do, although others have much to spare. */
+  void requireDisksKeepUp() {
+    List<Long> gets = metadata.nodes().keySet().stream().map(id -> (long) getsOf(id)).toList();
+    Failure.require(
+        !hasSlowDisks
+            || Collections.max(gets) <= DISK_CAPACITY
+            || Collections.min(gets) > BUSY * DISK_CAPACITY,
+        "the disks are asked for " + gets + " gets a second");
   }
 }

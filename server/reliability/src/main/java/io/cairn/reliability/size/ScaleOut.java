@@ -1,0 +1,111 @@
+package io.cairn.reliability.size;
+
+import io.cairn.client.CairnClient;
+import io.cairn.reliability.FaultyDisk;
+import io.cairn.rig.LocalCluster;
+import io.cairn.rig.Program;
+import io.cairn.rig.Waits;
+import io.cairn.rig.load.Lanes;
+import io.cairn.rig.load.Timeline;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Map;
+
+/**
+ * Reads random keys from three nodes whose disks take 8 ms for a read, and then from six. The
+ * cluster begins with one shard, and must bring the other disks into use without failing a call.
+ */
+public final class ScaleOut {
+  private static final int DATA_MIB = 600;
+  private static final int READ_MILLIS = 8;
+  private static final int UNDER_WAY = 256;
+  private static final Duration PATIENCE = Duration.ofMinutes(10);
+  private static final Duration PERIOD = Duration.ofSeconds(15);
+
+  /** A node caches a fortieth of the data. */
+  private static final Map<String, String> SMALL =
+      Map.of(
+          "CAIRN_STORAGE_BLOCK_CACHE", "8MiB",
+          "CAIRN_STORAGE_WRITE_MEMORY", "8MiB",
+          "CAIRN_STORAGE_WRITE_BUFFER", "8MiB",
+          "CAIRN_LIMITS_MAX_VALUE", "64KiB",
+          "CAIRN_LOG_MAX_RECORD", "256KiB");
+
+  private final LocalCluster cluster;
+  private final Lanes gets;
+
+  private ScaleOut(LocalCluster cluster, Lanes gets) {
+    this.cluster = cluster;
+    this.gets = gets;
+  }
+
+  /** Returns true if both sizes reach their multiple of one node's rate in time. */
+  public static boolean run(Path cairn, Path folder) throws IOException, InterruptedException {
+    Path nodes = Files.createDirectories(folder.resolve("nodes"));
+    FaultyDisk disk = FaultyDisk.create(folder.resolve("disk"), nodes);
+    Program program =
+        Program.cairn(cairn).with(disk.environment()).with(FaultyDisk.READS_AHEAD).with(SMALL);
+    try (LocalCluster cluster = new LocalCluster(program, nodes, 200)) {
+      cluster.start("scale-out", 3, Map.of());
+      cluster.awaitInSync(PATIENCE);
+      try (CairnClient client = CairnClient.connect(cluster.endpoints())) {
+        Documents documents = Documents.ofMib(DATA_MIB);
+        documents.load(client);
+        disk.delayReads(READ_MILLIS);
+        Lanes gets =
+            new Lanes(
+                UNDER_WAY,
+                number -> true,
+                (number, answer) -> answer.from(client.async().get(documents.anyKey())));
+        return new ScaleOut(cluster, gets.start()).grows();
+      }
+    }
+  }
+
+  private boolean grows() throws InterruptedException {
+    long beganNanos = System.nanoTime();
+    double ofOne = Math.max(rate(), rate()); // a split needs longer than these two periods
+    System.out.printf(Locale.ROOT, "one node: %.0f gets a second%n", ofOne);
+    boolean threeHold = reaches(2.5, ofOne, beganNanos);
+    beganNanos = System.nanoTime();
+    for (int node = 0; node < 3; node++) {
+      cluster.join();
+    }
+    boolean sixHold = reaches(4.5, ofOne, beganNanos);
+    gets.stop();
+    gets.awaitEnd();
+    System.out.printf(
+        "%d calls failed; the first: %s%n", gets.failures(), gets.firstFailureOrNull());
+    return threeHold && sixHold && gets.failures() == 0;
+  }
+
+  /** Two periods in a row must have the rate, so that it is no passing peak. */
+  private boolean reaches(double times, double ofOne, long beganNanos) {
+    double before = 0;
+    while (System.nanoTime() - beganNanos < PATIENCE.toNanos()) {
+      double now = rate() / ofOne;
+      System.out.printf(
+          Locale.ROOT,
+          "%d nodes after %d s: %.2f times one node, with %d shards%n",
+          cluster.nodes().size(),
+          Duration.ofNanos(System.nanoTime() - beganNanos).toSeconds(),
+          now,
+          cluster.awaitView("any view", PATIENCE, view -> true).getShardsCount());
+      if (Math.min(before, now) >= times) {
+        return true;
+      }
+      before = now;
+    }
+    return false;
+  }
+
+  private double rate() {
+    Timeline timeline = gets.measure();
+    Waits.pauseMillis(PERIOD.toMillis());
+    timeline.end(System.nanoTime());
+    return timeline.perSecond();
+  }
+}
