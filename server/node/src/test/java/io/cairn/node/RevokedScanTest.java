@@ -21,6 +21,7 @@ import java.nio.file.Path;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the error of a scan whose snapshot is revoked to free disk space. */
 class RevokedScanTest {
   @TempDir Path directory;
+  private final Random random = new Random(1);
   private final List<KeyValueStore> stores = new CopyOnWriteArrayList<>();
 
   @Test
@@ -40,16 +42,13 @@ class RevokedScanTest {
       ManagedChannel channel = TestNodes.narrowChannel(node);
       try {
         KvGrpc.KvBlockingStub kv = KvGrpc.newBlockingStub(channel);
-        PutRequest.Builder put =
-            PutRequest.newBuilder().setValue(ByteString.copyFrom(new byte[128 << 10]));
-        for (int key = 0; key < 12; key++) {
-          kv.put(put.setKey(bytes("k" + key)).build());
-        }
+        putAll(kv);
         Iterator<ScanResponse> scan = begin(kv, Consistency.CONSISTENCY_STRONG);
         Iterator<ScanResponse> moment = begin(kv, Consistency.CONSISTENCY_ONE_MOMENT);
         assertThat(stores.get(0).openCursors()).hasSizeGreaterThanOrEqualTo(2);
 
-        kv.put(put.build());
+        stores.get(0).flush();
+        putAll(kv);
         await().until(() -> stores.get(0).openCursors().isEmpty());
 
         FailureStatus ofScan = TestNodes.failureOf(() -> scan.forEachRemaining(message -> {}));
@@ -61,6 +60,19 @@ class RevokedScanTest {
       } finally {
         TestNodes.close(channel);
       }
+    }
+  }
+
+  /** Writes twice as much as readers may keep on a full disk. */
+  private void putAll(KvGrpc.KvBlockingStub kv) {
+    byte[] value = new byte[128 << 10];
+    for (int key = 0; key < 128; key++) {
+      random.nextBytes(value);
+      kv.put(
+          PutRequest.newBuilder()
+              .setKey(bytes("k" + key))
+              .setValue(ByteString.copyFrom(value))
+              .build());
     }
   }
 

@@ -126,7 +126,11 @@ class OverdueKeysTest {
         client.delete(key("STRONG", 3_100));
         assertThat(split.keys()).isEqualTo(living("STRONG"));
 
+        // The heir's log must be the longer one, however many keys the other shard has deleted.
+        client.putAll(
+            IntStream.range(0, KEYS).mapToObj(i -> Map.entry(key("0", i), new byte[1])).toList());
         long committed = cluster.node(leader).shards().get(0).status().highWatermark();
+        assertThat(committed).isGreaterThan(offset + KEYS);
         MergePlan plan = MergePlan.of(cluster.metadataOf(1), cluster.metadataOf(0), committed);
         cluster.propose(new MergeChange.PlanMerge(1, plan));
         await().until(() -> cluster.metadata().isMerged(1));
