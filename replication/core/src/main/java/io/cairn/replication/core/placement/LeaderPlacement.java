@@ -147,7 +147,6 @@ final class LeaderPlacement {
    */
   private void spread() {
     int most = metadata.level() >= FeatureLevel.SHARD_BATCH ? MAX_BATCHED_TRANSFERS : MAX_TRANSFERS;
-    Map<Integer, Long> led = ledLoad();
     Tally tally = new Tally();
     Set<Integer> targets = new TreeSet<>();
     for (ShardMetadata shard : busiestFirst()) {
