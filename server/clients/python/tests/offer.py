@@ -2,7 +2,6 @@
 
 import asyncio
 import contextlib
-import multiprocessing
 import os
 import sys
 import time
@@ -13,8 +12,6 @@ import cairn_client
 from interfaces import IS_ASYNCIO
 
 TIMEOUT = 1
-PROCESSES = 16  # as in a web server. In one, thousands of threads would only wait for the GIL.
-START_SECONDS = 2
 rate, seconds, keys, value_bytes = map(int, sys.argv[2:])
 value = os.urandom(value_bytes)
 by_second = [0] * seconds
@@ -34,25 +31,22 @@ def counted(due):
             by_second[int(now)] += 1
 
 
-def schedule(first=0, step=1):
-    for number in range(first, rate * seconds, step):
+def schedule():
+    for number in range(rate * seconds):
         yield number / rate, began + number / rate - time.monotonic()
 
 
-def with_threads(process):
-    """Each thread has two timeouts for a call, so a slow call delays no other."""
+def with_threads():
+    def one(due):
+        with counted(due):
+            call(store)
 
-    def offer(first):
-        for due, pause in schedule(first, threads):
-            time.sleep(max(0, pause))
-            with counted(due):
-                call(store)
-
-    threads = 2 * TIMEOUT * rate
-    firsts = range(process, threads, PROCESSES)
-    with cairn_client.connect(timeout=TIMEOUT) as store, ThreadPoolExecutor(len(firsts)) as pool:
-        list(pool.map(offer, firsts))
-    return by_second
+    with cairn_client.connect(timeout=TIMEOUT) as store, ThreadPoolExecutor(rate) as pool:
+        for due, pause in schedule():
+            if pause > 0:
+                time.sleep(pause)
+            pool.submit(one, due)
+        pool.shutdown(cancel_futures=True)
 
 
 async def with_tasks():
@@ -68,10 +62,6 @@ async def with_tasks():
             task.add_done_callback(tasks.discard)
 
 
-tasks, began = set(), time.monotonic() + START_SECONDS
-if IS_ASYNCIO:
-    asyncio.run(with_tasks())
-else:
-    with multiprocessing.get_context("fork").Pool(PROCESSES, maxtasksperchild=1) as processes:
-        by_second = map(sum, zip(*processes.map(with_threads, range(PROCESSES), 1), strict=True))
+tasks, began = set(), time.monotonic()
+asyncio.run(with_tasks()) if IS_ASYNCIO else with_threads()
 print(*by_second)
