@@ -37,7 +37,7 @@ final class TreeShape {
 
   private final long writeBufferBytes;
 
-  /** What each file in level 0 has cost the reads since the last {@link #adapt}. */
+  /** The cost of the reads since the last {@link #adapt}, for each file in level 0. */
   private final LongAdder readBytes = new LongAdder();
 
   /** The files that level 0 may hold at the store's size. */
@@ -47,7 +47,7 @@ final class TreeShape {
   private int trigger;
   private String oldestFile = "";
 
-  /** What level 0 has cost the reads since it has had its {@link #oldestFile}. */
+  /** The cost of level 0 to all reads since the {@link #oldestFile} was written. */
   private long slowedBytes;
 
   /**
