@@ -25,9 +25,10 @@ public final class ScaleOut {
   private static final Duration PATIENCE = Duration.ofMinutes(10);
   private static final Duration PERIOD = Duration.ofSeconds(15);
 
-  /** A node caches a fortieth of the data. */
+  /** A node caches a fortieth of the data. It gets replicas however full the machine's disk is. */
   private static final Map<String, String> SMALL =
       Map.of(
+          "CAIRN_JAVA_OPTS", "-Dcairn.disk.gib=20",
           "CAIRN_STORAGE_BLOCK_CACHE", "8MiB",
           "CAIRN_STORAGE_WRITE_MEMORY", "8MiB",
           "CAIRN_STORAGE_WRITE_BUFFER", "8MiB",
