@@ -281,7 +281,12 @@ public final class Shard {
    * @param offset newest pending offset that the read saw, or {@link ReadBarrier#NOTHING_PENDING}
    */
   public void whenCommitted(long epoch, long offset, PendingRead call) {
-    call.lane().submit(this, ReadBarrier.committed(epoch, offset, call));
+    whenCommitted(epoch, ReadBarrier.NOW, offset, call);
+  }
+
+  /** The same for a read that came earlier; see {@link ReadBarrier#round}. */
+  public void whenCommitted(long epoch, long round, long offset, PendingRead call) {
+    call.lane().submit(this, ReadBarrier.committed(epoch, round, offset, call));
   }
 
   /** Calls back when everything that is in the leader's log now is in the store. */

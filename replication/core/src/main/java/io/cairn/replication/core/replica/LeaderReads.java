@@ -127,7 +127,18 @@ final class LeaderReads {
     } else if (alone && !waiting.hasUnconfirmedReads()) {
       waiting.completeOrAddRead(offset, barrier, effects);
     } else {
-      waiting.addUnconfirmedRead(followers.round() + 1, offset, barrier);
+      awaitRound(offset, barrier, effects);
+    }
+  }
+
+  /** Waits for the first round that began after the read came. That may be under way, or over. */
+  private void awaitRound(long offset, ReadBarrier barrier, Consumer<Effect> effects) {
+    long begunSince = Math.max(0, status.round() - barrier.round());
+    long needed = Math.max(1, followers.round() + 1 - begunSince);
+    if (begunSince > 0 && ackedRound() >= needed) {
+      waiting.completeOrAddRead(offset, barrier, effects);
+    } else {
+      waiting.addUnconfirmedRead(needed, offset, barrier);
     }
   }
 

@@ -11,6 +11,8 @@ import org.jspecify.annotations.Nullable;
  * @param epoch COMMITTED: the {@link ReplicaStatus#epoch} from before the read looked up its keys.
  *     In a newer epoch, what the read saw may have been cut off, and another operation may have its
  *     offset.
+ * @param round COMMITTED: the {@link ReplicaStatus#round} from when the read came, so that any
+ *     later round serves it. {@link #NOW} if it comes with this barrier.
  * @param offset COMMITTED: the newest offset that the read saw in the pending tail, or {@link
  *     #NOTHING_PENDING}. Not used for APPLIED. PAUSE and RESUME: the number of the cut, which is
  *     new for each cut in a process.
@@ -20,10 +22,13 @@ import org.jspecify.annotations.Nullable;
  * @param context identifies the request for the caller; the replica never looks at it
  */
 public record ReadBarrier(
-    Kind kind, long epoch, long offset, @Nullable KeySelection keys, Object context) {
+    Kind kind, long epoch, long round, long offset, @Nullable KeySelection keys, Object context) {
 
   /** The read saw only what was in the store. */
   public static final long NOTHING_PENDING = -1;
+
+  /** Stands for the round that is the newest when the replica takes the barrier. */
+  public static final long NOW = Long.MAX_VALUE;
 
   /** The kinds of barriers. */
   public enum Kind {
@@ -47,26 +52,30 @@ public record ReadBarrier(
   }
 
   public static ReadBarrier pause(long cut, Object context) {
-    return new ReadBarrier(Kind.PAUSE, 0, cut, null, context);
+    return new ReadBarrier(Kind.PAUSE, 0, NOW, cut, null, context);
   }
 
   public static ReadBarrier resume(long cut, Object context) {
-    return new ReadBarrier(Kind.RESUME, 0, cut, null, context);
+    return new ReadBarrier(Kind.RESUME, 0, NOW, cut, null, context);
   }
 
   public static ReadBarrier committed(long epoch, long offset, Object context) {
-    return new ReadBarrier(Kind.COMMITTED, epoch, offset, null, context);
+    return committed(epoch, NOW, offset, context);
+  }
+
+  public static ReadBarrier committed(long epoch, long round, long offset, Object context) {
+    return new ReadBarrier(Kind.COMMITTED, epoch, round, offset, null, context);
   }
 
   /** Returns an APPLIED barrier that does not wait for prepared transactions. */
   public static ReadBarrier applied(Object context) {
-    return new ReadBarrier(Kind.APPLIED, 0, NOTHING_PENDING, null, context);
+    return new ReadBarrier(Kind.APPLIED, 0, NOW, NOTHING_PENDING, null, context);
   }
 
   /**
    * @param keys that the read will look at
    */
   public static ReadBarrier applied(KeySelection keys, Object context) {
-    return new ReadBarrier(Kind.APPLIED, 0, NOTHING_PENDING, keys, context);
+    return new ReadBarrier(Kind.APPLIED, 0, NOW, NOTHING_PENDING, keys, context);
   }
 }

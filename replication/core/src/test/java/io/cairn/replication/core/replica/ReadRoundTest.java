@@ -101,6 +101,40 @@ class ReadRoundTest {
     assertThat(status.hasLedAfter(noted)).isTrue();
   }
 
+  @Test
+  void aSlowReadJoinsTheRoundThatBeganAfterItCame() {
+    long noted = leader.status().round();
+    read("first");
+    slowRead("came before that round", noted);
+    ack(TWO);
+    ack(THREE);
+    assertThat(completed()).containsExactly("first", "came before that round");
+    assertThat(asked()).isEmpty();
+
+    slowRead("ends after that round", noted);
+    assertThat(completed()).containsExactly("ends after that round");
+    assertThat(asked()).isEmpty();
+  }
+
+  @Test
+  void aSlowReadDoesNotJoinARoundThatWasUnderWayWhenItCame() {
+    read("first");
+    slowRead("second", leader.status().round());
+    ack(TWO);
+    ack(THREE);
+    assertThat(completed()).containsExactly("first");
+
+    ack(TWO);
+    ack(THREE);
+    assertThat(completed()).containsExactly("second");
+  }
+
+  private void slowRead(String name, long noted) {
+    step(
+        new Input.Read(
+            List.of(ReadBarrier.committed(1, noted, ReadBarrier.NOTHING_PENDING, name))));
+  }
+
   /** The first heartbeat round carries the high watermark. Later ones carry nothing new. */
   @Test
   void anIdleLeaderSendsARoundEveryFifthTick() {

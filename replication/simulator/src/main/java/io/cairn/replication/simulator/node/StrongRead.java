@@ -80,7 +80,7 @@ final class StrongRead {
         };
     ReadBarrier barrier =
         ReadBarrier.committed(
-            epoch, offset, new PendingRead(read.isVerdict(), answer, read.onRefused()));
+            epoch, round, offset, new PendingRead(read.isVerdict(), answer, read.onRefused()));
     boolean hasLed = replica.machine().hasLedAfter(round);
     if (replica.machine().mayAnswer(barrier, ledAlone || hasLed, process::nanos)) {
       process.world.countIf(hasLed, Event.READS_AFTER_THEIR_ROUND);

@@ -114,9 +114,9 @@ public final class DiskReads implements Executor {
     return TimeUnit.NANOSECONDS.toMillis(longest);
   }
 
-  /** True if no read is under way. Any thread. */
-  synchronized boolean isIdle() {
-    return atWork == 0;
+  /** True if a further read would not queue, and none under way has taken a millisecond. */
+  synchronized boolean isQuick() {
+    return atWork < maxReaders && waitMillis() == 0;
   }
 
   @Override

@@ -217,11 +217,11 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
   }
 
   /**
-   * A lone read asks for its round at once, so that the network and the disk work at the same time.
-   * Among many, most are confirmed by a round that an earlier one asks for when it ends.
+   * A quick read asks for its round at once, so that the network and the disk work at the same
+   * time. Slow reads share the round that the first of them asks for when it ends.
    */
   private void readFromDisk() {
-    if (!isCertain(ReadBarrier.NOTHING_PENDING) && diskReads.isIdle()) {
+    if (!isCertain(ReadBarrier.NOTHING_PENDING) && diskReads.isQuick()) {
       earlyRound = trace().add(new OwnRound());
       shard.whenCommitted(epoch, ReadBarrier.NOTHING_PENDING, earlyRound);
     }
@@ -370,7 +370,7 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
     if (isCertain(pendingOffset)) {
       onReadable();
     } else {
-      shard.whenCommitted(epoch, pendingOffset, trace().add(this));
+      shard.whenCommitted(epoch, round, pendingOffset, trace().add(this));
     }
   }
 

@@ -41,6 +41,26 @@ class DiskReadsTest {
   }
 
   @Test
+  void readsAreQuickUntilTheyQueueOrOneTakesLong() {
+    DiskReads reads = new DiskReads(readers::add, 2, () -> nowNanos);
+    List<Boolean> quick = new ArrayList<>();
+    Runnable slowRead =
+        () -> {
+          quick.add(reads.isQuick());
+          nowNanos += 2 * MILLISECOND;
+          quick.add(reads.isQuick());
+        };
+    reads.add(new Read("a", slowRead));
+    readers.remove().run();
+    assertThat(quick).containsExactly(true, false);
+    assertThat(reads.isQuick()).isTrue();
+
+    reads.add(new Read("b", () -> {}));
+    reads.add(new Read("c", () -> {}));
+    assertThat(reads.isQuick()).isFalse();
+  }
+
+  @Test
   void aReadThatHasNotQueuedWaitsForNoOther() {
     DiskReads reads = new DiskReads(readers::add, 1, () -> nowNanos);
     reads.add(new Read("a", () -> reads.add(new Read("b", () -> {}))));
