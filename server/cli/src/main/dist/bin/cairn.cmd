@@ -16,7 +16,7 @@ if defined CAIRN_HEAP set "_cairn_heap=-Xmx%CAIRN_HEAP%"
 set "_cairn_profile=-Xmx256m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC"
 for %%c in (import export backup restore migrate) do if "%~1"=="%%c" set "_cairn_profile=-Xmx1g -XX:+UseSerialGC -XX:+ExitOnOutOfMemoryError"
 if "%~1"=="bench" set "_cairn_profile=-Xmx1g -XX:+UseParallelGC"
-if "%~1"=="start" set "_cairn_profile=-Xms64m -XX:MetaspaceSize=128m %_cairn_heap% -XX:ErgoHeapSizeLimit=1g -XX:+UseParallelGC -XX:+ExitOnOutOfMemoryError"
+if "%~1"=="start" set "_cairn_profile=-Xms64m -XX:MetaspaceSize=128m -XX:CompileThresholdScaling=4 %_cairn_heap% -XX:ErgoHeapSizeLimit=1g -XX:+UseParallelGC -XX:+ExitOnOutOfMemoryError"
 
 rem Chronicle makes a folder in project.build.directory, unless that is a file.
 "%_cairn_java%" "@%_cairn_home%\lib\windows.flags" %_cairn_profile% "-Dproject.build.directory=%_cairn_jar%" "-Djava.library.path=%_cairn_home%\lib\native" "-Dcairn.home=%_cairn_home%" %CAIRN_JAVA_OPTS% -cp "%_cairn_jar%" io.cairn.cli.Main %*
