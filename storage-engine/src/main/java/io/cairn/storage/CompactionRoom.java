@@ -30,7 +30,7 @@ final class CompactionRoom {
   /** Files are as large as a write buffer, unless a store would then have more than so many. */
   private static final int MANY_FILES = 256;
 
-  private record Limits(long stepBytes, long fileBytes, boolean isPaused) {}
+  private record Limits(long stepBytes, long fileBytes, boolean isPaused, boolean isHeld) {}
 
   /** Work that needs the limits to stay as it sets them. */
   interface Work {
@@ -38,6 +38,7 @@ final class CompactionRoom {
   }
 
   private final long writeBufferBytes;
+  private final StoreResources resources;
   private final ReentrantLock lock = new ReentrantLock();
 
   // Guarded by lock
@@ -47,9 +48,13 @@ final class CompactionRoom {
   private volatile @Nullable Limits limits;
 
   /** Also sets the options with which the store opens. */
-  CompactionRoom(StoreOptions options, long storeBytes, ColumnFamilyOptions family) {
+  CompactionRoom(
+      StoreOptions options, StoreResources resources, long storeBytes, ColumnFamilyOptions family) {
+    this.resources = resources;
+    boolean isHeld = resources.holdsCompactions();
     writeBufferBytes = options.writeBufferBytes();
-    limits = new Limits(USUAL_STEP_BYTES, fileBytes(storeBytes), false);
+    limits = new Limits(USUAL_STEP_BYTES, fileBytes(storeBytes), false, isHeld);
+    family.setDisableAutoCompactions(isHeld || family.disableAutoCompactions());
     family.setMaxCompactionBytes(USUAL_STEP_BYTES).setTargetFileSizeBase(fileBytes(storeBytes));
   }
 
@@ -118,14 +123,16 @@ final class CompactionRoom {
       throws RocksDBException {
     long storeBytes = storeBytes(handles);
     long fileBytes = fileBytes(storeBytes);
-    Limits wanted = new Limits(USUAL_STEP_BYTES, fileBytes, false);
+    boolean isHeld = resources.holdsCompactions();
+    Limits wanted = new Limits(USUAL_STEP_BYTES, fileBytes, false, isHeld);
     if (storeBytes > roomBytes) {
       long stepBytes = stepBytes(roomBytes);
       wanted =
           new Limits(
               stepBytes,
               Math.max(fileBytes / 4, Math.min(fileBytes, stepBytes / 2)),
-              expectsWorst || isTooLittle(handles, roomBytes));
+              expectsWorst || isTooLittle(handles, roomBytes),
+              isHeld);
     }
     if (!wanted.equals(limits)) {
       limits = null;
@@ -134,7 +141,7 @@ final class CompactionRoom {
           MutableColumnFamilyOptions.builder()
               .setMaxCompactionBytes(wanted.stepBytes)
               .setTargetFileSizeBase(wanted.fileBytes)
-              .setDisableAutoCompactions(wanted.isPaused)
+              .setDisableAutoCompactions(wanted.isPaused || isHeld)
               .build());
       limits = wanted;
     }

@@ -87,7 +87,9 @@ final class KeyEstimate {
       double share = memoryShares(FIRST, END, 0, SAMPLES, MOST_HALVINGS) / SAMPLES;
       inMemory = Math.max(inMemory, Math.round(share * handles.deleted.inMemory("entries")));
     } else if (entries > 0 && entries <= COUNTED_ENTRIES && bytes <= COUNTED_BYTES) {
-      return walk(ReadTier.READ_ALL_TIER, FIRST, END, Long.MAX_VALUE).keys;
+      long keys = walk(ReadTier.READ_ALL_TIER, FIRST, END, Long.MAX_VALUE).keys;
+      noteLiveShare(files, Math.min(1, (double) keys / entries));
+      return keys;
     }
     double step = (double) entries / SAMPLES;
     double next = step / 2;
@@ -103,7 +105,14 @@ final class KeyEstimate {
       }
       next -= own;
     }
-    return Math.round(entries * shares / Math.max(1, samples)) + inMemory;
+    double liveShare = shares / Math.max(1, samples);
+    noteLiveShare(files, liveShare);
+    return Math.round(entries * liveShare) + inMemory;
+  }
+
+  private void noteLiveShare(List<LiveFileMetaData> files, double share) {
+    long bytes = files.stream().mapToLong(LiveFileMetaData::size).sum();
+    handles.shape.onSampled(handles, (1 - share) * bytes);
   }
 
   /**

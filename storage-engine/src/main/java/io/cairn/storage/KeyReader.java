@@ -22,7 +22,7 @@ final class KeyReader {
   private static final int CAREFUL_READS = 8;
 
   /**
-   * After n misses in a row, the next {@code n / MISSES_PER_ASSUMED} reads (up to a limit) are
+   * After n recent misses, the next {@code n / MISSES_PER_ASSUMED} reads (up to a limit) are
    * reported as misses without checking the cache. The check costs a fifth of a read from the
    * system's file cache.
    */
@@ -39,8 +39,8 @@ final class KeyReader {
    */
   private int carefulReads;
 
-  /** Misses since the last {@link #getCached} call that found its answer. */
-  private int missesInARow;
+  /** Counts the misses of {@link #getCached}. Each hit halves it. */
+  private int recentMisses;
 
   /**
    * Number of {@link #getCached} calls that will be reported as misses without checking the cache.
@@ -92,7 +92,7 @@ final class KeyReader {
         }
       }
       StoredRecord found = read(handles.cachedReadOptions, key, handles.rows.stamp());
-      missesInARow = 0;
+      recentMisses /= 2;
       return found;
     } catch (RocksDBException e) {
       if (StoreErrors.isIncomplete(e)) {
@@ -115,8 +115,8 @@ final class KeyReader {
 
   private StoredRecord missed() {
     carefulReads = CAREFUL_READS;
-    missesInARow++;
-    assumedMisses = Math.min(missesInARow / MISSES_PER_ASSUMED, MAX_ASSUMED_MISSES);
+    recentMisses = Math.min(recentMisses + 1, MAX_ASSUMED_MISSES * MISSES_PER_ASSUMED);
+    assumedMisses = recentMisses / MISSES_PER_ASSUMED;
     return StoredRecord.notCached();
   }
 

@@ -275,7 +275,23 @@ public interface KeyValueStore extends AutoCloseable {
    *
    * @param roomBytes as for {@link #reclaim}
    */
-  default void adapt(long roomBytes) {}
+  default void adapt(long roomBytes) {
+    adapt(roomBytes, false);
+  }
+
+  /**
+   * @param hasSpareDisk true lets a large store take up to three times its live data, and write
+   *     less
+   */
+  default void adapt(long roomBytes, boolean hasSpareDisk) {}
+
+  /**
+   * Estimates the size of the overwritten values that a large store keeps in order to compact less
+   * often. It goes by the samples of the last {@link #estimateKeys}, and reads no data.
+   */
+  default long gatheredBytes() {
+    return 0;
+  }
 
   /** Waits for running calls, flushes and closes. Closing twice is allowed. */
   @Override

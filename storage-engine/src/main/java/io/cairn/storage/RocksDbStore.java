@@ -440,11 +440,17 @@ public final class RocksDbStore implements KeyValueStore {
   }
 
   @Override
-  public void adapt(long roomBytes) {
+  public long gatheredBytes() {
+    return measure(() -> handles.shape.gatheredBytes(handles));
+  }
+
+  @Override
+  public void adapt(long roomBytes, boolean hasSpareDisk) {
     handles.enter();
     try {
-      handles.shape.adapt(handles, roomBytes);
       handles.indexes.adapt(handles);
+      // The filters and indexes of level 0 never leave the cache.
+      handles.shape.adapt(handles, roomBytes, hasSpareDisk && !handles.indexes.isPartitioned());
     } catch (RocksDBException e) {
       throw handles.errors.of("adapting the compactions", e);
     } finally {

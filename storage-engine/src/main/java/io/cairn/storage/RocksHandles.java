@@ -125,7 +125,7 @@ final class RocksHandles {
     ColumnFamilyOptions dataOptions = own(new ColumnFamilyOptions(familyOptions));
     shape = new TreeShape(options, storeBytes);
     shape.begin(dataOptions);
-    room = new CompactionRoom(options, storeBytes, dataOptions);
+    room = new CompactionRoom(options, resources, storeBytes, dataOptions);
     writeOptions = own(new WriteOptions().setDisableWAL(true).setNoSlowdown(true));
     readOptions = own(new ReadOptions());
     cachedReadOptions = own(new ReadOptions().setReadTier(ReadTier.BLOCK_CACHE_TIER));

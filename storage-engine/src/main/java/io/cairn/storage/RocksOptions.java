@@ -54,6 +54,20 @@ final class RocksOptions {
   /** The same for the bytes that compactions have left to do. */
   private static final long MOST_PENDING_BYTES = 256L << 30;
 
+  /**
+   * The system reads files in pages. A block that would lie across two of them is moved to the next
+   * page, if that wastes at most one part in {@link #PADDING_PARTS} of a page.
+   */
+  private static final int PAGE_BYTES = 4 << 10;
+
+  private static final int PADDING_PARTS = 16;
+
+  /** Covers the checksum that follows a block, so that both fit into a page. */
+  private static final int BLOCK_TRAILER_BYTES = 8;
+
+  /** Only one entry in so many of an index has its whole key. */
+  private static final int INDEX_RESTART_ENTRIES = 8;
+
   private RocksOptions() {}
 
   static DBOptions db(StoreOptions options, WriteBufferManager writeBuffers) {
@@ -98,7 +112,10 @@ final class RocksOptions {
     BlockBasedTableConfig table =
         new BlockBasedTableConfig()
             .setBlockCache(cache)
-            .setBlockSize(options.blockBytes())
+            .setBlockSize(options.blockBytes() - BLOCK_TRAILER_BYTES)
+            .setSuperBlockAlignmentSize(PAGE_BYTES)
+            .setSuperBlockAlignmentSpaceOverheadRatio(PADDING_PARTS)
+            .setIndexBlockRestartInterval(INDEX_RESTART_ENTRIES)
             .setFormatVersion(TABLE_FORMAT)
             .setChecksumType(ChecksumType.kXXH3)
             .setCacheIndexAndFilterBlocks(true)

@@ -39,6 +39,7 @@ public final class StoreResources implements AutoCloseable {
   /** The size of the filters and indexes of all open stores; see {@link TableIndexes}. */
   final AtomicLong indexBytes = new AtomicLong();
 
+  private volatile boolean holdsCompactions;
   private final long gapsBytes;
   private final Cache cache;
   private final WriteBufferManager writeBuffers;
@@ -90,6 +91,18 @@ public final class StoreResources implements AutoCloseable {
 
   public RowCacheStatistics rowCacheStatistics() {
     return rows.statistics();
+  }
+
+  /**
+   * Keeps the stores from compacting their data, or lets them again. It takes effect when a store
+   * is opened, and with its next {@link KeyValueStore#fitCompactions}.
+   */
+  public void holdCompactions(boolean holds) {
+    holdsCompactions = holds;
+  }
+
+  boolean holdsCompactions() {
+    return holdsCompactions;
   }
 
   long gapsBytesOfAStore() {

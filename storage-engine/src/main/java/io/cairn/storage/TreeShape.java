@@ -2,6 +2,7 @@ package io.cairn.storage;
 
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.IntStream;
 import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.RocksDBException;
@@ -11,9 +12,9 @@ import org.rocksdb.SstFileMetaData;
  * Decides how many files gather in level 0.
  *
  * <p>A compaction of level 0 rewrites the whole level below it, however little it brings. A large
- * store therefore lets more files gather there, which halves the work of its compactions. Reads
- * must look into each of these files. So they are compacted early once they have cost the reads as
- * much as that compaction will.
+ * store therefore lets more files gather there, and still more while space is plentiful. Reads must
+ * look into each of these files. So they are compacted early once they have cost the reads as much
+ * as that compaction will.
  *
  * <p>Any thread, between {@link RocksHandles#enter} and {@link RocksHandles#exit}.
  */
@@ -21,10 +22,17 @@ final class TreeShape {
   /** RocksDB's default for the files that start a compaction of level 0, and our step. */
   static final int FEW_FILES = 4;
 
-  private static final int MOST_FILES = 16;
+  /**
+   * The most that level 0 holds.
+   *
+   * @param parts at most one part in this many of the live data
+   */
+  private record Bound(int files, int parts) {}
 
-  /** Level 0 holds at most one part in this many of the live data. */
-  private static final int LEVEL_0_PARTS = 6;
+  private static final Bound USUAL = new Bound(16, 6);
+
+  /** Writes a third less than the usual bound, and takes up to 2.2 times the live data, not 1.5. */
+  private static final Bound DEEP = new Bound(40, 3);
 
   /** Level 0 and the output of its compaction take this many times its size. */
   private static final int ROOM_PARTS = 3;
@@ -43,6 +51,9 @@ final class TreeShape {
   /** The files that level 0 may hold at the store's size. */
   private volatile int depth;
 
+  /** The bytes that each byte above the last level hid, when the keys were last sampled. */
+  private volatile double hiddenShare;
+
   // Guarded by this
   private int trigger;
   private String oldestFile = "";
@@ -55,13 +66,14 @@ final class TreeShape {
    */
   TreeShape(StoreOptions options, long storeBytes) {
     writeBufferBytes = options.writeBufferBytes();
-    trigger = filesIn(storeBytes / LEVEL_0_PARTS); // no compaction competes with the replay
+    trigger = filesIn(storeBytes, Long.MAX_VALUE, DEEP); // so that a restart begins no compaction
     depth = trigger;
   }
 
-  private int filesIn(long bytes) {
+  private int filesIn(long liveBytes, long roomBytes, Bound bound) {
+    long bytes = Math.min(liveBytes / bound.parts, roomBytes / ROOM_PARTS);
     long files = bytes / writeBufferBytes / FEW_FILES * FEW_FILES;
-    return (int) Math.max(FEW_FILES, Math.min(MOST_FILES, files));
+    return (int) Math.max(FEW_FILES, Math.min(bound.files, files));
   }
 
   /** Sets the options with which the store opens. */
@@ -85,13 +97,32 @@ final class TreeShape {
   }
 
   /**
+   * @param hiddenBytes the size of the overwritten and deleted values in all files
+   */
+  void onSampled(RocksHandles handles, double hiddenBytes) {
+    hiddenShare = Math.min(1, hiddenBytes / Math.max(1, newerBytes(handles)));
+  }
+
+  /** See {@link KeyValueStore#gatheredBytes}. */
+  long gatheredBytes(RocksHandles handles) {
+    return depth == FEW_FILES ? 0 : Math.round(hiddenShare * newerBytes(handles));
+  }
+
+  private static long newerBytes(RocksHandles handles) {
+    Tables tables = new Tables(handles);
+    return IntStream.range(0, Tables.LAST_LEVEL).mapToLong(at -> Tables.bytes(tables.in(at))).sum();
+  }
+
+  /**
    * Adapts the options to the store's size, and to its reads since the last call.
    *
    * @param roomBytes the disk space that a compaction may take
+   * @param hasSpare true if disk and cache have space for many more files
    */
-  synchronized void adapt(RocksHandles handles, long roomBytes) throws RocksDBException {
+  synchronized void adapt(RocksHandles handles, long roomBytes, boolean hasSpare)
+      throws RocksDBException {
     long liveBytes = handles.db.getLongProperty(handles.data, "rocksdb.estimate-live-data-size");
-    int newDepth = filesIn(Math.min(liveBytes / LEVEL_0_PARTS, roomBytes / ROOM_PARTS));
+    int newDepth = filesIn(liveBytes, roomBytes, hasSpare ? DEEP : USUAL);
     long bytesPerFile = readBytes.sumThenReset();
     int newTrigger =
         newDepth == FEW_FILES || isWorthCompacting(new Tables(handles), bytesPerFile)

@@ -21,6 +21,7 @@ import org.rocksdb.Options;
 import org.rocksdb.PerfContext;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
+import org.rocksdb.TableProperties;
 
 /** Costs that must not grow with the data of a store. */
 class StoreCostTest {
@@ -84,6 +85,27 @@ class StoreCostTest {
       }
       assertThat(counts.getBlockReadCount()).isEqualTo(100);
       assertThat(counts.getBlockReadByte() / 100).isBetween(1024L, 4_400L);
+    }
+  }
+
+  /** A block that begins anywhere would take two pages to read. */
+  @Test
+  void eachBlockOfSmallIncompressibleValuesHasAPageOfItsOwn() throws RocksDBException {
+    StoreOptions options = StoreOptions.defaults();
+    try (StoreResources resources = StoreResources.open(options);
+        RocksDbStore store = RocksDbStore.open(directory, options, resources);
+        StoreBatch batch = store.newBatch()) {
+      Random random = new Random(1);
+      byte[] value = new byte[128];
+      for (int i = 10_000; i < 20_000; i++) {
+        random.nextBytes(value);
+        StoreTesting.put(batch, bytes("k" + i), value, random.nextLong() >>> 1);
+      }
+      store.apply(batch, 1);
+      store.flush();
+      TableProperties table =
+          store.handles().db.getPropertiesOfAllTables().values().iterator().next();
+      assertThat(table.getNumDataBlocks()).isEqualTo((table.getDataSize() + 4095) / 4096);
     }
   }
 

@@ -2,6 +2,7 @@ package io.cairn.storage;
 
 import static io.cairn.storage.StoreTesting.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.withinPercentage;
 import static org.awaitility.Awaitility.await;
 
 import java.nio.file.Path;
@@ -42,7 +43,51 @@ class TreeShapeTest {
   }
 
   @Test
-  void aSmallStoreDoesNot() throws RocksDBException {
+  void itGathersMoreWhileTheDiskHasSpareSpaceAndGivesThatBack() throws RocksDBException {
+    load(LARGE_KEYS, ROOM);
+    store.adapt(ROOM, true);
+    assertThat(mostFilesInLevel0(39)).isEqualTo(39);
+    assertThat(store.backlog()).isLessThan(TreeShape.FEW_FILES);
+
+    store.adapt(ROOM, false);
+    assertThat(settledFilesInLevel0()).isZero();
+  }
+
+  @Test
+  void onlyOverwrittenValuesCountAsGathered() throws RocksDBException {
+    load(LARGE_KEYS, ROOM);
+    store.adapt(ROOM, true);
+    store.estimateKeys();
+    assertThat(store.gatheredBytes()).isLessThan(100_000);
+
+    mostFilesInLevel0(39);
+    store.estimateKeys();
+    assertThat(store.gatheredBytes()).isCloseTo(39L * KEYS_PER_FILE * 1024, withinPercentage(30));
+
+    store.handles().db.compactRange(store.handles().data);
+    assertThat(store.gatheredBytes()).isZero();
+  }
+
+  @Test
+  void heldCompactionsWaitUntilTheyAreLetGo() throws RocksDBException {
+    load(LARGE_KEYS / 4, ROOM);
+    store.close();
+    resources.holdCompactions(true);
+    open();
+    store.adapt(ROOM);
+    for (int i = 0; i < 6; i++) {
+      write(KEYS_PER_FILE, true);
+      assertThat(store.fitCompactions(ROOM)).isFalse();
+    }
+    assertThat(new Tables(store.handles()).in(0)).hasSize(6);
+
+    resources.holdCompactions(false);
+    store.fitCompactions(ROOM);
+    assertThat(settledFilesInLevel0()).isZero();
+  }
+
+  @Test
+  void aSmallStoreGathersNoFiles() throws RocksDBException {
     load(LARGE_KEYS / 4, ROOM);
     assertThat(mostFilesInLevel0(8)).isEqualTo(3);
   }

@@ -169,11 +169,13 @@ public final class CairnNode implements NodeView, AutoCloseable {
         ClusterNode.open(heap, opened, secured.tlsOrNull(), secured.access(), failStop);
     cluster = joined;
     parts.add(joined::close);
+    Engines disk = engines.apply(opened, config);
+    disk.holdCompactions(true); // until the upkeep sees that the start is over
     Shards all =
         Shards.open(
             opened.shardNumbers(),
             heap,
-            engines.apply(opened, config),
+            disk,
             failStop,
             metrics,
             joined.replicaLinks(),
@@ -184,7 +186,7 @@ public final class CairnNode implements NodeView, AutoCloseable {
     upkeep = chores;
     parts.add(chores::stopDiskWatch);
     parts.add(() -> chores.stopWithShards(parts.drainMillisLeft()));
-    chores.start();
+    chores.start(() -> joined.cannotServeBecause().isEmpty());
     transport.limitConnections(chores.files());
     opened.noteStart();
     new NodeGauges(metrics).register(this, all, chores, admission);

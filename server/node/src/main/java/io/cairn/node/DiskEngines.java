@@ -320,6 +320,11 @@ final class DiskEngines implements Engines {
   }
 
   @Override
+  public void holdCompactions(boolean holds) {
+    storeResources.holdCompactions(holds);
+  }
+
+  @Override
   public RowCacheStatistics rowCacheStatistics() {
     return storeResources.rowCacheStatistics();
   }

@@ -13,7 +13,9 @@ import io.cairn.replication.core.record.Key;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.StoreClosedException;
 import io.cairn.storage.StoreException;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.ToLongFunction;
@@ -56,7 +58,7 @@ final class SizeWatch {
     lastNanos = now;
     Usage usage = upkeep.usage();
     ClusterMetadata metadata = shards.table().metadata();
-    SizeSplits splits = new SizeSplits(metadata, nodeId, usage.disk());
+    SizeSplits splits = new SizeSplits(metadata, nodeId, usage.disk(), gatheredBytes());
     ToLongFunction<ShardMetadata> bytes = agreed -> usage.shard(agreed.shard()).bytes();
     long owedBytes = owedBytes(usage);
     problems = Stream.ofNullable(splits.problemOrNull(bytes, owedBytes)).toList();
@@ -69,6 +71,18 @@ final class SizeWatch {
   /** See {@link SizeSplits#problemOrNull}. Any thread. */
   List<String> problems() {
     return problems;
+  }
+
+  private Map<Integer, Long> gatheredBytes() {
+    Map<Integer, Long> bytes = new HashMap<>();
+    for (Shard shard : shards.held()) {
+      try {
+        bytes.put(shard.number(), shard.store().gatheredBytes());
+      } catch (StoreClosedException | StoreException failed) {
+        LOG.debug("Shard {} is not measured: {}", shard.number(), failed.getMessage());
+      }
+    }
+    return bytes;
   }
 
   /** A store that still has the files of a split's other part may have to rewrite its own keys. */

@@ -163,6 +163,9 @@ public interface Engines extends AutoCloseable {
 
   KeyValueStore openStore(int shard);
 
+  /** See {@link io.cairn.storage.StoreResources#holdCompactions}. */
+  default void holdCompactions(boolean holds) {}
+
   /**
    * Opens a store again while its log stays open. See {@link io.cairn.storage.RocksDbStore#reopen}.
    *

@@ -30,7 +30,7 @@ final class KeyCounts {
   private static final long SAVED_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /** Limits how long one slow estimate delays the next. */
-  private static final long MOST_OWED_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long MOST_OWED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private record Count(KeyValueStore store, long keys, long appliedOffset, long atNanos) {}
 

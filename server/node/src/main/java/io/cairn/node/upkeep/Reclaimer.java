@@ -51,6 +51,9 @@ final class Reclaimer {
   /** Searches that find little take one part in this many of the thread's time. */
   private static final int SEARCH_PARTS = 50;
 
+  /** Limits how long one slow step of a search delays the next. */
+  private static final long MOST_OWED_NANOS = TimeUnit.SECONDS.toNanos(3);
+
   private record Pause(long beganNanos, long nanos) {
     boolean isOver(long nowNanos, boolean hurries) {
       return (nowNanos - beganNanos) * (hurries ? HURRY : 1) >= nanos;
@@ -66,8 +69,7 @@ final class Reclaimer {
 
   Reclaimer(LongSupplier nanos) {
     this.nanos = nanos;
-    searches =
-        new TimeShare(SEARCH_PARTS, PAUSE_NANOS, PAUSE_NANOS / SEARCH_PARTS, nanos.getAsLong());
+    searches = new TimeShare(SEARCH_PARTS, PAUSE_NANOS, MOST_OWED_NANOS, nanos.getAsLong());
   }
 
   /**

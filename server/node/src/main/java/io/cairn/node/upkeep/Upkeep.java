@@ -19,6 +19,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -54,6 +56,7 @@ public final class Upkeep {
   private static final Logger LOG = LoggerFactory.getLogger(Upkeep.class);
   private static final int TICKS_AT_REST = 4;
   private static final long LATE_EXPIRY_MILLIS = 30_000;
+  private static final long LONGEST_START_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private final Shards shards;
   private final HeapBudget heap;
@@ -66,6 +69,9 @@ public final class Upkeep {
   private final Reclaimer reclaimer = new Reclaimer(System::nanoTime);
   private final Map<On, NodeThread> threads = new ConcurrentHashMap<>();
   private final List<Chore> chores;
+
+  /** Asked by the thread that reclaims, until it has been false. */
+  private volatile BooleanSupplier isStarting = () -> false;
 
   public Upkeep(Shards shards, DataDirectory directory, NodeConfig config, long writeMemoryBytes) {
     this.shards = shards;
@@ -111,15 +117,21 @@ public final class Upkeep {
   private void adaptStores() {
     for (KeyValueStore store : stores()) {
       try {
-        store.adapt(freeBytes() / 2);
+        store.adapt(freeBytes() / 2, freeBytes() >= usage().disk().totalBytes() / 2);
       } catch (StoreClosedException | StoreException failed) {
         LOG.debug("A store keeps its options for now: {}", failed.getMessage());
       }
     }
   }
 
+  /** Compactions would slow down the start, so they wait for it, unless the disk needs them. */
   private void reclaim() {
     boolean isShort = shards.held().stream().anyMatch(shard -> shard.log().isShortOfSpace());
+    if (!isShort && isStarting.getAsBoolean()) {
+      return;
+    }
+    isStarting = () -> false;
+    shards.engines().holdCompactions(false);
     stayAwakeIf(reclaimer.takeTurns(stores(), freeBytes(), isShort));
   }
 
@@ -137,8 +149,14 @@ public final class Upkeep {
     return usage().disk().freeBytes();
   }
 
-  /** Starts all chores but the scrub. */
-  public void start() {
+  /**
+   * Starts all chores but the scrub.
+   *
+   * @param hasJoined true once the node can serve calls
+   */
+  public void start(BooleanSupplier hasJoined) {
+    long began = System.nanoTime();
+    isStarting = () -> !hasJoined.getAsBoolean() && System.nanoTime() - began < LONGEST_START_NANOS;
     EnumSet.complementOf(EnumSet.of(On.SCRUB)).forEach(this::schedule);
     shards.rest().every(thread(On.TICK), Shards.TICK_MILLIS, TICKS_AT_REST, shards::tick);
     new Ticker(thread(On.DISK), Shards.TICK_MILLIS, ticks -> disk.judge(probe.waitMillis(), ticks))

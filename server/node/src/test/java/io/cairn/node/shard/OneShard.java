@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 
 /** One shard with its chores, led by this process alone. */
 record OneShard(Shards shards, Upkeep upkeep, DataDirectory directory) {
@@ -22,6 +23,15 @@ record OneShard(Shards shards, Upkeep upkeep, DataDirectory directory) {
    */
   static OneShard open(
       Path data, Map<String, String> settings, Engines engines, FailStop failStop) {
+    return open(data, settings, engines, failStop, () -> true);
+  }
+
+  static OneShard open(
+      Path data,
+      Map<String, String> settings,
+      Engines engines,
+      FailStop failStop,
+      BooleanSupplier hasJoined) {
     Map<String, String> flags = new HashMap<>(settings);
     flags.put("data-dir", data.toString());
     NodeConfig config = NodeConfigLoader.load(flags, Map.of(), null).config();
@@ -37,7 +47,7 @@ record OneShard(Shards shards, Upkeep upkeep, DataDirectory directory) {
             self);
     DataDirectory directory = DataDirectory.open(config);
     Upkeep upkeep = new Upkeep(shards, directory, config, 256 << 20);
-    upkeep.start();
+    upkeep.start(hasJoined);
     shards.all().get(0).slot().onMetadata(TestMetadata.alone(self, 1));
     ShardWaits.awaitServing(shards, () -> {}, upkeep::problems);
     return new OneShard(shards, upkeep, directory);

@@ -12,9 +12,10 @@ class KeyCountsTest {
   private long nanos;
   private long written;
   private int estimates;
+  private long estimateMillis = 100;
   private final KeyCounts counts = new KeyCounts(() -> nanos);
 
-  /** Each write adds a key, and an estimate takes 100 ms. */
+  /** Each write adds a key. */
   private final KeyValueStore store =
       Reflection.newProxy(
           KeyValueStore.class,
@@ -26,7 +27,7 @@ class KeyCountsTest {
               });
 
   private long estimate() {
-    nanos += MILLISECONDS.toNanos(100);
+    nanos += MILLISECONDS.toNanos(estimateMillis);
     estimates++;
     return written;
   }
@@ -46,6 +47,18 @@ class KeyCountsTest {
       halfASecondWith(10_000);
     }
     assertThat(estimates).isBetween(1, 2);
+  }
+
+  /** An estimate takes that long in a store with dozens of files in level 0. */
+  @Test
+  void slowEstimatesGetNoLargerShare() {
+    estimateMillis = 1_000;
+    halfASecondWith(0);
+    estimates = 0;
+    for (int i = 0; i < 1_200; i++) {
+      halfASecondWith(10_000);
+    }
+    assertThat(estimates).isBetween(2, 3);
   }
 
   @Test

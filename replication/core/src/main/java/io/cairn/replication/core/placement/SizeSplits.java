@@ -7,6 +7,7 @@ import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.placement.Placement.Disk;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  * while all nodes hold it, more shards add no capacity, and slow down writes. It may then grow to
  * half of the free space, so that a copy still fits beside it. Each in-sync replica watches its own
  * disk for that, so the fullest disk decides, and no node needs to know the others'.
+ *
+ * <p>Only live data makes a shard due. The overwritten values that a store keeps between its
+ * compactions count as free space.
  */
 public final class SizeSplits {
   private static final long MOST_BYTES = 32L << 30;
@@ -27,12 +31,22 @@ public final class SizeSplits {
   private final ClusterMetadata metadata;
   private final int nodeId;
   private final Disk disk;
+  private final Map<Integer, Long> gatheredBytes;
   private final long setBytes;
 
   /** The nodes that run and stay. A dead node and its replacement count as one. */
   private final long nodes;
 
   public SizeSplits(ClusterMetadata metadata, int nodeId, Disk disk) {
+    this(metadata, nodeId, disk, Map.of());
+  }
+
+  /**
+   * @param gatheredBytes by shard, the overwritten values that its store on this node keeps
+   */
+  public SizeSplits(
+      ClusterMetadata metadata, int nodeId, Disk disk, Map<Integer, Long> gatheredBytes) {
+    this.gatheredBytes = gatheredBytes;
     this.metadata = metadata;
     this.nodeId = nodeId;
     this.disk = disk;
@@ -58,7 +72,7 @@ public final class SizeSplits {
       return null;
     }
     return watched.stream()
-        .filter(shard -> shard.pending() == null && bytes.applyAsLong(shard) > limitBytes(shard))
+        .filter(shard -> shard.pending() == null && isDue(shard, bytes.applyAsLong(shard)))
         .filter(
             shard -> lackingBytes(bytes.applyAsLong(shard), mayGrow(shard) ? 0 : owedBytes) <= 0)
         .max(Comparator.comparingLong(bytes))
@@ -75,7 +89,7 @@ public final class SizeSplits {
   public @Nullable String problemOrNull(ToLongFunction<ShardMetadata> bytes, long owedBytes) {
     return metadata.shards().values().stream()
         .filter(shard -> shard.leader() == nodeId && !mayGrow(shard) && !isCopied(shard))
-        .filter(shard -> bytes.applyAsLong(shard) > limitBytes(shard))
+        .filter(shard -> isDue(shard, bytes.applyAsLong(shard)))
         .filter(shard -> lackingBytes(bytes.applyAsLong(shard), -owedBytes) > 0)
         .max(Comparator.comparingLong(bytes))
         .map(
@@ -87,6 +101,10 @@ public final class SizeSplits {
                     + " MiB more free space on this disk. Until then, its keys cannot spread over"
                     + " more nodes: enlarge the volumes of its replicas, or delete keys.")
         .orElse(null);
+  }
+
+  private boolean isDue(ShardMetadata shard, long bytes) {
+    return bytes - gatheredBytes.getOrDefault(shard.shard(), 0L) > limitBytes(shard);
   }
 
   private boolean isWatched(ShardMetadata shard) {
@@ -110,7 +128,8 @@ public final class SizeSplits {
     if (!mayGrow(shard)) {
       return usual;
     }
-    long half = disk.totalBytes() == 0 || isCopied(shard) ? MOST_BYTES : disk.freeBytes() / 2;
+    long free = disk.freeBytes() + gatheredBytes.values().stream().mapToLong(Long::longValue).sum();
+    long half = disk.totalBytes() == 0 || isCopied(shard) ? MOST_BYTES : free / 2;
     return Math.max(usual, Math.min(MOST_BYTES, half) / 16 * (16 - step));
   }
 

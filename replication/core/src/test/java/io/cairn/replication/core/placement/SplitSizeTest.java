@@ -12,6 +12,7 @@ import io.cairn.replication.core.metadata.ReplicaChange;
 import io.cairn.replication.core.metadata.SplitChange;
 import io.cairn.replication.core.record.Key;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -21,6 +22,7 @@ class SplitSizeTest {
 
   private MetadataFixture cluster = MetadataFixture.ofNodesWithShard(3);
   private long owed;
+  private long gathered;
 
   @Test
   void aShardOnAllNodesGrowsTo32GibOrHalfOfTheFreeSpace() {
@@ -32,6 +34,14 @@ class SplitSizeTest {
     assertThat(splits(1, 5, 20, 11)).as("with 4 GiB of logs and garbage").isFalse();
     assertThat(splits(1, 6, 20, 11)).isTrue();
     assertThat(splits(1, 0.9, 20, 1.79)).as("no earlier than in a larger cluster").isFalse();
+  }
+
+  @Test
+  void overwrittenValuesThatAStoreGathersMakeNoShardDue() {
+    assertThat(splits(1, 7.5, 20, 9)).isTrue();
+    gathered = 3;
+    assertThat(splits(1, 7.5, 20, 9)).isFalse();
+    assertThat(splits(1, 9.5, 20, 9)).isTrue();
   }
 
   @Test
@@ -140,7 +150,7 @@ class SplitSizeTest {
 
   private SizeSplits on(int nodeId, double total, double free) {
     Placement.Disk disk = new Placement.Disk((long) (total * GIB), (long) (free * GIB));
-    return new SizeSplits(cluster.metadata, nodeId, disk);
+    return new SizeSplits(cluster.metadata, nodeId, disk, Map.of(0, gathered * GIB));
   }
 
   private void fail(int nodeId) {
