@@ -44,7 +44,7 @@ record Budget(String subject, @Nullable String baseline, double limit, String ki
     if (words.size() == 4 && words.get(0).matches("(node-)?time")) {
       return new Budget(words.get(1), words.get(2), Double.parseDouble(words.get(3)), words.get(0));
     }
-    if (words.size() == 3 && words.get(0).matches("bytes|calls|disk")) {
+    if (words.size() == 3 && words.get(0).matches("bytes|calls|disk|read|switches")) {
       return new Budget(words.get(1), null, Double.parseDouble(words.get(2)), words.get(0));
     }
     throw new IllegalArgumentException(
@@ -68,11 +68,9 @@ record Budget(String subject, @Nullable String baseline, double limit, String ki
   }
 
   private double countOf(Measurement measurement) {
-    return switch (kind) {
-      case "calls" -> measurement.calls();
-      case "disk" -> measurement.diskBytes();
-      default -> measurement.bytes();
-    };
+    return kind.equals("bytes")
+        ? measurement.bytes()
+        : measurement.counts().getOrDefault(kind, Double.NaN);
   }
 
   /** True if it limits the time of whole nodes, which need a long warm-up. */
@@ -92,7 +90,8 @@ record Budget(String subject, @Nullable String baseline, double limit, String ki
   String unit() {
     return switch (kind) {
       case "bytes" -> "B/op";
-      case "calls" -> "calls";
+      case "calls", "switches" -> kind;
+      case "read" -> "B read";
       case "disk" -> "B disk";
       default -> "x";
     };

@@ -38,7 +38,7 @@ public class CompactionBenchmark {
       StoreOptions.defaults().withWriteBufferBytes(64 << 10);
   private static final int KEYS = 8 << 10;
   private static final int KEYS_PER_FLUSH = 56;
-  private static final int FLUSHES = 64;
+  private static final int FLUSHES = 80;
 
   private final Random random = new Random(1);
   private final byte[] entry = new byte[Integer.BYTES + 1024];
@@ -52,7 +52,7 @@ public class CompactionBenchmark {
     resources = StoreResources.open(OPTIONS);
     store = RocksDbStore.open(directory.resolve("store"), OPTIONS, resources);
     write(KEYS, index -> index);
-    store.adapt(Long.MAX_VALUE);
+    store.adapt(Long.MAX_VALUE, true);
   }
 
   @TearDown

@@ -2,7 +2,9 @@ package io.cairn.benchmarks;
 
 import io.cairn.rig.load.Spread;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToDoubleFunction;
 import java.util.regex.Matcher;
@@ -126,11 +128,14 @@ final class JmhMeasurer implements BudgetCheck.Measurer {
             .map(BenchmarkResult::getIterationResults)
             .flatMap(Collection::stream)
             .toList();
+    Map<String, Double> counts = new HashMap<>();
+    for (String kind : IoProfiler.KINDS) {
+      counts.put(kind, median(iterations, iteration -> count(iteration, IoProfiler.name(kind))));
+    }
     return new Measurement(
         median(iterations, iteration -> iteration.getPrimaryResult().getScore()),
         median(iterations, iteration -> count(iteration, "gc.alloc.rate.norm")),
-        median(iterations, iteration -> count(iteration, IoProfiler.CALLS)),
-        median(iterations, iteration -> count(iteration, IoProfiler.DISK)));
+        counts);
   }
 
   private static double count(IterationResult iteration, String name) {

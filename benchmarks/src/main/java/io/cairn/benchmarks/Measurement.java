@@ -1,15 +1,16 @@
 package io.cairn.benchmarks;
 
+import java.util.Map;
+
 /**
  * Medians over the iterations of one benchmark.
  *
  * @param nanos time of one operation
  * @param bytes allocated by one operation, by all threads
- * @param calls system calls that write; see {@link IoProfiler}
- * @param diskBytes written for the disk
+ * @param counts by the kind of budget; see {@link IoProfiler}
  */
-record Measurement(double nanos, double bytes, double calls, double diskBytes) {
+record Measurement(double nanos, double bytes, Map<String, Double> counts) {
   Measurement(double nanos, double bytes) {
-    this(nanos, bytes, Double.NaN, Double.NaN);
+    this(nanos, bytes, Map.of());
   }
 }

@@ -232,8 +232,7 @@ final class SideBySide {
 
   private Measured runLoad(Side side, Workload load) throws IOException, InterruptedException {
     forces.delayEach(load.hasSlowDisk() ? SLOW_DISK_MICROS : 0);
-    // A fixed rate would take hours to warm a side up.
-    Work work = round > 0 ? load.work() : load.work().unpaced();
+    Work work = round > 0 ? load.work() : load.work().forWarmUp();
     long millis =
         round > 0 ? options.windowMillis() : Math.min(UNMEASURED_MILLIS, options.windowMillis());
     return session(side)

@@ -17,8 +17,11 @@ public record Work(int inFlight, int valueBytes, int perSecond, int hotKeys) {
     return hotKeys == 0 ? keyCount : Math.min(hotKeys, keyCount);
   }
 
-  /** Returns the same work without a fixed rate. */
-  Work unpaced() {
-    return new Work(inFlight, valueBytes, 0, hotKeys);
+  /**
+   * Returns the work that warms a store up for this one. A fixed rate would take too long for that,
+   * and a full load would seldom run the code for small batches.
+   */
+  Work forWarmUp() {
+    return perSecond == 0 ? this : new Work(Math.min(inFlight, 4), valueBytes, 0, hotKeys);
   }
 }

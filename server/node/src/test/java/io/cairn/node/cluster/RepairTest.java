@@ -194,7 +194,12 @@ class RepairTest {
   }
 
   private static void flip(Path file) throws IOException {
-    TestFolders.flipBit(file, Files.size(file) / 3);
+    byte[] bytes = Files.readAllBytes(file);
+    int at = bytes.length / 3;
+    while (at < bytes.length - 1 && bytes[at] == 0) { // zeros may be padding, which nothing reads
+      at++;
+    }
+    TestFolders.flipBit(file, at);
   }
 
   private Shard shard(int node) {
