@@ -450,7 +450,7 @@ public final class RocksDbStore implements KeyValueStore {
     try {
       handles.indexes.adapt(handles);
       // The filters and indexes of level 0 never leave the cache.
-      handles.shape.adapt(handles, roomBytes, hasSpareDisk && !handles.indexes.isPartitioned());
+      handles.shape.adapt(handles, roomBytes, hasSpareDisk && !handles.indexes.areKnownToCrowd());
     } catch (RocksDBException e) {
       throw handles.errors.of("adapting the compactions", e);
     } finally {

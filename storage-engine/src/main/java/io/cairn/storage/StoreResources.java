@@ -39,6 +39,9 @@ public final class StoreResources implements AutoCloseable {
   /** The size of the filters and indexes of all open stores; see {@link TableIndexes}. */
   final AtomicLong indexBytes = new AtomicLong();
 
+  /** The same without the stores for which it is only assumed. */
+  final AtomicLong measuredIndexBytes = new AtomicLong();
+
   private volatile boolean holdsCompactions;
   private final long gapsBytes;
   private final Cache cache;

@@ -20,10 +20,12 @@ final class TableIndexes implements AutoCloseable {
   private static final int ASSUMED_PARTS = 8;
 
   private final AtomicLong allStoresBytes;
+  private final AtomicLong allMeasuredBytes;
   private final long limitBytes;
 
   // Guarded by this
   private long bytes;
+  private long measuredBytes;
   private long measuredStoreBytes = -1;
   private boolean isPartitioned;
 
@@ -32,6 +34,7 @@ final class TableIndexes implements AutoCloseable {
    */
   TableIndexes(StoreOptions options, StoreResources resources, long storeBytes) {
     allStoresBytes = resources.indexBytes;
+    allMeasuredBytes = resources.measuredIndexBytes;
     // The rest of the cache is for rows, and for the file that is flushed next.
     limitBytes = options.blockCacheBytes() / 3 * 2 - options.writeBufferBytes() / ASSUMED_PARTS;
     bytes = storeBytes / ASSUMED_PARTS;
@@ -40,6 +43,11 @@ final class TableIndexes implements AutoCloseable {
 
   synchronized boolean isPartitioned() {
     return isPartitioned;
+  }
+
+  /** True if the stores that have been measured crowd the cache by themselves. */
+  boolean areKnownToCrowd() {
+    return allMeasuredBytes.get() > limitBytes;
   }
 
   synchronized void adapt(RocksHandles handles) throws RocksDBException {
@@ -54,7 +62,9 @@ final class TableIndexes implements AutoCloseable {
         measured += Long.parseLong(sums.get("filter_size"));
       }
       allStoresBytes.addAndGet(measured - bytes);
+      allMeasuredBytes.addAndGet(measured - measuredBytes);
       bytes = measured;
+      measuredBytes = measured;
       measuredStoreBytes = storeBytes;
     }
     boolean isCrowded = allStoresBytes.get() > limitBytes;
@@ -69,6 +79,8 @@ final class TableIndexes implements AutoCloseable {
   @Override
   public synchronized void close() {
     allStoresBytes.addAndGet(-bytes);
+    allMeasuredBytes.addAndGet(-measuredBytes);
     bytes = 0;
+    measuredBytes = 0;
   }
 }

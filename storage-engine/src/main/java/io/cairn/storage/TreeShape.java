@@ -51,8 +51,11 @@ final class TreeShape {
   /** The files that level 0 may hold at the store's size. */
   private volatile int depth;
 
-  /** The bytes that each byte above the last level hid, when the keys were last sampled. */
-  private volatile double hiddenShare;
+  /**
+   * The bytes that each byte above the last level hid, when the keys were last sampled. Before the
+   * first sample it is the most, so that no shard splits too early.
+   */
+  private volatile double hiddenShare = 1;
 
   // Guarded by this
   private int trigger;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
 import static org.awaitility.Awaitility.await;
 
+import java.io.RandomAccessFile;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Random;
@@ -51,6 +52,23 @@ class TreeShapeTest {
 
     store.adapt(ROOM, false);
     assertThat(settledFilesInLevel0()).isZero();
+  }
+
+  /** Until a store is measured, its filters and indexes are assumed to be large. */
+  @Test
+  void aStoreThatIsNotMeasuredYetTakesNoDepthFromAnother(@TempDir Path other) throws Exception {
+    load(LARGE_KEYS, ROOM);
+    store.adapt(ROOM, true);
+    mostFilesInLevel0(20);
+    RocksDbStore.open(other, OPTIONS, resources).close();
+    try (RandomAccessFile large = new RandomAccessFile(other.resolve("LOG.old.1").toFile(), "rw")) {
+      large.setLength(8 * OPTIONS.blockCacheBytes());
+    }
+    try (RocksDbStore unmeasured = RocksDbStore.open(other, OPTIONS, resources)) {
+      assertThat(unmeasured.handles().indexes.isPartitioned()).isTrue();
+      store.adapt(ROOM, true);
+      assertThat(settledFilesInLevel0()).isEqualTo(20);
+    }
   }
 
   @Test
