@@ -46,7 +46,8 @@ final class LeaderPlacement {
   /**
    * A difference of up to a node's measured load divided by this may be noise. Without that margin,
    * the fluctuations of busy shards would send a quieter one back and forth. A move that also evens
-   * out the number of leaders needs no margin, because the way back does.
+   * out the number of leaders needs no margin, because the way back does. That is enough only if
+   * the shard is quiet, or has at least half the load of the busiest one on either node.
    */
   private static final int NOISE_DIVISOR = 8;
 
@@ -165,24 +166,30 @@ final class LeaderPlacement {
     final Map<Integer, Long> led = ledLoad();
     private final Map<Integer, Long> noise = new TreeMap<>();
     private final Map<Integer, Integer> counts = new TreeMap<>();
+    private final Map<Integer, Long> busiest = new TreeMap<>();
 
     Tally() {
       for (ShardMetadata shard : metadata.shards().values()) {
         noise.merge(shard.leader(), (load(shard) - MIN_LOAD) / NOISE_DIVISOR, Long::sum);
         counts.merge(shard.leader(), 1, Integer::sum);
+        busiest.merge(shard.leader(), load(shard), Math::max);
       }
     }
 
     /** Returns a node whose leading the shard would even out the load by a margin, or null. */
     @Nullable Integer betterLeaderOrNull(ShardMetadata shard) {
-      int count = counts.getOrDefault(shard.leader(), 0);
       long margin = noise.getOrDefault(shard.leader(), 0L);
       return relieverOrNull(
           shard,
-          nodeId ->
-              Placement.WORTH * load(shard)
-                  + (count > counts.getOrDefault(nodeId, 0) + 1 ? 0 : margin),
+          nodeId -> Placement.WORTH * load(shard) + (evensOut(shard, nodeId) ? 0 : margin),
           led);
+    }
+
+    private boolean evensOut(ShardMetadata shard, int target) {
+      long most =
+          Math.max(busiest.getOrDefault(shard.leader(), 0L), busiest.getOrDefault(target, 0L));
+      return counts.getOrDefault(shard.leader(), 0) > counts.getOrDefault(target, 0) + 1
+          && (load(shard) == MIN_LOAD || 2 * load(shard) >= most);
     }
 
     void move(ShardMetadata shard, int target) {
