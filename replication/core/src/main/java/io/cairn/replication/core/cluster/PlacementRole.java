@@ -217,7 +217,8 @@ final class PlacementRole {
                 restless(metadata),
                 mergeable(metadata),
                 aim,
-                chosen()));
+                chosen(),
+                ledSince()));
     plan.changes().forEach(change -> tell(change, metadata));
     if (aim == LeaderGathering.Aim.GATHER) {
       transferred.clear(); // they must be free to leave if the node turns out to be too small
@@ -328,6 +329,12 @@ final class PlacementRole {
     Map<Integer, Led> chosen = new TreeMap<>(leaders);
     chosen.values().removeIf(led -> !led.isChosen);
     return chosen.keySet();
+  }
+
+  private Map<Integer, Long> ledSince() {
+    Map<Integer, Long> since = new TreeMap<>();
+    leaders.forEach((shard, led) -> since.put(shard, led.sinceTick));
+    return since;
   }
 
   private Set<Integer> restless(ClusterMetadata metadata) {

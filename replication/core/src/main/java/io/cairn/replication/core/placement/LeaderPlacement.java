@@ -10,7 +10,6 @@ import io.cairn.replication.core.metadata.SplitChange;
 import io.cairn.replication.core.metadata.SplitChange.PlanSplit;
 import io.cairn.replication.core.record.Key;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -204,12 +203,18 @@ final class LeaderPlacement {
     return facts.restless().contains(shard.shard());
   }
 
-  /** Equal shards take turns: a move raises the epoch, so the next one falls on another shard. */
+  /**
+   * Shards of about the same load take turns. Otherwise the same few would make all the moves that
+   * follow the daily rise and fall of the load.
+   */
   private List<ShardMetadata> busiestFirst() {
-    List<ShardMetadata> busiestFirst = new ArrayList<>(metadata.shards().values());
-    busiestFirst.sort(
-        Comparator.comparing(this::load).reversed().thenComparing(ShardMetadata::epoch));
-    return busiestFirst;
+    return metadata.shards().values().stream()
+        .sorted(
+            Comparator.comparing(
+                    (ShardMetadata shard) -> -Long.highestOneBit(load(shard) / MIN_LOAD))
+                .thenComparing(shard -> facts.ledSince().getOrDefault(shard.shard(), 0L))
+                .thenComparing(ShardMetadata::epoch))
+        .toList();
   }
 
   /**
@@ -244,8 +249,8 @@ final class LeaderPlacement {
       return;
     }
     Tally tally = new Tally();
-    List<ShardMetadata> quietestFirst = busiestFirst();
-    Collections.reverse(quietestFirst);
+    List<ShardMetadata> quietestFirst = new ArrayList<>(metadata.shards().values());
+    quietestFirst.sort(Comparator.comparing(this::load));
     for (ShardMetadata shard : quietestFirst) {
       Key middle = facts.usage(shard).middle();
       if (middle == null || shard.pending() != null || !needsDivision(shard, tally)) {

@@ -146,6 +146,7 @@ public final class Placement {
    * @param restless shards whose leader changed a moment ago
    * @param unused shards that nobody has used for a long time
    * @param chosen shards whose leader an operator has chosen. They are not gathered.
+   * @param ledSince by shard, the tick at which it got its leader
    */
   public record Facts(
       Map<Integer, Disk> disks,
@@ -157,7 +158,8 @@ public final class Placement {
       Set<Integer> restless,
       Set<Integer> unused,
       LeaderGathering.Aim aim,
-      Set<Integer> chosen) {
+      Set<Integer> chosen,
+      Map<Integer, Long> ledSince) {
     ShardUsage usage(ShardMetadata shard) {
       return shards.getOrDefault(shard.shard(), ShardUsage.UNKNOWN);
     }

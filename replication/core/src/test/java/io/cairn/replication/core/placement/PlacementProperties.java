@@ -127,7 +127,8 @@ class PlacementProperties {
         Set.of(),
         unused,
         LeaderGathering.Aim.SPREAD,
-        Set.of());
+        Set.of(),
+        Map.of());
   }
 
   /** Carries out what is proposed until there is nothing more to do. */
