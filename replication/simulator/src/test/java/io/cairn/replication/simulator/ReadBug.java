@@ -158,6 +158,7 @@ final class ReadBug {
                                     new ReadBarrier(
                                         late.kind(),
                                         status().epoch(),
+                                        ReadBarrier.NOW,
                                         late.offset(),
                                         null,
                                         late.context()))),
