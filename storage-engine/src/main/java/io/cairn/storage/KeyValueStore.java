@@ -275,15 +275,15 @@ public interface KeyValueStore extends AutoCloseable {
    *
    * @param roomBytes as for {@link #reclaim}
    */
-  default void adapt(long roomBytes) {
-    adapt(roomBytes, false);
-  }
+  default void adapt(long roomBytes) {}
 
   /**
    * @param hasSpareDisk true lets a large store take up to three times its live data, and write
    *     less
    */
-  default void adapt(long roomBytes, boolean hasSpareDisk) {}
+  default void adapt(long roomBytes, boolean hasSpareDisk) {
+    adapt(roomBytes);
+  }
 
   /**
    * Estimates the size of the overwritten values that a large store keeps in order to compact less

@@ -445,6 +445,11 @@ public final class RocksDbStore implements KeyValueStore {
   }
 
   @Override
+  public void adapt(long roomBytes) {
+    adapt(roomBytes, false);
+  }
+
+  @Override
   public void adapt(long roomBytes, boolean hasSpareDisk) {
     handles.enter();
     try {
