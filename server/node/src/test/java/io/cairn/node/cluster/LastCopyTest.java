@@ -237,6 +237,9 @@ class LastCopyTest {
     Path older = cluster.copy(1);
     afterTheCopy.run();
     TestCalls.put(cluster, "late", LATE);
+    // A follower learns of the commit with the next heartbeat. Until then it would only cut it off.
+    long end = cluster.shard(cluster.node(2)).status().logEndOffset();
+    await().until(() -> cluster.shard(cluster.node(2)).status().highWatermark() >= end);
     return older;
   }
 
