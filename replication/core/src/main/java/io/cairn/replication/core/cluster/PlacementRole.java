@@ -39,6 +39,8 @@ final class PlacementRole {
    */
   private record Transferred(int target, long atTick, List<Integer> choices) {}
 
+  private static final int CALM_FACTOR = 240;
+
   private final Timeouts timeouts;
   private final boolean gathersLeaders;
   private final Consumer<String> log;
@@ -64,6 +66,9 @@ final class PlacementRole {
 
   /** Shards in which a lost node is being replaced. */
   private final Set<Integer> repaired = new TreeSet<>();
+
+  /** See {@link Placement.Facts#left}. */
+  private final Map<Integer, Integer> left = new TreeMap<>();
 
   /** By shard, the transfer that keeps its leader from being moved for balance again. */
   private final Map<Integer, Transferred> transferred = new TreeMap<>();
@@ -107,6 +112,7 @@ final class PlacementRole {
     leaders.clear();
     unusedSince.clear();
     repaired.clear();
+    left.clear();
     unanswered = 0;
     newest = Placement.Plan.NONE;
   }
@@ -218,7 +224,8 @@ final class PlacementRole {
                 mergeable(metadata),
                 aim,
                 chosen(),
-                ledSince()));
+                ledSince(),
+                left));
     plan.changes().forEach(change -> tell(change, metadata));
     if (aim == LeaderGathering.Aim.GATHER) {
       transferred.clear(); // they must be free to leave if the node turns out to be too small
@@ -250,6 +257,7 @@ final class PlacementRole {
     unusedSince.keySet().retainAll(metadata.shards().keySet());
     shards.keySet().retainAll(metadata.shards().keySet());
     leaders.keySet().retainAll(metadata.shards().keySet());
+    left.keySet().retainAll(metadata.shards().keySet());
     for (NodeMetadata node : metadata.nodes().values()) {
       if (node.alive()) {
         awaySince.remove(node.nodeId());
@@ -352,10 +360,15 @@ final class PlacementRole {
 
   /**
    * A transfer holds for some time, unless it had no effect, or another node can lead now. A node
-   * that starts late would otherwise have to wait for its share.
+   * that starts late would otherwise have to wait for its share. It holds for hours while its node
+   * copes and nothing else has happened, because following the daily load would gain nothing.
    */
   private boolean holds(int shard, Transferred transfer, ClusterMetadata metadata) {
-    return now - transfer.atTick < timeouts.balancedTicks()
+    boolean isCalm =
+        transfer.atTick > disturbedAt
+            && !busy.contains(transfer.target)
+            && !saturated.contains(transfer.target);
+    return now - transfer.atTick < timeouts.balancedTicks() * (isCalm ? CALM_FACTOR : 1)
         && leaderOf(metadata, shard) == transfer.target
         && transfer.choices.containsAll(choices(shard, metadata));
   }
@@ -369,6 +382,8 @@ final class PlacementRole {
     if (change instanceof ReplicaChange.AddReplica add) {
       if (awaySince.containsKey(add.removing())) {
         repaired.add(add.shard());
+      } else if (couldStay(add.removing(), metadata)) {
+        left.put(add.shard(), add.removing());
       }
       log(
           "Shard %s: node %s gets a replica%s",
@@ -397,6 +412,13 @@ final class PlacementRole {
     } else {
       log("The controller proposes %s", change);
     }
+  }
+
+  private boolean couldStay(int nodeId, ClusterMetadata metadata) {
+    NodeMetadata node = metadata.nodes().get(nodeId);
+    return node != null
+        && !node.place().leaving()
+        && !disks.getOrDefault(nodeId, Usage.UNKNOWN.disk()).isTooFullForMoves();
   }
 
   @SuppressWarnings("AnnotateFormatMethod") // this module has no annotations of Error Prone

@@ -1,7 +1,6 @@
 package io.cairn.replication.core.placement;
 
 import io.cairn.replication.core.metadata.ClusterMetadata;
-import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -66,8 +65,8 @@ final class DataBalance {
       }
       if (!layout.isReceiving(to)
           && layout.obstacleOrNull(shard, layout.node(to), maxFill) == null
-          && layout.zones(shard, from, to)
-              >= layout.zones(shard, NodeMetadata.NONE, NodeMetadata.NONE)) {
+          && layout.keepsZones(shard, from, to)
+          && !layout.hasLeft(shard, to)) {
         return to;
       }
     }
@@ -75,13 +74,14 @@ final class DataBalance {
   }
 
   /**
-   * Returns how much a move lowers the sum of (data of a node)² / (size of its disk), per byte
-   * moved. A margin keeps small changes of size from moving a replica back.
+   * Returns how much a move lowers the sum of (data of a node)² / (size of its disk), so that few
+   * moves are needed. A margin keeps small changes of size from moving a replica back.
    */
   private double worth(ShardMetadata shard, int from, int to) {
     double fromSize = layout.size(from);
     double toSize = layout.size(to);
-    return 2 * (layout.share(from) - layout.share(to))
-        - Placement.WORTH * layout.weight(shard) * (1 / fromSize + 1 / toSize);
+    return layout.weight(shard)
+        * (2 * (layout.share(from) - layout.share(to))
+            - Placement.WORTH * layout.weight(shard) * (1 / fromSize + 1 / toSize));
   }
 }

@@ -5,6 +5,7 @@ import io.cairn.replication.core.metadata.FeatureLevel;
 import io.cairn.replication.core.metadata.IsrChange.Transfer;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.NodeMetadata;
+import io.cairn.replication.core.metadata.ReplicaChange.AddReplica;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.metadata.SplitChange;
 import io.cairn.replication.core.metadata.SplitChange.PlanSplit;
@@ -13,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -21,7 +23,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of {@link Placement} that moves leaders, and divides shards so that more nodes can lead.
+ * The part of {@link Placement} that moves leaders, and divides or moves hot shards so that more
+ * nodes can lead them.
  */
 final class LeaderPlacement {
   /**
@@ -177,11 +180,18 @@ final class LeaderPlacement {
 
     /** Returns a node whose leading the shard would even out the load by a margin, or null. */
     @Nullable Integer betterLeaderOrNull(ShardMetadata shard) {
-      long margin = noise.getOrDefault(shard.leader(), 0L);
       return relieverOrNull(
           shard,
-          nodeId -> Placement.WORTH * load(shard) + (evensOut(shard, nodeId) ? 0 : margin),
+          nodeId ->
+              Placement.WORTH * load(shard)
+                  + (evensOut(shard, nodeId) ? 0 : margin(shard.leader(), nodeId)),
           led);
+    }
+
+    /** The errors of many shards cancel out, but those of the two busiest ones may add up. */
+    private long margin(int leader, int target) {
+      long two = busiest.getOrDefault(leader, MIN_LOAD) + busiest.getOrDefault(target, MIN_LOAD);
+      return Math.max(noise.getOrDefault(leader, 0L), (two - 2 * MIN_LOAD) / NOISE_DIVISOR);
     }
 
     private boolean evensOut(ShardMetadata shard, int target) {
@@ -279,6 +289,45 @@ final class LeaderPlacement {
         && metadata.shards().values().stream()
             .filter(other -> other.leader() == shard.leader())
             .allMatch(other -> tally.betterLeaderOrNull(other) == null);
+  }
+
+  /**
+   * Returns a move that gives a much-read shard a replica on a node with time to spare, or null. It
+   * is the last resort, for when all such shards have replicas on busy nodes only. It takes the
+   * busiest shard, whose parts can then be led by either side, so that one copy is enough.
+   */
+  @Nullable AddReplica recruitOrNull(ReplicaLayout layout, double maxFill) {
+    List<ShardMetadata> hot = busiestFirst().stream().filter(this::keepsDiskBusy).toList();
+    if (hot.stream()
+        .anyMatch(shard -> isRestless(shard) || !facts.busy().containsAll(shard.replicas()))) {
+      return null;
+    }
+    Map<Integer, Long> led = ledLoad();
+    List<Integer> idlestFirst = new ArrayList<>(led.keySet());
+    idlestFirst.removeIf(id -> facts.busy().contains(id) || facts.full().contains(id));
+    idlestFirst.sort(Comparator.comparing(led::get));
+    for (ShardMetadata shard : hot) {
+      for (int to : idlestFirst) {
+        Optional<Integer> from =
+            successors(shard).filter(id -> layout.keepsZones(shard, id, to)).findFirst();
+        if (from.isPresent()
+            && led.getOrDefault(to, 0L) < RELIEVER_SHARE * led.getOrDefault(shard.leader(), 0L)
+            && !layout.hasLeft(shard, to)
+            && layout.obstacleOrNull(shard, layout.node(to), maxFill) == null) {
+          return new AddReplica(shard.shard(), to, from.get());
+        }
+      }
+    }
+    return null;
+  }
+
+  /** Writes do not count, because they would keep any new follower as busy as the old one. */
+  private boolean keepsDiskBusy(ShardMetadata shard) {
+    Placement.ShardUsage usage = facts.usage(shard);
+    return facts.busy().contains(shard.leader())
+        && shard.isr().size() == shard.replicas().size()
+        && usage.middle() != null
+        && usage.weight() > 2 * usage.load();
   }
 
   private long load(ShardMetadata shard) {

@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The first rule that has something to do wins: replace what is lost, empty the nodes that
  * leave, separate replicas in one zone, relieve full disks, spread the data, spread or gather the
- * leaders, divide a shard that keeps a node busy, merge a small one that nobody uses. Each move
- * that spreads data or leaders lowers a measure of imbalance, so the moves come to an end.
+ * leaders, divide or move a shard that keeps a node busy, merge a small one that nobody uses. Each
+ * move that spreads data or leaders lowers a measure of imbalance, so the moves come to an end.
  *
  * <p>Each node sends one copy at a time and receives one at a time, so a larger cluster moves more
  * at once.
@@ -147,6 +147,8 @@ public final class Placement {
    * @param unused shards that nobody has used for a long time
    * @param chosen shards whose leader an operator has chosen. They are not gathered.
    * @param ledSince by shard, the tick at which it got its leader
+   * @param left by shard, the healthy node that it left last. Moves for data and moves for load
+   *     would undo each other, so neither returns a shard there.
    */
   public record Facts(
       Map<Integer, Disk> disks,
@@ -159,7 +161,8 @@ public final class Placement {
       Set<Integer> unused,
       LeaderGathering.Aim aim,
       Set<Integer> chosen,
-      Map<Integer, Long> ledSince) {
+      Map<Integer, Long> ledSince,
+      Map<Integer, Integer> left) {
     ShardUsage usage(ShardMetadata shard) {
       return shards.getOrDefault(shard.shard(), ShardUsage.UNKNOWN);
     }
@@ -233,6 +236,7 @@ public final class Placement {
                 this::spread,
                 leaders::place,
                 this::divide,
+                this::recruit,
                 this::merge);
     for (Runnable rule : rules) {
       rule.run();
@@ -430,6 +434,14 @@ public final class Placement {
   private void divide() {
     if (!hasPlan()) {
       leaders.divide();
+    }
+  }
+
+  private void recruit() {
+    AddReplica move =
+        layout.hasMoves() || hasPlan() ? null : leaders.recruitOrNull(layout, TARGET_FULL);
+    if (move != null) {
+      changes.add(move);
     }
   }
 

@@ -189,6 +189,15 @@ final class ReplicaLayout {
     return zones.size();
   }
 
+  boolean keepsZones(ShardMetadata shard, int from, int to) {
+    return zones(shard, from, to) >= zones(shard, NodeMetadata.NONE, NodeMetadata.NONE);
+  }
+
+  /** True if a replica on this node would undo the shard's last move. */
+  boolean hasLeft(ShardMetadata shard, int nodeId) {
+    return facts.left().getOrDefault(shard.shard(), NodeMetadata.NONE) == nodeId;
+  }
+
   private String zone(int nodeId) {
     String zone = node(nodeId).place().zone();
     return zone.isEmpty() ? "node " + nodeId : "zone " + zone;

@@ -60,6 +60,8 @@ class PlacementProperties {
   private final Set<Integer> lost = new TreeSet<>();
   private final Map<Integer, Long> ends = new HashMap<>();
   private final Set<Integer> unused = new TreeSet<>();
+  private final Map<Integer, Long> readMillis = new HashMap<>();
+  private final Map<Integer, Integer> left = new HashMap<>();
   private int moves;
 
   private void apply(MetadataChange change) {
@@ -115,7 +117,13 @@ class PlacementProperties {
       long load = shardLoad.getOrDefault(number, 0L);
       shards.put(
           number,
-          new ShardUsage(bytes, load, middles.get(number), ends.getOrDefault(number, 0L), false));
+          new ShardUsage(
+              bytes,
+              load,
+              middles.get(number),
+              ends.getOrDefault(number, 0L),
+              false,
+              readMillis.getOrDefault(number, 0L)));
     }
     return new Facts(
         disks,
@@ -128,7 +136,8 @@ class PlacementProperties {
         unused,
         LeaderGathering.Aim.SPREAD,
         Set.of(),
-        Map.of());
+        Map.of(),
+        left);
   }
 
   /** Carries out what is proposed until there is nothing more to do. */
@@ -495,6 +504,29 @@ class PlacementProperties {
     assertThat(metadata.shards().values())
         .extracting(ShardMetadata::leader)
         .containsExactlyInAnyOrder(1, isSecondBusy ? 3 : 2);
+  }
+
+  @Test
+  void aShardWhoseDisksAreAllBusyGetsAReplicaOnAnIdleOne() {
+    for (int nodeId = 1; nodeId <= 6; nodeId++) {
+      start(nodeId, "zone " + nodeId % 3);
+    }
+    apply(new ReplicaChange.CreateShard(0, List.of(1, 2, 3), 0));
+    apply(new ReplicaChange.CreateShard(1, Key.of(new byte[] {'x'}), List.of(4, 5, 6), 0));
+    busy.addAll(Set.of(1, 2, 3));
+    middles.put(0, Key.of(new byte[] {'m'}));
+    shardLoad.put(0, 1_000L);
+    assertThat(plan().changes()).as("its load does not come from the disk").isEmpty();
+
+    readMillis.put(0, 8_000L);
+    assertThat(plan().changes()).containsExactly(new ReplicaChange.AddReplica(0, 5, 2));
+    apply(plan().changes().get(0));
+    letInAll(MetadataFixture.shard(metadata, 0));
+    left.put(0, 2);
+
+    assertThat(plan().changes())
+        .as("the other shard evens out the data")
+        .containsExactly(new ReplicaChange.AddReplica(1, 2, 5));
   }
 
   @Test
