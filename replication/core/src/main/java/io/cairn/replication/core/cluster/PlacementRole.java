@@ -39,7 +39,7 @@ final class PlacementRole {
    */
   private record Transferred(int target, long atTick, List<Integer> choices) {}
 
-  private static final int CALM_FACTOR = 240;
+  private static final long CALM_FACTOR = 240;
 
   private final Timeouts timeouts;
   private final boolean gathersLeaders;
