@@ -104,8 +104,13 @@ final class Session implements AutoCloseable {
   /** Sends a command. If a server has ended, that is the failure to report. */
   private String ask(ClientProcess client, String command)
       throws IOException, InterruptedException {
+    return ask(client, command, 0);
+  }
+
+  private String ask(ClientProcess client, String command, long workMillis)
+      throws IOException, InterruptedException {
     try {
-      return client.ask(command);
+      return client.ask(command, workMillis);
     } finally {
       for (Server server : servers) {
         server.child().requireAlive();
@@ -140,7 +145,7 @@ final class Session implements AutoCloseable {
             Integer.toString(work.perSecond()),
             Integer.toString(work.hotKeys()),
             Long.toString(windowMillis));
-    return Measured.parse(ask(client, command));
+    return Measured.parse(ask(client, command, windowMillis));
   }
 
   /** Freezes servers and clients, because even their heartbeats would slow down another store. */

@@ -54,8 +54,13 @@ public final class ClientProcess {
    * @throws IOException if it failed or does not answer; the message has the end of its log
    */
   public String ask(String command) throws IOException, InterruptedException {
+    return ask(command, 0);
+  }
+
+  /** Sends a command that is meant to take so long, and waits for its answer. */
+  public String ask(String command, long workMillis) throws IOException, InterruptedException {
     tell(command);
-    return answer(command);
+    return answer(command, workMillis);
   }
 
   /** Sends a command without waiting for its answer. */
@@ -67,7 +72,12 @@ public final class ClientProcess {
 
   /** Waits for the next answer. */
   public String answer(String command) throws IOException, InterruptedException {
-    String answer = answers.poll(ANSWER_MINUTES, TimeUnit.MINUTES);
+    return answer(command, 0);
+  }
+
+  private String answer(String command, long workMillis) throws IOException, InterruptedException {
+    String answer =
+        answers.poll(workMillis + TimeUnit.MINUTES.toMillis(ANSWER_MINUTES), TimeUnit.MILLISECONDS);
     if (answer == null) {
       throw child.failure("does not answer \"" + command + "\"");
     }
