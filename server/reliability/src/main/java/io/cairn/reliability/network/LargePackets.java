@@ -1,0 +1,29 @@
+package io.cairn.reliability.network;
+
+import io.cairn.client.CairnClient;
+import java.util.List;
+
+/** The case of an MTU black hole, which passes handshakes and heartbeats but no large record. */
+final class LargePackets {
+  private static final String RULE = "meta length > 1400 drop";
+  private static final int VALUE_BYTES = 6_000;
+
+  private LargePackets() {}
+
+  static void dropped(Site site, Trial trial, int victim) {
+    List<Integer> others = site.cluster().besides(victim);
+    List<String> shards = site.roles().prefixes();
+    try (CairnClient client = site.cluster().client().build()) {
+      trial.begin("the links of node " + victim + " drop large packets");
+      site.router().filter(List.of(victim), others, RULE);
+      site.router().filter(others, List.of(victim), RULE);
+      Writes.Batch large =
+          trial
+              .bulk()
+              .putMany(client, shards, VALUE_BYTES, shards.size(), started -> started < 100);
+      trial.expectNone("large puts that failed", large.failures());
+    }
+    trial.expectService();
+    trial.expectNoRelapse();
+  }
+}
