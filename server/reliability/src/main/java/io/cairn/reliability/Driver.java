@@ -1,6 +1,9 @@
 package io.cairn.reliability;
 
-import io.cairn.reliability.Experiment.Report;
+import io.cairn.reliability.bed.Installation;
+import io.cairn.reliability.faults.Table;
+import io.cairn.reliability.run.Plan;
+import io.cairn.reliability.run.Run;
 import io.cairn.reliability.size.Ageing;
 import io.cairn.reliability.size.JobCosts;
 import io.cairn.reliability.size.Overload;
@@ -10,21 +13,27 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Random;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** The program behind {@code server/reliability/run}, which explains the experiments. */
+/**
+ * The program behind {@code server/reliability/run}, which explains the commands. Most are short
+ * for a {@link Plan}.
+ */
 @Command(name = "Driver")
 public final class Driver {
+  private static final String STANDALONE = "plain=true nodes=1 shards=8 small=true";
+
   @Parameters(index = "0", paramLabel = "BIN/CAIRN")
   Path cairn;
 
@@ -36,40 +45,132 @@ public final class Driver {
   private Driver() {}
 
   public static void main(String[] args) {
-    System.exit(new CommandLine(new Driver()).execute(args));
+    CommandLine driver = new CommandLine(new Driver());
+    driver.setExecutionExceptionHandler(
+        (failure, command, parsed) -> {
+          if (!(failure instanceof IllegalArgumentException)) {
+            throw failure;
+          }
+          System.err.println(failure.getMessage());
+          return 2;
+        });
+    System.exit(driver.execute(args));
+  }
+
+  @Command
+  int faults(
+      @Parameters(index = "0", paramLabel = "DURATION", defaultValue = "10m") String time,
+      @Parameters(index = "1", paramLabel = "ROWS", defaultValue = "all") String rows,
+      @Parameters(index = "2..*", paramLabel = "NAME=VALUE") @Nullable List<String> words)
+      throws IOException, InterruptedException {
+    return run(
+        time + " " + rows + " " + String.join(" ", words == null ? List.of() : words),
+        Optional.empty());
   }
 
   @Command(
       name = "kill",
-      aliases = {"power-cut-ext4", "power-cut-xfs", "failed-sync", "restarts", "small-heaps"})
+      aliases = {"power-cut-ext4", "power-cut-xfs", "failed-sync", "restarts"})
   int withRuns(
       @Parameters(paramLabel = "RUNS") int runs,
-      @Parameters(paramLabel = "SEED", arity = "0..1") Optional<Long> givenSeed)
-      throws Exception {
+      @Parameters(paramLabel = "SEED", arity = "0..1") Optional<Long> seed)
+      throws IOException, InterruptedException {
     String name = spec.commandLine().getParseResult().originalArgs().get(2);
-    long seed = givenSeed.orElseGet(new Random()::nextLong);
-    Experiment experiment = experiment(seed);
-    System.out.printf("%s, %d runs, seed %d, in %s%n", name, runs, seed, experiment.directory());
-    boolean good =
+    String plan =
         switch (name) {
-          case "kill" -> print(name, Kills.run(experiment, runs));
-          case "power-cut-ext4" -> print(name, PowerCuts.run(experiment, "ext4", runs));
-          case "power-cut-xfs" -> print(name, PowerCuts.run(experiment, "xfs", runs));
-          case "failed-sync" -> print(name, FailedSyncs.run(experiment, runs));
-          case "restarts" -> Restarts.run(experiment, runs);
-          case "small-heaps" -> SmallHeaps.run(experiment, runs);
-          default -> throw new IllegalArgumentException("unknown experiment " + name);
+          case "power-cut-ext4" -> "power-cut " + STANDALONE + " disk=ext4";
+          case "power-cut-xfs" -> "power-cut " + STANDALONE + " disk=xfs";
+          case "restarts" -> "restarts plain=true shards=1";
+          default -> name + " " + STANDALONE;
         };
-    return good ? 0 : 1;
+    return run("0s " + plan + " each=" + runs, seed);
   }
 
-  private static boolean print(String name, Report report) {
-    System.out.println(name + ": " + report);
-    return report.good();
+  @Command(name = "small-heaps")
+  int smallHeaps(@Parameters(paramLabel = "SHARDS", defaultValue = "500") int shards)
+      throws IOException, InterruptedException {
+    return Math.max(
+        run(
+            "0s small-heaps each=1 plain=true shards=1 heap=256 grow-to=" + shards,
+            Optional.empty()),
+        run("0s crowded-heap each=1 plain=true shards=100 heap=128", Optional.empty()));
   }
 
   @Command
-  int overload(@Parameters(paramLabel = "CASES") Pattern cases) throws Exception {
+  int cluster(
+      @Parameters(paramLabel = "DURATION", defaultValue = "10m") String time,
+      @Parameters(paramLabel = "NODES", defaultValue = "3") int nodes,
+      @Parameters(paramLabel = "ROWS", defaultValue = "all") String rows,
+      @Parameters(paramLabel = "SEED", arity = "0..1") Optional<Long> seed)
+      throws IOException, InterruptedException {
+    Map<Boolean, String> names =
+        Stream.of(rows.split(",", -1))
+            .map(name -> name.equals("all") ? "cluster,rolling-restart" : name)
+            .collect(
+                Collectors.partitioningBy(
+                    name -> Table.matching(name).get(0).isCompanion(), Collectors.joining(",")));
+    if ("".equals(names.get(false))) {
+      throw new IllegalArgumentException("reshape and backup run beside faults: name one too.");
+    }
+    return run(
+        time
+            + " "
+            + names.get(false)
+            + " beside="
+            + names.get(true)
+            + " life="
+            + time
+            + " plain=true small=true disk=ext4 nodes="
+            + nodes,
+        seed);
+  }
+
+  @Command
+  int network(
+      @Parameters(index = "0", paramLabel = "ROWS", defaultValue = "all") String rows,
+      @Parameters(index = "1..*", paramLabel = "NODES tls HOLD untimed")
+          @Nullable List<String> words)
+      throws IOException, InterruptedException {
+    StringBuilder plan =
+        new StringBuilder(
+            "0s " + (rows.equals("all") ? "network" : rows) + " each=1 plain=true disk=memory");
+    for (String word : words == null ? List.<String>of() : words) {
+      plan.append(
+          switch (word) {
+            case "3", "5" -> " nodes=" + word;
+            case "tls" -> " tls=true";
+            case "untimed" -> " timed=false";
+            default -> " hold=" + word;
+          });
+    }
+    return run(plan.toString(), Optional.empty());
+  }
+
+  @Command
+  int ordinary(
+      @Parameters(paramLabel = "DURATION", defaultValue = "1h") String time,
+      @Parameters(paramLabel = "SEED", arity = "0..1") Optional<Long> seed,
+      @Parameters(paramLabel = "ROWS", defaultValue = "ordinary") String rows)
+      throws IOException, InterruptedException {
+    return run(
+        time
+            + " "
+            + rows.replace("restarts", "rolling-restart")
+            + " each=1 disk=machine small=false level="
+            + Installation.NEWEST_LEVEL,
+        seed);
+  }
+
+  private int run(String plan, Optional<Long> seed) throws IOException, InterruptedException {
+    String words = plan + seed.map(given -> " seed=" + given).orElse("");
+    return Run.run(cairn, folder(), Plan.parse(List.of(words.split(" +"))), System.out::println)
+        ? 0
+        : 1;
+  }
+
+  @Command
+  int overload(@Parameters(paramLabel = "CASES", defaultValue = ".") Pattern cases)
+      throws Exception {
     return Overload.run(cairn.toRealPath(), folder(), cases) ? 0 : 1;
   }
 
@@ -80,7 +181,7 @@ public final class Driver {
 
   @Command
   int ageing(
-      @Parameters(paramLabel = "DURATION") String time,
+      @Parameters(paramLabel = "DURATION", defaultValue = "1h") String time,
       @Parameters(paramLabel = "MIB", arity = "0..1", defaultValue = "5120") int mib)
       throws Exception {
     return Ageing.run(cairn.toRealPath(), folder(), Duration.parse("PT" + time), mib) ? 0 : 1;
@@ -88,7 +189,7 @@ public final class Driver {
 
   @Command
   void sizes(
-      @Parameters(paramLabel = "SHARDS") int shards,
+      @Parameters(paramLabel = "SHARDS", defaultValue = "64") int shards,
       @Parameters(paramLabel = "MIB", arity = "0..1", defaultValue = "5120") int mib)
       throws Exception {
     if (shards != 1 && shards != 64) {
@@ -104,52 +205,6 @@ public final class Driver {
       throws Exception {
     Sweep.main(
         Stream.concat(Stream.of(folder().toString()), words.stream()).toArray(String[]::new));
-  }
-
-  @Command
-  int cluster(
-      @Parameters(paramLabel = "DURATION") String time,
-      @Parameters(paramLabel = "NODES") int nodes,
-      @Parameters(paramLabel = "NEMESIS,...", arity = "0..1", defaultValue = "all") String faults,
-      @Parameters(paramLabel = "SEED", arity = "0..1") Optional<Long> givenSeed)
-      throws Exception {
-    Duration duration = Duration.parse("PT" + time);
-    if (nodes != 3 && nodes != 5) {
-      throw new IllegalArgumentException("NODES is " + nodes + ": the cluster has 3 or 5.");
-    }
-    List<String> names = new ArrayList<>(List.of(faults.split(",", -1)));
-    boolean all = names.remove("all");
-    if (all) {
-      names.addAll(Nemeses.possible());
-    }
-    boolean reshapes = names.remove(Reshaper.NAME);
-    boolean backsUp = names.remove(Backups.NAME);
-    if (all && reshapes) {
-      // These wait for a shape of the cluster that the reshaper would undo.
-      names.removeAll(List.of("split", "merge", "membership"));
-    }
-    if (names.isEmpty()) {
-      throw new IllegalArgumentException("reshape and backup run beside faults: name one too.");
-    }
-    names.forEach(Nemeses::named);
-    long seed = givenSeed.orElseGet(new Random()::nextLong);
-    System.out.printf(
-        "cluster of %d nodes, %s, %s, seed %d, in %s%n",
-        nodes, time, String.join(",", names), seed, folder());
-    if (all && !Disks.areAllowed()) {
-      System.out.println(
-          "Leaves out slow-disk, full-disk and power-cut: they mount file systems, which only root can do.");
-    }
-    try (ClusterRounds rounds =
-        new ClusterRounds(experiment(seed), nodes, seed, Nemeses.needDisks(names))) {
-      ClusterReport report = rounds.run(names, reshapes, backsUp, duration);
-      System.out.println("cluster: " + report);
-      return report.good() ? 0 : 1;
-    }
-  }
-
-  private Experiment experiment(long seed) throws IOException {
-    return new Experiment(cairn.toRealPath(), folder(), new Random(seed), System.out);
   }
 
   private Path folder() throws IOException {

@@ -59,12 +59,16 @@ public final class FaultyDisk {
   private static final int READ_MILLIS = 48;
   private static final int BAD_INODE = 56;
   private static final int BAD_POSITION = 64;
-  private static final int ONLY_READS = 72;
+  private static final int ONLY_KINDS = 72;
   private static final int ROOT = 80;
   private static final int TEXT_BYTES = 1024;
   private static final int VICTIM = ROOT + TEXT_BYTES;
   private static final int THREADS = VICTIM + TEXT_BYTES;
   private static final int THREAD_NAME_BYTES = 16;
+
+  // The library's kinds of operation.
+  private static final int READS = 1;
+  private static final int SYNCS = 2;
 
   private final Path control;
   private final ByteBuffer shared;
@@ -174,7 +178,14 @@ public final class FaultyDisk {
    */
   public void restrictTo(String threads, boolean onlyReads) {
     shared.put(THREADS, (threads + "\0").getBytes(StandardCharsets.UTF_8));
-    set(ONLY_READS, onlyReads ? 1 : 0);
+    set(ONLY_KINDS, onlyReads ? READS : 0);
+  }
+
+  /** Lets every sync fail, until the disk is mended. */
+  public void failSyncs() {
+    set(ONLY_KINDS, SYNCS);
+    failAt(0, Fault.IO_ERROR);
+    set(STRUCK, 1);
   }
 
   /** The number of operations that were counted since {@link #failAt}. */

@@ -24,7 +24,7 @@ enum { READS = 1, SYNCS = 2, GROWS = 4, WRITES = 8 };
 enum { TEXT = 1024 };
 
 static struct {
-  _Atomic long fault, at, lasts, count, struck, sync_millis, read_millis, bad_inode, bad_position, only_reads;
+  _Atomic long fault, at, lasts, count, struck, sync_millis, read_millis, bad_inode, bad_position, only_kinds;
   char root[TEXT], victim[TEXT], threads[16];
 } *disk;
 
@@ -131,7 +131,7 @@ static int begin(const char *call, int kind, const char *path, int fd, off_t pos
   long fault = disk->fault;
   int can_fail = fault == IO_ERROR || (fault == CRASH && !(kind & READS)) ||
                  (fault == NO_SPACE && (kind & GROWS || (kind & WRITES && needs_space(path, position, bytes))));
-  can_fail = can_fail && (kind & READS || !disk->only_reads) && (!*disk->threads || is_thread(disk->threads));
+  can_fail = can_fail && (!disk->only_kinds || kind & disk->only_kinds) && (!*disk->threads || is_thread(disk->threads));
   // The node's probe of its disk belongs to no step, and runs as often as time allows.
   int is_due = can_fail && !is_thread("cairn-probe") && !is_repeated(call, path) &&
                is_counted(path + strlen(disk->root)) && ++disk->count == disk->at;

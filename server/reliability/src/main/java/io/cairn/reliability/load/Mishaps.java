@@ -1,0 +1,24 @@
+package io.cairn.reliability.load;
+
+import io.cairn.reliability.bed.Moment;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+
+/** What went wrong, and when. Any thread. */
+public final class Mishaps {
+  private record Mishap(Moment at, String what) {}
+
+  private final Queue<Mishap> all = new ConcurrentLinkedQueue<>();
+
+  void add(Moment at, String what) {
+    all.add(new Mishap(at, what));
+  }
+
+  public List<String> since(Moment start) {
+    return all.stream()
+        .filter(mishap -> mishap.at().isAfter(start))
+        .map(mishap -> mishap.at() + " " + mishap.what())
+        .toList();
+  }
+}
