@@ -68,7 +68,7 @@ final class PlacementRole {
   private final Set<Integer> repaired = new TreeSet<>();
 
   /** See {@link Placement.Facts#left}. */
-  private final Map<Integer, Integer> left = new TreeMap<>();
+  private final Map<Integer, Set<Integer>> left = new TreeMap<>();
 
   /** By shard, the transfer that keeps its leader from being moved for balance again. */
   private final Map<Integer, Transferred> transferred = new TreeMap<>();
@@ -383,7 +383,7 @@ final class PlacementRole {
       if (awaySince.containsKey(add.removing())) {
         repaired.add(add.shard());
       } else if (couldStay(add.removing(), metadata)) {
-        left.put(add.shard(), add.removing());
+        left.computeIfAbsent(add.shard(), shard -> new TreeSet<>()).add(add.removing());
       }
       log(
           "Shard %s: node %s gets a replica%s",

@@ -321,12 +321,13 @@ final class LeaderPlacement {
     return null;
   }
 
-  /** Writes do not count, because they would keep any new follower as busy as the old one. */
+  /** Writes do not count, and neither does one hot key: they would keep any other node as busy. */
   private boolean keepsDiskBusy(ShardMetadata shard) {
     Placement.ShardUsage usage = facts.usage(shard);
     return facts.busy().contains(shard.leader())
         && shard.isr().size() == shard.replicas().size()
         && usage.middle() != null
+        && usage.middle().length() > 0
         && usage.weight() > 2 * usage.load();
   }
 

@@ -147,8 +147,8 @@ public final class Placement {
    * @param unused shards that nobody has used for a long time
    * @param chosen shards whose leader an operator has chosen. They are not gathered.
    * @param ledSince by shard, the tick at which it got its leader
-   * @param left by shard, the healthy node that it left last. Moves for data and moves for load
-   *     would undo each other, so neither returns a shard there.
+   * @param left by shard, the healthy nodes that it has left. Moves for data and moves for load
+   *     would undo each other for ever, so neither returns a shard to one of them.
    */
   public record Facts(
       Map<Integer, Disk> disks,
@@ -162,7 +162,7 @@ public final class Placement {
       LeaderGathering.Aim aim,
       Set<Integer> chosen,
       Map<Integer, Long> ledSince,
-      Map<Integer, Integer> left) {
+      Map<Integer, Set<Integer>> left) {
     ShardUsage usage(ShardMetadata shard) {
       return shards.getOrDefault(shard.shard(), ShardUsage.UNKNOWN);
     }

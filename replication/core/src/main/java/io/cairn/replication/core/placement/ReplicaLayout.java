@@ -193,9 +193,9 @@ final class ReplicaLayout {
     return zones(shard, from, to) >= zones(shard, NodeMetadata.NONE, NodeMetadata.NONE);
   }
 
-  /** True if a replica on this node would undo the shard's last move. */
+  /** True if a replica on this node would undo one of the shard's moves. */
   boolean hasLeft(ShardMetadata shard, int nodeId) {
-    return facts.left().getOrDefault(shard.shard(), NodeMetadata.NONE) == nodeId;
+    return facts.left().getOrDefault(shard.shard(), Set.of()).contains(nodeId);
   }
 
   private String zone(int nodeId) {

@@ -61,7 +61,7 @@ class PlacementProperties {
   private final Map<Integer, Long> ends = new HashMap<>();
   private final Set<Integer> unused = new TreeSet<>();
   private final Map<Integer, Long> readMillis = new HashMap<>();
-  private final Map<Integer, Integer> left = new HashMap<>();
+  private final Map<Integer, Set<Integer>> left = new HashMap<>();
   private int moves;
 
   private void apply(MetadataChange change) {
@@ -519,10 +519,14 @@ class PlacementProperties {
     assertThat(plan().changes()).as("its load does not come from the disk").isEmpty();
 
     readMillis.put(0, 8_000L);
+    middles.put(0, Key.EMPTY);
+    assertThat(plan().changes()).as("its load is that of one key").isEmpty();
+
+    middles.put(0, Key.of(new byte[] {'m'}));
     assertThat(plan().changes()).containsExactly(new ReplicaChange.AddReplica(0, 5, 2));
     apply(plan().changes().get(0));
     letInAll(MetadataFixture.shard(metadata, 0));
-    left.put(0, 2);
+    left.put(0, Set.of(2));
 
     assertThat(plan().changes())
         .as("the other shard evens out the data")
