@@ -1,18 +1,16 @@
 package io.cairn.reliability;
 
 import io.cairn.reliability.bed.Installation;
+import io.cairn.reliability.bed.Keys;
 import io.cairn.reliability.faults.Table;
 import io.cairn.reliability.run.Plan;
 import io.cairn.reliability.run.Run;
-import io.cairn.reliability.size.Ageing;
-import io.cairn.reliability.size.JobCosts;
 import io.cairn.reliability.size.Overload;
 import io.cairn.reliability.size.ScaleOut;
 import io.cairn.reliability.sweep.Sweep;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -33,6 +31,7 @@ import picocli.CommandLine.Spec;
 @Command(name = "Driver")
 public final class Driver {
   private static final String STANDALONE = "plain=true nodes=1 shards=8 small=true";
+  private static final String LITTLE_MEMORY = "each=1 plain=true memory=512 cold=true";
 
   @Parameters(index = "0", paramLabel = "BIN/CAIRN")
   Path cairn;
@@ -183,19 +182,21 @@ public final class Driver {
   int ageing(
       @Parameters(paramLabel = "DURATION", defaultValue = "1h") String time,
       @Parameters(paramLabel = "MIB", arity = "0..1", defaultValue = "5120") int mib)
-      throws Exception {
-    return Ageing.run(cairn.toRealPath(), folder(), Duration.parse("PT" + time), mib) ? 0 : 1;
+      throws IOException, InterruptedException {
+    return run("0s ageing " + LITTLE_MEMORY + " data=" + mib + " hold=" + time, Optional.empty());
   }
 
   @Command
-  void sizes(
+  int sizes(
       @Parameters(paramLabel = "SHARDS", defaultValue = "64") int shards,
       @Parameters(paramLabel = "MIB", arity = "0..1", defaultValue = "5120") int mib)
-      throws Exception {
-    if (shards != 1 && shards != 64) {
-      throw new IllegalArgumentException("SHARDS is " + shards + ": the cluster has 1 or 64.");
+      throws IOException, InterruptedException {
+    if (shards != 1 && shards != Keys.DOCUMENT_PARTS) {
+      throw new IllegalArgumentException("SHARDS is " + shards + ": the data has 1 or 64.");
     }
-    JobCosts.run(cairn.toRealPath(), folder(), mib, shards > 1);
+    return run(
+        "0s sizes " + LITTLE_MEMORY + " data=" + mib + (shards == 1 ? " shards=1" : ""),
+        Optional.empty());
   }
 
   @Command

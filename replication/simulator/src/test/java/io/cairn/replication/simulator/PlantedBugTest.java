@@ -3,6 +3,7 @@ package io.cairn.replication.simulator;
 import static org.assertj.core.api.Assertions.fail;
 
 import io.cairn.replication.simulator.world.Transcript;
+import io.cairn.testdefaults.CommitSeed;
 import java.lang.reflect.Field;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -48,12 +49,12 @@ class PlantedBugTest {
           CutBug.class,
           FeedBug.class);
 
-  static Stream<Named<PlantedBug>> firstOfEachFamily() {
-    return FAMILIES.stream().flatMap(family -> bugsOf(family).limit(1));
+  static List<Named<PlantedBug>> all() {
+    return FAMILIES.stream().flatMap(PlantedBugTest::bugsOf).toList();
   }
 
-  static Stream<Named<PlantedBug>> others() {
-    return FAMILIES.stream().flatMap(family -> bugsOf(family).skip(1));
+  static Stream<Named<PlantedBug>> ofThisCommit() {
+    return CommitSeed.oneIn(8, all());
   }
 
   private static Stream<Named<PlantedBug>> bugsOf(Class<?> family) {
@@ -72,13 +73,13 @@ class PlantedBugTest {
 
   @Tag("soak")
   @ParameterizedTest
-  @MethodSource("others")
-  void soIsEveryOtherBug(PlantedBug bug, TestInfo test) {
+  @MethodSource("all")
+  void soIsEveryBug(PlantedBug bug, TestInfo test) {
     isCaughtByItsCheck(bug, test);
   }
 
   @ParameterizedTest
-  @MethodSource("firstOfEachFamily")
+  @MethodSource("ofThisCommit")
   void isCaughtByItsCheck(PlantedBug bug, TestInfo test) {
     Set<String> otherwise = new LinkedHashSet<>();
     for (int seed = 1; seed <= SEEDS; seed++) {

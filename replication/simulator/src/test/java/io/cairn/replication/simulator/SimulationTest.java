@@ -10,6 +10,7 @@ import io.cairn.replication.simulator.world.Event;
 import io.cairn.replication.simulator.world.Failure;
 import io.cairn.replication.simulator.world.Trait;
 import io.cairn.replication.simulator.world.Transcript;
+import io.cairn.testdefaults.CommitSeed;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Map;
@@ -151,7 +152,7 @@ class SimulationTest {
 
   @Test
   @Tag("slow")
-  void everyPromiseHoldsInTheSeedsOfThisCommit() throws IOException {
+  void everyPromiseHoldsInTheSeedsOfThisCommit() {
     long first = CommitSeed.get();
     runAll(LongStream.range(first, first + 100));
   }

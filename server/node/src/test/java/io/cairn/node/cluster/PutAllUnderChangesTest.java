@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -21,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One putAll begins with the map from before a merge, and runs through a split and a failover. */
+/** One putAll runs while its shards merge, split and lose their leader. */
 @Tag("cluster")
 @Tag("soak")
 @Timeout(400)
@@ -31,12 +32,16 @@ class PutAllUnderChangesTest {
 
   private final AtomicLong read = new AtomicLong();
   private final AtomicLong seen = new AtomicLong();
+
+  /** Only unused shards are merged, so the keys reach the last two only after their merge. */
+  private final AtomicInteger digits = new AtomicInteger(7);
+
   private final AtomicBoolean ends = new AtomicBoolean();
 
   @Test
   void aWatchSeesEveryEntryOnce(@TempDir Path directory) {
     Set<String> distinct = ConcurrentHashMap.newKeySet();
-    try (TestCluster cluster = TestCluster.started(directory, 3, Map.of("split-keys", "7"));
+    try (TestCluster cluster = TestCluster.started(directory, 3, Map.of("split-keys", "7,8"));
         DistributedKVStore store = DistributedKVStore.over(cluster.patientClient())) {
       store.watch(
           "",
@@ -44,14 +49,15 @@ class PutAllUnderChangesTest {
             distinct.add(change.key());
             seen.incrementAndGet();
           });
-      cluster.propose(
-          new ChangeSetting(ClusterSetting.MERGE_AFTER, 1_000)); // a write would cancel it
-      await().atMost(PATIENCE).until(() -> cluster.metadata().shards().size() == 1);
       Stream<Map.Entry<String, String>> entries =
           LongStream.iterate(0, i -> !ends.get(), i -> read.incrementAndGet())
-              .mapToObj(i -> Map.entry(i % 10 + "/" + i, ""));
+              .mapToObj(i -> Map.entry(i % digits.get() + "/" + i, ""));
       CompletableFuture<?> call = CompletableFuture.runAsync(() -> store.putAll(entries::iterator));
 
+      awaitProgress(call);
+      cluster.propose(new ChangeSetting(ClusterSetting.MERGE_AFTER, 1_000));
+      await().atMost(PATIENCE).until(() -> cluster.metadata().shards().size() == 2);
+      digits.set(10);
       awaitProgress(call);
       int shard = cluster.metadata().shardsByKey().get(0).shard();
       cluster.split(shard, "5");

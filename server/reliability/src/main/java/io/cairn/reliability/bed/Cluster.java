@@ -110,6 +110,10 @@ public final class Cluster {
     return clone;
   }
 
+  Equipment equipment() {
+    return equipment;
+  }
+
   public Installation installation() {
     return equipment.installation();
   }

@@ -60,7 +60,16 @@ public record Equipment(Installation installation, Path cairn, Path folder, Stri
 
   /** Returns the command that starts a node on this host. */
   Program program(int host) {
-    List<String> words = Hosts.on(host, cairn.toString(), "start");
+    return limited(host, Hosts.on(host, cairn.toString(), "start"));
+  }
+
+  /** Returns the command that starts a node on the client's host, within the clone's limits. */
+  Program standalone() {
+    return limited(hosts(), List.of(cairn.toString(), "start"))
+        .with(Map.of("CAIRN_CDS", "use", "CAIRN_JAVA_OPTS", String.join(" ", Hosts.JAVA_OPTIONS)));
+  }
+
+  private Program limited(int host, List<String> words) {
     return hasLimits() ? cgroup(host).running(words) : () -> new ProcessBuilder(words);
   }
 

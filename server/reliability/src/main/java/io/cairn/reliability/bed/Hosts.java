@@ -130,4 +130,9 @@ public final class Hosts {
       throw new UncheckedIOException(failed);
     }
   }
+
+  /** Resets the connections that a host has opened to this port of any other. */
+  public void resetConnections(int host, int port) {
+    run(host, "ss -K -t dport = :" + port);
+  }
 }

@@ -34,6 +34,7 @@ import java.util.stream.Stream;
  *     trimming
  * @param level the feature level at the start
  * @param heapMib 0 for the heap that the launcher chooses
+ * @param dataMib the bulk data that a row brings; no seed draws any
  */
 public record Installation(
     int nodes,
@@ -50,7 +51,8 @@ public record Installation(
     Disk disk,
     boolean isSmall,
     int level,
-    int heapMib) {
+    int heapMib,
+    int dataMib) {
   public static final int NEWEST_LEVEL = CairnVersion.release().newestLevel();
 
   /**
@@ -117,6 +119,7 @@ public record Installation(
     traits.put("small", random.nextBoolean());
     traits.put("level", random.nextInt(6) == 0 ? 1 : NEWEST_LEVEL);
     traits.put("heap", 0);
+    traits.put("data", 0);
     traits.put(PLAIN, false);
     for (String name : fixed.keySet()) {
       if (!traits.containsKey(name)) {
@@ -151,7 +154,8 @@ public record Installation(
         Disk.valueOf(text.apply("disk").toUpperCase(Locale.ROOT)),
         Boolean.parseBoolean(text.apply("small")),
         number.applyAsInt("level"),
-        number.applyAsInt("heap"));
+        number.applyAsInt("heap"),
+        number.applyAsInt("data"));
   }
 
   /** The number of nodes that vote in the metadata quorum, which must be odd. */
@@ -186,6 +190,11 @@ public record Installation(
         && probe.isEmpty();
   }
 
+  /** The load pauses so many times as long, which leaves the processors to the bulk data. */
+  public int loadPauses() {
+    return dataMib > 0 ? 4 : 1;
+  }
+
   /** The heap that a node ends up with. */
   public int actualHeapMib() {
     if (heapMib > 0) {
@@ -214,6 +223,9 @@ public record Installation(
     if (shards > 1) {
       IntStream.rangeClosed(2, homes().size()).forEach(home -> keys.add(Integer.toString(home)));
       keys.addAll(Keys.spreadSplits(shards - homes().size()));
+      IntStream.range(0, dataMib > 0 ? Keys.DOCUMENT_PARTS : 0)
+          .mapToObj(Keys::documents)
+          .forEach(keys::add);
       keys.add(Keys.IDLE);
     }
     return keys;

@@ -15,6 +15,11 @@ public final class Keys {
   /** The prefix of keys that spread evenly over any number of further shards. */
   public static final String SPREAD = "s/";
 
+  /** The prefix of an installation's bulk data, which has {@link #DOCUMENT_PARTS} equal parts. */
+  public static final String DOCUMENTS = "v";
+
+  public static final int DOCUMENT_PARTS = 64;
+
   /** The prefix of the accounts that show whether a backup is of one moment. */
   public static final String BOOKINGS = "w";
 
@@ -41,6 +46,11 @@ public final class Keys {
    */
   public static String spread(int number) {
     return SPREAD + HexFormat.of().toHexDigits(Integer.reverse(number));
+  }
+
+  /** Returns the prefix of a part of the bulk data. Numbers wrap around. */
+  public static String documents(long part) {
+    return DOCUMENTS + (10 + part % DOCUMENT_PARTS) + "/";
   }
 
   /** Returns the keys that divide the spread keys into equal parts. */

@@ -1,5 +1,7 @@
 package io.cairn.reliability.bed;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.cairn.api.Forwarding;
 import io.cairn.reliability.FaultyDisk;
 import io.cairn.rig.LocalNode;
@@ -17,6 +19,8 @@ import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.net.HttpURLConnection;
 import java.net.URI;
 import java.nio.file.Files;
@@ -33,6 +37,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -308,11 +313,8 @@ public final class Member {
 
   /** Returns the HTTP status of a probe such as "/readyz"; 0 without an answer. */
   public int probe(String path) {
-    URI uri = URI.create("http://" + Hosts.managementAddress(host) + ":" + HTTP_PORT + path);
     try {
-      HttpURLConnection connection = (HttpURLConnection) uri.toURL().openConnection();
-      connection.setConnectTimeout(3_000);
-      connection.setReadTimeout(3_000);
+      HttpURLConnection connection = open(path, 3);
       try {
         return connection.getResponseCode();
       } finally {
@@ -321,5 +323,29 @@ public final class Member {
     } catch (IOException noAnswer) {
       return 0;
     }
+  }
+
+  /** Returns the largest value of each of Cairn's metrics, over all of its labels. */
+  public Map<String, Double> metrics() {
+    try (InputStream page = open("/metrics", 30).getInputStream()) {
+      return new String(page.readAllBytes(), UTF_8)
+          .lines()
+          .filter(line -> line.startsWith("cairn_") && !line.endsWith("Inf"))
+          .collect(
+              Collectors.toMap(
+                  line -> line.split("[{ ]", 2)[0],
+                  line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))),
+                  Math::max));
+    } catch (IOException noAnswer) {
+      throw new UncheckedIOException(noAnswer);
+    }
+  }
+
+  private HttpURLConnection open(String path, int seconds) throws IOException {
+    URI uri = URI.create("http://" + Hosts.managementAddress(host) + ":" + HTTP_PORT + path);
+    HttpURLConnection connection = (HttpURLConnection) uri.toURL().openConnection();
+    connection.setConnectTimeout(1_000 * seconds);
+    connection.setReadTimeout(1_000 * seconds);
+    return connection;
   }
 }

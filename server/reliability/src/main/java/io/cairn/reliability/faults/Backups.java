@@ -1,17 +1,14 @@
 package io.cairn.reliability.faults;
 
-import com.google.protobuf.ByteString;
 import io.cairn.client.CairnClient;
 import io.cairn.reliability.Shell;
 import io.cairn.reliability.bed.Cluster;
-import io.cairn.reliability.bed.Hosts;
 import io.cairn.reliability.bed.Keys;
 import io.cairn.reliability.bed.Member;
 import io.cairn.reliability.bed.Moment;
+import io.cairn.reliability.bed.Standalone;
 import io.cairn.reliability.load.Bookings;
-import io.cairn.rig.LocalNode;
 import io.cairn.rig.LocalNodes;
-import io.cairn.rig.Program;
 import io.cairn.rig.Waits;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -91,7 +88,7 @@ final class Backups {
         cuts.size() > began.ageSeconds() / LONGEST_MEAN_SECONDS,
         "there are only " + cuts.size() + " cuts");
     trial.figure(cuts.size() + " cuts of " + startMillis.size() + " processes");
-    withCopy((address, copy) -> checkCuts(cuts, address, copy));
+    withCopy(copy -> checkCuts(cuts, copy));
   }
 
   private Process startFollow() throws IOException {
@@ -119,7 +116,7 @@ final class Backups {
     }
   }
 
-  private void checkCuts(List<String> cuts, String address, CairnClient copy) throws IOException {
+  private void checkCuts(List<String> cuts, Standalone copy) throws IOException {
     Map<String, Long> lastOfRun = new HashMap<>();
     for (String line : cuts) {
       String[] timeAndRun = line.split("\t", -1);
@@ -127,9 +124,9 @@ final class Backups {
       long millis = time.toEpochMilli();
       long started = Objects.requireNonNull(startMillis.floor(millis));
       Long last = lastOfRun.put(timeAndRun[1], millis);
-      restore(backups, time, address);
+      copy.restore(backups, time, Keys.BOOKINGS, Keys.IDLE);
       long began = last == null || last < started ? started : last + CUT_EVERY_MILLIS;
-      check("the cut of " + time, copy, began, millis);
+      check("the cut of " + time, copy.client(), began, millis);
     }
   }
 
@@ -166,50 +163,24 @@ final class Backups {
       trial.tell(String.valueOf(warned.getMessage()));
     }
     withCopy(
-        (address, copy) -> {
-          restore(backups, Instant.now(), address);
-          check("the salvage", copy, Long.MAX_VALUE, Long.MAX_VALUE);
+        copy -> {
+          copy.restore(backups, Instant.now(), Keys.BOOKINGS, Keys.IDLE);
+          check("the salvage", copy.client(), Long.MAX_VALUE, Long.MAX_VALUE);
         });
   }
 
   private interface Checks {
-    void run(String address, CairnClient copy) throws IOException;
+    void run(Standalone copy) throws IOException;
   }
 
   private void withCopy(Checks checks) throws IOException {
-    Program program =
-        Program.cairn(cluster.launcher())
-            .with(Map.of("CAIRN_JAVA_OPTS", String.join(" ", Hosts.JAVA_OPTIONS)));
-    try (LocalNode node =
-            new LocalNode(
-                program,
-                LocalNodes.single(1, folder.resolve("restored"), LocalNodes.freeAddress()),
-                folder.resolve("node.log"));
-        CairnClient copy =
-            CairnClient.builder()
-                .endpoints(node.start())
-                .deadline(Duration.ofSeconds(60))
-                .build()) {
-      node.awaitServing(ByteString.copyFromUtf8(Keys.BOOKINGS));
-      checks.run(node.address(), copy);
+    try (Standalone copy = new Standalone(cluster, folder)) {
+      checks.run(copy);
     }
     trial.figure(bookings.confirmed() + " transfers");
     if (trial.round().verdict().hasPassed()) {
       LocalNodes.delete(folder);
     }
-  }
-
-  private void restore(Path from, Instant time, String address) throws IOException {
-    Shell.run(
-        cluster.command(
-            "restore",
-            from,
-            "--to-time=" + time,
-            "--from=" + Keys.BOOKINGS,
-            "--to=" + Keys.IDLE,
-            "--replace",
-            "--lower-versions",
-            "--endpoints=" + address));
   }
 
   private void check(String what, CairnClient copy, long earliestMillis, long latestMillis) {

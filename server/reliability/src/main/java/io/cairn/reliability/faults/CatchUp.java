@@ -29,6 +29,7 @@ record CatchUp(int megabits, int roundTripMillis, int megabytes, double leastSha
   void byRecords(Site site, Trial trial) throws IOException {
     String shard = site.roles().lead(site.roles().controller());
     int victim = site.roles().follower(shard);
+    double loadRate = loadRate(site, victim);
     trial.begin("node " + victim + " misses records; " + this, victim);
     site.router().cut(victim, site.cluster().besides(victim));
     trial.within(
@@ -37,7 +38,10 @@ record CatchUp(int megabits, int roundTripMillis, int megabytes, double leastSha
     long missedBytes = fill(site, trial, trial.bulk(), shard);
     Router.Bottleneck link = throttle(site, victim);
     site.router().removeFilters();
-    judge(site, trial, victim, shard, link, missedBytes);
+    trial.within(trial.start().ageSeconds() + 30, () -> link.sentBytes() > BEGUN * missedBytes);
+    // Loses the acknowledgements, while the records under way still arrive.
+    site.hosts().resetConnections(victim, site.cluster().peerPort());
+    judge(site, trial, victim, shard, link, missedBytes, loadRate);
   }
 
   /** The replica's folder is deleted, because by default the log keeps a gigabyte of records. */
@@ -47,13 +51,14 @@ record CatchUp(int megabits, int roundTripMillis, int megabytes, double leastSha
     long missedBytes = fill(site, trial, site.load().ledger(), shard);
     int number = site.roles().shard(shard).getShard();
     Member victim = site.cluster().member(site.roles().follower(shard));
+    double loadRate = loadRate(site, victim.id());
     trial.begin("node " + victim.id() + " needs a snapshot; " + this, victim.id());
     trial.cause(victim, Alarm.BAD_DISK);
     victim.stop();
     LocalNodes.delete(victim.data().resolve("shards/" + number));
     Router.Bottleneck link = throttle(site, victim.id());
     victim.startAsItIs();
-    judge(site, trial, victim.id(), shard, link, missedBytes);
+    judge(site, trial, victim.id(), shard, link, missedBytes, loadRate);
     trial.expect(
         victim.logOfThisStart().contains("Shard " + number + " was copied"),
         "no snapshot was installed");
@@ -72,13 +77,29 @@ record CatchUp(int megabits, int roundTripMillis, int megabytes, double leastSha
     return writes.bytesIn(shard);
   }
 
+  /** Returns the bytes a second that the run's own load sends over the link. */
+  private static double loadRate(Site site, int victim) throws IOException {
+    Router.Bottleneck wide = site.router().throttle(site.cluster().besides(victim), victim, 100, 0);
+    Moment start = Moment.now();
+    start.plus(2).await();
+    double rate = wide.sentBytes() / start.ageSeconds();
+    site.router().heal();
+    return rate;
+  }
+
   private Router.Bottleneck throttle(Site site, int victim) throws IOException {
     return site.router()
         .throttle(site.cluster().besides(victim), victim, megabits, roundTripMillis);
   }
 
   private void judge(
-      Site site, Trial trial, int victim, String prefix, Router.Bottleneck link, long missedBytes) {
+      Site site,
+      Trial trial,
+      int victim,
+      String prefix,
+      Router.Bottleneck link,
+      long missedBytes,
+      double loadRate) {
     ShardDescription shard = site.roles().shard(prefix);
     long endOffset =
         site.cluster()
@@ -99,7 +120,7 @@ record CatchUp(int megabits, int roundTripMillis, int megabytes, double leastSha
                 site.cluster().member(victim).replica(shard.getShard()).getDurableEndOffset()
                     >= endOffset);
     double share = idealSeconds * (missedBytes - earlyBytes) / missedBytes / begun.ageSeconds();
-    double ratio = (double) link.sentBytes() / missedBytes;
+    double ratio = (link.sentBytes() - loadRate * returned.ageSeconds()) / missedBytes;
     trial.figure(
         (hasAll ? "caught up after " : "still behind after ")
             + Trial.number(returned.ageSeconds())

@@ -31,7 +31,7 @@ final class DiskFaults {
 
   /** Fills a disk with other files, and deletes them again. */
   static void fill(Site site, Trial trial) throws IOException {
-    Member member = anyMember(site, trial);
+    Member member = site.cluster().member(trial.leaderOrAny(4));
     Path ballast = member.data().resolveSibling("ballast");
     Path rest = member.data().resolveSibling("rest");
     site.cluster().await("the start of node " + member.id(), 60, member::tryHoldStarts);
@@ -44,6 +44,14 @@ final class DiskFaults {
       Shell.run(
           "sh", "-c", "dd if=/dev/zero of=\"$0\" bs=4096 2>/dev/null || true", rest.toString());
       trial.pause(3_000, 8_000);
+      if (site.installation().hasSpareNode()) {
+        Moment full = Moment.now();
+        trial.expect(
+            trial.within(
+                trial.start().ageSeconds() + Trial.TARGET_SECONDS,
+                () -> site.pulse().stoppedSince(full).isEmpty()),
+            "the others do not take over while the disk is full");
+      }
     } finally {
       Files.deleteIfExists(ballast);
       Files.deleteIfExists(rest);

@@ -17,6 +17,7 @@ final class Restarts {
     for (Member member : site.cluster().members()) {
       restart(site, trial, member, member.levels());
     }
+    trial.expectNoLinkBlamed();
   }
 
   /**

@@ -68,7 +68,7 @@ final class SlowLinks {
   private static void writeBursts(Site site, Trial trial, List<String> shards) {
     List<Ledger.Batch> bursts = new ArrayList<>();
     try (CairnClient client = site.cluster().client().build()) {
-      while (trial.end(Trial.TARGET_SECONDS).isAfter(Moment.now())) {
+      while (bursts.size() < 2 || trial.end(Trial.TARGET_SECONDS).isAfter(Moment.now())) {
         bursts.add(
             trial
                 .bulk()

@@ -33,6 +33,11 @@ public final class Table {
   private static final Predicate<Installation> NEWEST =
       installation -> installation.level() == Installation.NEWEST_LEVEL;
 
+  private static final Predicate<Installation> MUCH_DATA =
+      LARGE_VALUES
+          .and(NEWEST)
+          .and(installation -> installation.nodes() == 3 && installation.dataMib() > 0);
+
   /** Steps whose fault hits a given node. */
   @FunctionalInterface
   interface NodeSteps {
@@ -67,6 +72,12 @@ public final class Table {
             // A node that is cut off may lack confirmed writes, and must not be the survivor.
             Row.of("salvage", Backups::salvage, PROCESSES, NETWORK, BACKUP)
                 .needing(THREE.and(NEWEST)),
+            Row.of("ageing", Ageing::run, PROCESSES, CALLS, BACKUP)
+                .needing(MUCH_DATA)
+                .measuredOn(ANY),
+            Row.of("sizes", JobCosts::run, PROCESSES, CALLS, BACKUP)
+                .needing(MUCH_DATA)
+                .measuredOn(ANY),
             Row.of("small-heaps", SmallHeaps::run, PROCESSES, SHARDS, CALLS)
                 .needing(installation -> installation.nodes() == 3 && installation.heapMib() == 256)
                 .measuredOn(ANY),

@@ -66,8 +66,9 @@ public final class Load {
    * several times as long for that.
    */
   public Clients clients(boolean isBusy) {
+    int pauseMillis = 250 * cluster.installation().loadPauses();
     return new Clients(
-        clients, () -> Waits.pauseMillis(isBusy && !cluster.hasStartingNode() ? 0 : 250));
+        clients, () -> Waits.pauseMillis(isBusy && !cluster.hasStartingNode() ? 0 : pauseMillis));
   }
 
   Cluster cluster() {

@@ -31,9 +31,11 @@ public final class Pulse {
   private final List<Series> all = new ArrayList<>();
   private final Mishaps failures = new Mishaps();
   private final Mishaps lostLocks = new Mishaps();
+  private final int pauses;
 
   /** Starts the calls, which go on until the process ends. */
   Pulse(Cluster cluster, Ledger ledger) {
+    pauses = cluster.installation().loadPauses();
     List<String> homes = cluster.installation().homes();
     for (String home : homes) {
       List<String> others = homes.stream().filter(other -> !other.equals(home)).toList();
@@ -87,7 +89,8 @@ public final class Pulse {
               failures.add(Moment.now(), series + ": " + failed.getMessage());
             }
             // Series that ran in step would measure each other.
-            Waits.pauseMillis(pauseMillis / 2L + ThreadLocalRandom.current().nextInt(pauseMillis));
+            Waits.pauseMillis(
+                pauses * (pauseMillis / 2L + ThreadLocalRandom.current().nextInt(pauseMillis)));
           }
         };
     new Thread(loop, series.toString()).start();

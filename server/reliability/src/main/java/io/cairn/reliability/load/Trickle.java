@@ -28,6 +28,7 @@ public final class Trickle {
   private static final int PAUSE_MILLIS = 20;
 
   private final Balancer balancer;
+  private final int pauseMillis;
   private final List<Integer> ids;
   private final List<String> homes;
   private final Map<Integer, List<Series>> putsByNode = new HashMap<>();
@@ -36,6 +37,7 @@ public final class Trickle {
 
   Trickle(Cluster cluster, Balancer balancer) {
     this.balancer = balancer;
+    pauseMillis = PAUSE_MILLIS * cluster.installation().loadPauses();
     ids = cluster.ids();
     homes = cluster.installation().homes();
     for (int id : ids) {
@@ -48,7 +50,7 @@ public final class Trickle {
   void start() {
     Runnable loop =
         () -> {
-          for (Random random = new Random(); ; Waits.pauseMillis(PAUSE_MILLIS)) {
+          for (Random random = new Random(); ; Waits.pauseMillis(pauseMillis)) {
             int id = ids.get(random.nextInt(ids.size()));
             int home = random.nextInt(homes.size());
             boolean isPut = random.nextInt(4) > 0;

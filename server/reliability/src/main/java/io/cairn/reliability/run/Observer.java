@@ -3,6 +3,7 @@ package io.cairn.reliability.run;
 import com.google.common.collect.Sets;
 import io.cairn.reliability.bed.Alarm;
 import io.cairn.reliability.bed.Cluster;
+import io.cairn.reliability.bed.Installation;
 import io.cairn.reliability.bed.Member;
 import io.cairn.reliability.faults.Verdict;
 import io.cairn.rig.Waits;
@@ -10,6 +11,7 @@ import io.cairn.v1.StatusResponse;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Polls all nodes during a round, and fails it for each alarm that has no cause. */
 final class Observer implements AutoCloseable {
@@ -47,8 +49,15 @@ final class Observer implements AutoCloseable {
   static List<String> problems(Cluster cluster) {
     return cluster.members().stream()
         .flatMap(member -> member.status().stream())
-        .flatMap(status -> status.getProblemsList().stream())
+        .flatMap(status -> problems(cluster, status))
         .toList();
+  }
+
+  /** Nodes with their data in memory are right to warn of that. */
+  private static Stream<String> problems(Cluster cluster, StatusResponse status) {
+    boolean isInMemory = cluster.installation().disk() == Installation.Disk.MEMORY;
+    return status.getProblemsList().stream()
+        .filter(problem -> !(isInMemory && problem.contains("lies on tmpfs")));
   }
 
   List<String> newProblems() {
@@ -82,7 +91,7 @@ final class Observer implements AutoCloseable {
                   verdict.fail("node " + id + " stands aside without a fault: " + reason);
                 }
               });
-      status.getProblemsList().stream()
+      problems(cluster, status)
           .filter(problem -> isCalm && isNew(problem))
           .forEach(
               problem ->

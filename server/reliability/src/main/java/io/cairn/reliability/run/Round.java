@@ -146,8 +146,8 @@ final class Round implements Trial.Setting {
     cluster.ids().forEach(site.balancer()::admit);
     site.awaitService();
     if (number == 1) {
-      cluster.await(
-          "a first start without problems", 120, () -> Observer.problems(cluster).isEmpty());
+      Waits.until(Duration.ofMinutes(2), 500, () -> Observer.problems(cluster).isEmpty());
+      verdict.failOnAny("problems after the first start", Observer.problems(cluster));
     } else {
       cluster.members().forEach(member -> logStarts.put(member.id(), member.node().log().length()));
     }

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnException;
 import io.cairn.reliability.FaultyDisk;
+import io.cairn.reliability.load.Documents;
 import io.cairn.rig.LocalNode;
 import io.cairn.rig.LocalNodes;
 import io.cairn.rig.Program;
@@ -38,6 +39,7 @@ import java.util.regex.Pattern;
  * the other calls must fail within half of their deadline.
  */
 public final class Overload {
+  private static final int OFFERED_TIMES = 3;
   private static final double LEAST_SHARE = 0.7;
   private static final double LEAST_QUICK_SHARE = 0.7;
   private static final Duration DEADLINE = Duration.ofSeconds(1);
@@ -79,9 +81,11 @@ public final class Overload {
 
   private final Documents documents = Documents.ofMib(200);
   private final LocalNode node;
+  private final FaultyDisk disk;
 
-  private Overload(LocalNode node) {
+  private Overload(LocalNode node, FaultyDisk disk) {
     this.node = node;
+    this.disk = disk;
   }
 
   /** Runs the cases in whose names the pattern is found. Returns true if all of them pass. */
@@ -100,13 +104,11 @@ public final class Overload {
                 LocalNodes.single(1, data, LocalNodes.freeAddress()),
                 folder.resolve("node.log"));
         CairnClient patient = CairnClient.connect(node.start())) {
-      Overload overload = new Overload(node);
+      Overload overload = new Overload(node, disk);
       overload.documents.load(patient);
       boolean passed = true;
       overload.warmUp(patient);
       for (Load load : loads) {
-        disk.delayReads(load.valueBytes == 0 ? load.diskMillis : 0);
-        disk.delaySyncs(load.valueBytes == 0 ? 0 : load.diskMillis);
         passed &= overload.holds(load, patient, cases);
       }
       return passed;
@@ -135,12 +137,39 @@ public final class Overload {
         (number, answer) -> kinds.get((int) (number % kinds.size())).start(number, answer));
   }
 
+  /**
+   * The control of a failure is the rate of plain calls without a delay. If the machine cannot
+   * serve as many as were offered, its processors were the limit, and the case gets a slower disk.
+   */
   private boolean holds(Load load, CairnClient patient, Pattern cases)
       throws IOException, InterruptedException {
     byte[] value = Documents.value(load.valueBytes);
-    double capacity =
-        Lanes.runFor(load.saturating, Duration.ofSeconds(SECONDS / 2), calls(patient, value))
-            .perSecond();
+    for (int millis = load.diskMillis; ; millis *= 2) {
+      delay(load, millis);
+      double capacity = rate(load, calls(patient, value));
+      if (holds(load, capacity, value, cases)) {
+        return true;
+      }
+      delay(load, 0);
+      double control = rate(load, plainCalls(value));
+      System.out.printf(
+          Locale.ROOT,
+          "%s: missed with %d ms; %.0f a second without a delay%n",
+          load.name,
+          millis,
+          control);
+      if (OFFERED_TIMES * capacity <= control) {
+        return false;
+      }
+    }
+  }
+
+  private static double rate(Load load, Operations calls) throws InterruptedException {
+    return Lanes.runFor(load.saturating, Duration.ofSeconds(SECONDS / 2), calls).perSecond();
+  }
+
+  private boolean holds(Load load, double capacity, byte[] value, Pattern cases)
+      throws IOException, InterruptedException {
     try (CairnClient hasty =
             CairnClient.builder().endpoints(node.address()).deadline(DEADLINE).build();
         WireCalls wire = new WireCalls(node.address(), DEADLINE)) {
@@ -153,6 +182,11 @@ public final class Overload {
                   : holds(load.name + PLAIN + " calls", capacity, wireCalls(wire, value)));
       return clientHolds && plainHolds;
     }
+  }
+
+  private void delay(Load load, int millis) {
+    disk.delayReads(load.valueBytes == 0 ? millis : 0);
+    disk.delaySyncs(load.valueBytes == 0 ? 0 : millis);
   }
 
   private Operations calls(CairnClient client, byte[] value) {
@@ -193,7 +227,8 @@ public final class Overload {
       throws InterruptedException {
     Failures failures = new Failures();
     PacedLoop loop =
-        new PacedLoop(new Schedule.Open(Math.round(3 * capacity)), UNDER_WAY, LoopClock.real());
+        new PacedLoop(
+            new Schedule.Open(Math.round(OFFERED_TIMES * capacity)), UNDER_WAY, LoopClock.real());
     Timeline timeline =
         loop.start(name, (number, answer) -> calls.start(number, failures.counting(answer)));
     Waits.pauseMillis(SECONDS * 1_000L);

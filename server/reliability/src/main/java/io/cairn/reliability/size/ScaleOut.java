@@ -2,6 +2,7 @@ package io.cairn.reliability.size;
 
 import io.cairn.client.CairnClient;
 import io.cairn.reliability.FaultyDisk;
+import io.cairn.reliability.load.Documents;
 import io.cairn.rig.LocalCluster;
 import io.cairn.rig.Program;
 import io.cairn.rig.Waits;
@@ -21,6 +22,13 @@ import java.util.Map;
 public final class ScaleOut {
   private static final int DATA_MIB = 600;
   private static final int READ_MILLIS = 8;
+
+  /**
+   * A machine that does fewer gets a second without any delay gets disks that are slower in
+   * proportion. Its processors would otherwise limit the six nodes.
+   */
+  private static final double LEAST_CONTROL = 20_000;
+
   private static final int UNDER_WAY = 256;
   private static final Duration PATIENCE = Duration.ofMinutes(10);
   private static final Duration PERIOD = Duration.ofSeconds(15);
@@ -55,15 +63,28 @@ public final class ScaleOut {
       try (CairnClient client = CairnClient.connect(cluster.endpoints())) {
         Documents documents = Documents.ofMib(DATA_MIB);
         documents.load(client);
-        disk.delayReads(READ_MILLIS);
         Lanes gets =
             new Lanes(
                 UNDER_WAY,
                 number -> true,
                 (number, answer) -> answer.from(client.async().get(documents.anyKey())));
-        return new ScaleOut(cluster, gets.start()).grows();
+        ScaleOut run = new ScaleOut(cluster, gets.start());
+        disk.delayReads(run.readMillis());
+        return run.grows();
       }
     }
+  }
+
+  /** Measures the control, and returns the delay that suits the machine. */
+  private int readMillis() {
+    double control = Math.max(rate(), rate());
+    int millis = (int) Math.ceil(READ_MILLIS * Math.max(1, LEAST_CONTROL / control));
+    System.out.printf(
+        Locale.ROOT,
+        "one node: %.0f gets a second without a delay, so a read takes %d ms%n",
+        control,
+        millis);
+    return millis;
   }
 
   private boolean grows() throws InterruptedException {

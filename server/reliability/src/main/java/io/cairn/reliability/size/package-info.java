@@ -1,4 +1,4 @@
-/** Internal: runs with much data, little memory, and more load than a node can take. */
+/** Internal: runs with more load than a node's disk can take. */
 @NullMarked
 package io.cairn.reliability.size;
 

@@ -1,4 +1,4 @@
-package io.cairn.reliability.size;
+package io.cairn.reliability.load;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -7,6 +7,7 @@ import io.cairn.client.CairnClient;
 import io.cairn.client.KeyRange;
 import io.cairn.client.ScanOptions;
 import io.cairn.client.WriteOption;
+import io.cairn.reliability.bed.Keys;
 import io.cairn.rig.load.Latencies;
 import io.cairn.rig.load.LoopClock;
 import io.cairn.rig.load.PacedLoop;
@@ -30,7 +31,7 @@ import java.util.stream.LongStream;
  * The calls of an ageing cluster, at constant rates that two processors can serve for all three
  * nodes. The amount of live data stays the same.
  */
-final class DailyLoad {
+public final class DailyLoad {
 
   static final int HOT_PREFIX = 0;
   static final int LARGE_PREFIX = 2;
@@ -49,11 +50,11 @@ final class DailyLoad {
   /** Rises before and after each fault, during which a shard may not be writable. */
   private final AtomicInteger faults = new AtomicInteger();
 
-  DailyLoad(CairnClient client) {
+  public DailyLoad(CairnClient client) {
     this.client = client.async();
   }
 
-  void start(Documents documents) {
+  public void start(Documents documents) {
     WriteOption month = WriteOption.expireAfter(Duration.ofDays(30));
     every(
         "renewals",
@@ -133,7 +134,7 @@ final class DailyLoad {
   private CompletableFuture<?> passJob(long number) {
     byte[] key = Documents.key(QUEUE_PREFIX, "job", number);
     ScanOptions head =
-        ScanOptions.in(KeyRange.prefix((Documents.prefix(QUEUE_PREFIX) + "job/").getBytes(UTF_8)))
+        ScanOptions.in(KeyRange.prefix((Keys.documents(QUEUE_PREFIX) + "job/").getBytes(UTF_8)))
             .limit(1);
     return client
         .put(key, Documents.value(500))
@@ -142,22 +143,22 @@ final class DailyLoad {
   }
 
   /** Call it when a fault begins, and when the cluster has overcome it. */
-  void onFaultEdge() {
+  public void onFaultEdge() {
     faults.incrementAndGet();
   }
 
   /** Returns the latencies of the small calls since the last time. */
-  synchronized Latencies takeLatencies() {
+  public synchronized Latencies takeLatencies() {
     Latencies taken = latencies;
     latencies = new Latencies();
     return taken;
   }
 
-  long answered() {
+  public long answered() {
     return timelines.values().stream().mapToLong(Timeline::answered).sum();
   }
 
-  List<String> failures() {
+  public List<String> failures() {
     return timelines.entrySet().stream()
         .filter(entry -> entry.getValue().failed() > 0)
         .map(
@@ -170,7 +171,7 @@ final class DailyLoad {
         .toList();
   }
 
-  void finish() throws InterruptedException {
+  public void finish() throws InterruptedException {
     loops.forEach(PacedLoop::stop);
     for (PacedLoop loop : loops) {
       loop.finish();

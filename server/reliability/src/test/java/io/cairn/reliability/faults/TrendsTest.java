@@ -1,4 +1,4 @@
-package io.cairn.reliability.size;
+package io.cairn.reliability.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -29,6 +29,16 @@ class TrendsTest {
       trends.add("a fifth more in the run", 0, healthy * (1 + 0.2 * i / 360));
     }
     assertThat(trends.findings()).containsExactly("a fifth more in the run keeps growing");
+  }
+
+  @Test
+  void aShortRunAllowsNoMoreThanALongOne() {
+    Trends trends = new Trends();
+    for (int i = 0; i < 18; i++) {
+      trends.add("a leak", 0, 300 * (1 + 0.2 * i / 18));
+    }
+
+    assertThat(trends.findings()).containsExactly("a leak keeps growing");
   }
 
   @Test

@@ -1,4 +1,4 @@
-package io.cairn.reliability.size;
+package io.cairn.reliability.load;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -11,6 +11,7 @@ import io.cairn.client.KeyRange;
 import io.cairn.client.KeyValue;
 import io.cairn.client.ScanOptions;
 import io.cairn.client.WatchOptions;
+import io.cairn.reliability.bed.Keys;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,7 +21,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /** Scans of large values and watches of the hot shard, whose programs take their time. */
-final class SlowReaders {
+public final class SlowReaders {
   /** The default of {@code limits.max-scans}. */
   private static final int SCANS = 64;
 
@@ -31,11 +32,11 @@ final class SlowReaders {
   private final Queue<String> failures = new ConcurrentLinkedQueue<>();
   private final CountDownLatch stopped = new CountDownLatch(1);
 
-  SlowReaders(CairnClient client) {
+  public SlowReaders(CairnClient client) {
     this.client = client;
   }
 
-  void start() {
+  public void start() {
     for (int i = 0; i < SCANS + WATCHES; i++) {
       Thread thread =
           new Thread(i < SCANS ? this::scan : this::watch, i < SCANS ? "a scan" : "a watch");
@@ -48,7 +49,7 @@ final class SlowReaders {
   }
 
   private void scan() {
-    byte[] prefix = (Documents.prefix(DailyLoad.LARGE_PREFIX) + "large/").getBytes(UTF_8);
+    byte[] prefix = (Keys.documents(DailyLoad.LARGE_PREFIX) + "large/").getBytes(UTF_8);
     while (goesOnAfter(40)) {
       try (CloseableIterator<KeyValue> entries =
           client.scan(ScanOptions.in(KeyRange.prefix(prefix)))) {
@@ -63,7 +64,7 @@ final class SlowReaders {
   private void watch() {
     try (Changes changes =
         client.watch(
-            WatchOptions.prefix(Documents.prefix(DailyLoad.HOT_PREFIX) + "hot/100000000")
+            WatchOptions.prefix(Keys.documents(DailyLoad.HOT_PREFIX) + "hot/100000000")
                 .snapshotFirst())) {
       while (goesOnAfter(30)) {
         long now = System.currentTimeMillis();
@@ -81,11 +82,11 @@ final class SlowReaders {
     return !Uninterruptibles.awaitUninterruptibly(stopped, seconds, TimeUnit.SECONDS);
   }
 
-  List<String> failures() {
+  public List<String> failures() {
     return failures.stream().distinct().toList();
   }
 
-  void finish() throws InterruptedException {
+  public void finish() throws InterruptedException {
     stopped.countDown();
     for (Thread thread : threads) {
       thread.join();

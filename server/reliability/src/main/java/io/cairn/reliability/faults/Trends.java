@@ -1,4 +1,4 @@
-package io.cairn.reliability.size;
+package io.cairn.reliability.faults;
 
 import java.util.ArrayList;
 import java.util.Collections;
@@ -9,11 +9,8 @@ import java.util.TreeMap;
 
 /** Samples of figures that must level off under a steady load. One thread. */
 final class Trends {
-  /** The share by which a figure may grow in half of a long run. */
+  /** The share by which a figure may grow in half of a run. */
   private static final double MOST_GROWTH = 0.05;
-
-  /** Fewer samples tell a leak from a warm-up less well, so they allow more in proportion. */
-  private static final double SAMPLES_OF_A_LONG_RUN = 90;
 
   private record Series(double noise, double ceiling, List<Double> samples) {
     /** The median passes over a restart or a large compaction. */
@@ -38,9 +35,8 @@ final class Trends {
 
     /** The first quarter is left to caches and logs. A leak also goes on in the second half. */
     boolean grows() {
-      double share = MOST_GROWTH * Math.max(1, SAMPLES_OF_A_LONG_RUN / samples.size());
       double growth = Math.min(slope(2), slope(3)) * samples.size() / 2;
-      return Double.isNaN(median(4)) || growth > share * median(2) + noise;
+      return Double.isNaN(median(4)) || growth > Math.max(MOST_GROWTH * median(2), noise);
     }
 
     boolean isTooHigh() {
