@@ -27,7 +27,7 @@ public final class ScaleOut {
    * A machine that does fewer gets a second without any delay gets disks that are slower in
    * proportion. Its processors would otherwise limit the six nodes.
    */
-  private static final double LEAST_CONTROL = 20_000;
+  private static final double LEAST_CONTROL = 40_000;
 
   private static final int UNDER_WAY = 256;
   private static final Duration PATIENCE = Duration.ofMinutes(10);
@@ -78,7 +78,7 @@ public final class ScaleOut {
   /** Measures the control, and returns the delay that suits the machine. */
   private int readMillis() {
     double control = Math.max(rate(), rate());
-    int millis = (int) Math.ceil(READ_MILLIS * Math.max(1, LEAST_CONTROL / control));
+    int millis = (int) Math.round(READ_MILLIS * Math.max(1, LEAST_CONTROL / control));
     System.out.printf(
         Locale.ROOT,
         "one node: %.0f gets a second without a delay, so a read takes %d ms%n",
