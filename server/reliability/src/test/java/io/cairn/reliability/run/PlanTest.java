@@ -30,8 +30,11 @@ class PlanTest {
                         .containsAll(Set.of(Row.Part.PROCESSES, Row.Part.NETWORK, Row.Part.DISKS)));
       }
     }
+    Set<String> needUndrawnTraits = Set.of("small-heaps", "ageing", "sizes");
     List<String> drawn =
-        names(Table.matching("all")).stream().filter(name -> !name.equals("small-heaps")).toList();
+        names(Table.matching("all")).stream()
+            .filter(name -> !needUndrawnTraits.contains(name))
+            .toList();
     assertThat(drawn).doesNotHaveDuplicates();
     assertThat(alone).containsExactlyInAnyOrderElementsOf(drawn);
     assertThat(mixed).containsExactlyInAnyOrderElementsOf(drawn);
