@@ -42,6 +42,7 @@ class LibraryWallsTest {
       new ClassFileImporter()
           .withImportOption(new ImportOption.DoNotIncludeTests())
           .withImportOption(location -> !location.contains("-tests.jar"))
+          .withImportOption(location -> !location.contains("/testdefaults/"))
           .importPackages("io.cairn");
 
   @Test

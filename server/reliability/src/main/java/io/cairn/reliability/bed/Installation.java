@@ -168,6 +168,10 @@ public record Installation(
     return nodes >= 3;
   }
 
+  public boolean hasNewestLevel() {
+    return level == NEWEST_LEVEL;
+  }
+
   public boolean hasOwnDisks() {
     return disk == Disk.EXT4 || disk == Disk.XFS;
   }

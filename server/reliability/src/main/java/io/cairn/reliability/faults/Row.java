@@ -49,6 +49,10 @@ public record Row(
     return new Row(name, parts, fits.and(more), hasTargetsOn, isMeasured, isCompanion, steps);
   }
 
+  Row measured() {
+    return measuredOn(any -> true);
+  }
+
   Row measuredOn(Predicate<Installation> installations) {
     return new Row(name, parts, fits, installations, true, isCompanion, steps);
   }

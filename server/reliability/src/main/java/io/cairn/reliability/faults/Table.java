@@ -25,13 +25,11 @@ import java.util.stream.Stream;
 
 /** All rows, by their groups. A plan that runs each row alone takes them in this order. */
 public final class Table {
-  private static final Predicate<Installation> ANY = any -> true;
   private static final Predicate<Installation> THREE = Installation::hasSpareNode;
   private static final Predicate<Installation> OWN_DISKS = Installation::hasOwnDisks;
   private static final Predicate<Installation> LARGE_VALUES =
       installation -> !installation.isSmall();
-  private static final Predicate<Installation> NEWEST =
-      installation -> installation.level() == Installation.NEWEST_LEVEL;
+  private static final Predicate<Installation> NEWEST = Installation::hasNewestLevel;
 
   private static final Predicate<Installation> MUCH_DATA =
       LARGE_VALUES
@@ -52,8 +50,8 @@ public final class Table {
     groups.put(
         "ordinary",
         List.of(
-            Row.of("bursts", Bursts::send, CALLS).needing(LARGE_VALUES).measuredOn(ANY),
-            Row.of("stalls", StalledReaders::stall, CALLS).needing(LARGE_VALUES).measuredOn(ANY),
+            Row.of("bursts", Bursts::send, CALLS).needing(LARGE_VALUES).measured(),
+            Row.of("stalls", StalledReaders::stall, CALLS).needing(LARGE_VALUES).measured(),
             Row.of("rolling-restart", Restarts::inTurn, PROCESSES)));
     groups.put(
         "crashes",
@@ -72,21 +70,17 @@ public final class Table {
             // A node that is cut off may lack confirmed writes, and must not be the survivor.
             Row.of("salvage", Backups::salvage, PROCESSES, NETWORK, BACKUP)
                 .needing(THREE.and(NEWEST)),
-            Row.of("ageing", Ageing::run, PROCESSES, CALLS, BACKUP)
-                .needing(MUCH_DATA)
-                .measuredOn(ANY),
-            Row.of("sizes", JobCosts::run, PROCESSES, CALLS, BACKUP)
-                .needing(MUCH_DATA)
-                .measuredOn(ANY),
+            Row.of("ageing", Ageing::run, PROCESSES, CALLS, BACKUP).needing(MUCH_DATA).measured(),
+            Row.of("sizes", JobCosts::run, PROCESSES, CALLS, BACKUP).needing(MUCH_DATA).measured(),
             Row.of("small-heaps", SmallHeaps::run, PROCESSES, SHARDS, CALLS)
                 .needing(installation -> installation.nodes() == 3 && installation.heapMib() == 256)
-                .measuredOn(ANY),
+                .measured(),
             Row.of("crowded-heap", CrowdedHeap::run, PROCESSES, LEADERS, CALLS)
                 .needing(
                     LARGE_VALUES.and(
                         installation ->
                             installation.nodes() == 3 && installation.actualHeapMib() == 128))
-                .measuredOn(ANY)));
+                .measured()));
   }
 
   /** Faults that last for some seconds, under a busy load. */

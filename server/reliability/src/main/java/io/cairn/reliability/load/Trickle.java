@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -32,7 +31,8 @@ public final class Trickle {
   private final List<Integer> ids;
   private final List<String> homes;
   private final Map<Integer, List<Series>> putsByNode = new HashMap<>();
-  private final Set<CompletableFuture<?>> underWay = ConcurrentHashMap.newKeySet();
+  private final Map<Long, CompletableFuture<?>> underWay = new ConcurrentHashMap<>();
+  private long sentCalls; // only for the thread that sends
   private final Mishaps failures = new Mishaps();
 
   Trickle(Cluster cluster, Balancer balancer) {
@@ -86,8 +86,9 @@ public final class Trickle {
               }
               return true;
             });
-    underWay.add(noted);
-    var unused = noted.thenRun(() -> underWay.remove(noted));
+    long number = ++sentCalls;
+    underWay.put(number, noted);
+    var unused = noted.thenRun(() -> underWay.remove(number));
   }
 
   private List<Series> puts(int id) {
@@ -99,7 +100,7 @@ public final class Trickle {
    * then.
    */
   public List<String> failuresSince(Moment start) {
-    List.copyOf(underWay).forEach(CompletableFuture::join);
+    List.copyOf(underWay.values()).forEach(CompletableFuture::join);
     return failures.since(start);
   }
 

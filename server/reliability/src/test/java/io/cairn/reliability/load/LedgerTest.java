@@ -7,13 +7,15 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class LedgerTest {
   private static final String KEY = "kept/7";
 
-  private record Stored(byte[] value, long version) {}
+  private record Stored(byte @Nullable [] value, long version) {}
 
   private final Map<String, Stored> store = new HashMap<>();
   private Ledger ledger = new Ledger("kept/", 0);
@@ -27,7 +29,7 @@ class LedgerTest {
     assertThat(wrongWith(null)).singleElement().asString().contains("is absent");
     assertThat(wrongWith(older)).hasSize(1);
     assertThat(wrongWith(new Stored(confirmed.value(), confirmed.version() + 1))).hasSize(1);
-    confirmed.value()[19] ^= 1;
+    Objects.requireNonNull(confirmed.value())[19] ^= 1;
     assertThat(wrongWith(confirmed)).hasSize(1);
   }
 
@@ -88,10 +90,13 @@ class LedgerTest {
     return sent.get(0);
   }
 
-  private List<String> wrongWith(Stored stored) {
+  private List<String> wrongWith(@Nullable Stored stored) {
     store.compute(KEY, (key, old) -> stored);
     return ledger.check(
         versions == 0 ? List.of() : List.of(KEY),
-        visitor -> store.forEach((key, each) -> visitor.accept(key, each.value(), each.version())));
+        visitor ->
+            store.forEach(
+                (key, each) ->
+                    visitor.accept(key, Objects.requireNonNull(each.value()), each.version())));
   }
 }
