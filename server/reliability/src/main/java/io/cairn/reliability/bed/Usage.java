@@ -12,7 +12,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** What processes take of the machine. */
+/** Measures the memory, files, disk space and CPU time that processes use. */
 public final class Usage {
   private Usage() {}
 

@@ -8,7 +8,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 
-/** What the rows of a round have harmed, and what went wrong in it. Any thread. */
+/** The violations of a round, and the nodes that its faults have hit. Any thread. */
 public final class Verdict {
   private static final int MOST_CHARACTERS = 2_000;
 

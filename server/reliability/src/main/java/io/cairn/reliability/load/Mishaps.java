@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/** What went wrong, and when. Any thread. */
+/** A list of failures, each with its time. Any thread. */
 public final class Mishaps {
   private record Mishap(Moment at, String what) {}
 

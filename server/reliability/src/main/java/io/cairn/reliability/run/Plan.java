@@ -16,7 +16,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
 
 /**
- * What a run shall do. {@code server/reliability/run} explains the words.
+ * The arguments of a fault run, which {@code server/reliability/run} explains.
  *
  * @param duration no installation begins after this time, but the first one always runs
  * @param rows names of rows and groups; see {@link Table#matching}
