@@ -17,7 +17,6 @@ import io.cairn.files.DurableFiles;
 import io.cairn.node.shard.Shard;
 import io.cairn.replication.core.TestFolders;
 import io.cairn.replication.core.metadata.IsrChange;
-import io.cairn.replication.core.metadata.IsrMember;
 import io.cairn.storage.KeyValueStore;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -56,47 +55,40 @@ class RepairTest {
 
   @Test
   void damageNeverSpreadsAndHealsByItself() throws IOException {
-    aReadAtADamagedLeaderIsAnsweredByAnother();
-    aNewDiskGetsNoDamagedCopy();
+    int first = cluster.leader();
+    aReadAtADamagedLeaderIsAnsweredByAnother(first);
+    aNewDiskGetsNoDamagedCopy(first);
     aNodeStartsWithADamagedLog();
     theLastCopiesAreKept();
   }
 
-  private void aReadAtADamagedLeaderIsAnsweredByAnother() throws IOException {
-    int leader = cluster.leader();
+  private void aReadAtADamagedLeaderIsAnsweredByAnother(int leader) throws IOException {
     damageStore(leader, 0);
     assertAllIsRead(leader);
     awaitRepairs(leader);
   }
 
-  private void aNewDiskGetsNoDamagedCopy() throws IOException {
-    int leader = cluster.leader();
-    int renewed = leader % 3 + 1;
+  private void aNewDiskGetsNoDamagedCopy(int repaired) throws IOException {
+    int renewed = repaired % 3 + 1;
     cluster.stop(renewed);
     cluster.wipe(renewed);
     cluster.awaitInSync(2);
-    int damaged = leadWithoutALog();
-    damageStore(damaged, 0);
+    leadWithoutALog(repaired);
+    damageStore(repaired, 0);
     cluster.start(renewed);
-    awaitRepairs(damaged);
+    awaitRepairs(repaired);
   }
 
   /** Lets a repaired replica lead. Its log begins after the keys, so it must send its store. */
-  private int leadWithoutALog() {
+  private void leadWithoutALog(int repaired) {
+    assertThat(shard(repaired).log().startOffset()).isPositive();
     await()
         .ignoreExceptionsInstanceOf(AssertionError.class)
         .until(
             () -> {
-              int other =
-                  cluster.metadataOf(0).isr().stream()
-                      .map(IsrMember::nodeId)
-                      .filter(node -> shard(node).log().startOffset() > 0)
-                      .findFirst()
-                      .orElseThrow();
-              cluster.propose(new IsrChange.Transfer(0, cluster.epoch(), other));
-              return cluster.leader() == other;
+              cluster.propose(new IsrChange.Transfer(0, cluster.epoch(), repaired));
+              return cluster.leader() == repaired;
             });
-    return cluster.leader();
   }
 
   private void aNodeStartsWithADamagedLog() throws IOException {
