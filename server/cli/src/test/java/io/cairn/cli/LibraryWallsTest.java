@@ -107,7 +107,7 @@ class LibraryWallsTest {
   @Test
   void threadsLieBelowTheShardsAndChoresAboveThem() {
     ofTheNodeUsesOnly("thread");
-    ofTheNodeUsesOnly("trace");
+    ofTheNodeUsesOnly("trace", "metrics", "config");
     ofTheNodeUsesOnly("shard", "thread", "trace", "metrics", "data", "config");
     ofTheNodeUsesOnly("upkeep", "shard", "thread", "data", "config");
   }

@@ -4,6 +4,7 @@ import io.cairn.node.config.Address;
 import io.cairn.node.config.CairnVersion;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.NodeIdentity;
+import io.cairn.node.process.MemoryPlan;
 import java.util.List;
 
 /** The lines that a node prints after its start. */

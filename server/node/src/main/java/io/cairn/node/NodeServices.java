@@ -1,7 +1,7 @@
 package io.cairn.node;
 
 import io.cairn.node.access.OwnCalls;
-import io.cairn.node.access.SlowCalls;
+import io.cairn.node.access.Security;
 import io.cairn.node.admin.ClusterService;
 import io.cairn.node.admin.NodeView;
 import io.cairn.node.cluster.ClusterNode;
@@ -20,10 +20,15 @@ import io.cairn.node.request.Answers;
 import io.cairn.node.request.Surroundings;
 import io.cairn.node.shard.Rest;
 import io.cairn.node.shard.Shards;
+import io.cairn.node.status.HealthBoard;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.node.tls.TlsFiles;
 import io.cairn.node.trace.JvmPauses;
+import io.cairn.node.trace.SlowCalls;
+import io.cairn.node.transport.Dismissals;
+import io.cairn.node.transport.LocalServer;
+import io.cairn.node.transport.Transport;
 import io.cairn.node.upkeep.Upkeep;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.grpc.BindableService;

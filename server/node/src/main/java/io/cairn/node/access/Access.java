@@ -8,6 +8,7 @@ import io.cairn.node.config.NodeConfig;
 import io.cairn.node.config.Settings;
 import io.cairn.node.config.WatchedFiles;
 import io.cairn.node.tls.TlsFiles;
+import io.cairn.node.trace.SlowCalls;
 import io.cairn.node.trace.Trace;
 import io.cairn.v1.KvGrpc;
 import io.grpc.Attributes;

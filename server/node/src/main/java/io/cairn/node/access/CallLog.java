@@ -7,6 +7,7 @@ import com.google.common.collect.Sets;
 import com.google.protobuf.TextFormat;
 import io.cairn.api.Printable;
 import io.cairn.node.config.NodeConfig;
+import io.cairn.node.trace.LogThrottle;
 import io.cairn.v1.BackupsRequest;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.ClearRequest;
@@ -43,9 +44,9 @@ final class CallLog {
 
   private final boolean showsKeys;
   private final Runnable onRefusal;
-  private final Map<String, Throttle> anonymousHosts =
-      CacheBuilder.newBuilder().maximumSize(1_000).<String, Throttle>build().asMap();
-  private final Map<String, Throttle> refusals = new ConcurrentHashMap<>();
+  private final Map<String, LogThrottle> anonymousHosts =
+      CacheBuilder.newBuilder().maximumSize(1_000).<String, LogThrottle>build().asMap();
+  private final Map<String, LogThrottle> refusals = new ConcurrentHashMap<>();
   private @Nullable Set<String> names; // of the access file in use; guarded by this
 
   CallLog(NodeConfig.Network network, Runnable onRefusal) {
@@ -73,7 +74,7 @@ final class CallLog {
     String host = origin.address().replaceAll(":\\d+$", "");
     String more =
         anonymousHosts
-            .computeIfAbsent(host, unused -> new Throttle())
+            .computeIfAbsent(host, unused -> new LogThrottle())
             .passOrNull(System.nanoTime());
     if (more != null) {
       AUDIT.info("anonymous at {} is admitted{}", origin.address(), more);
@@ -83,7 +84,9 @@ final class CallLog {
   void refused(Origin origin, User user, String denied) {
     onRefusal.run();
     String more =
-        refusals.computeIfAbsent(user.name(), name -> new Throttle()).passOrNull(System.nanoTime());
+        refusals
+            .computeIfAbsent(user.name(), name -> new LogThrottle())
+            .passOrNull(System.nanoTime());
     if (more != null) {
       AUDIT.info("{} at {} may not {}{}", user.name(), origin.address(), shown(denied), more);
     }

@@ -2,6 +2,7 @@ package io.cairn.node.access;
 
 import com.google.protobuf.Message;
 import io.cairn.api.FailureStatus;
+import io.cairn.node.trace.SlowCalls;
 import io.cairn.node.trace.Trace;
 import io.cairn.v1.DescribeResponse;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;

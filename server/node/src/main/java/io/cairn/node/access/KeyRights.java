@@ -1,8 +1,7 @@
 package io.cairn.node.access;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.TextFormat;
-import io.cairn.api.Printable;
+import io.cairn.node.trace.KeyText;
 import io.cairn.v1.BackupsRequest;
 import io.cairn.v1.Change;
 import io.cairn.v1.ChangeType;
@@ -149,22 +148,6 @@ final class KeyRights {
   }
 
   static String quoted(ByteString key) {
-    return quoted(key, QUOTED_BYTES);
-  }
-
-  /** Returns the start of a key as one line of text. */
-  static String quoted(ByteString key, int maxBytes) {
-    int end = Math.min(key.size(), maxBytes);
-    if (key.isValidUtf8()) {
-      while (end < key.size() && (key.byteAt(end) & 0xc0) == 0x80) {
-        end--; // half a character would turn the whole text into escapes
-      }
-    }
-    ByteString shown = key.substring(0, end);
-    String text =
-        shown.isValidUtf8()
-            ? Printable.line(TextFormat.escapeDoubleQuotesAndBackslashes(shown.toStringUtf8()))
-            : TextFormat.escapeBytes(shown);
-    return '"' + text + (shown.size() < key.size() ? "\"..." : "\"");
+    return KeyText.quoted(key, QUOTED_BYTES);
   }
 }

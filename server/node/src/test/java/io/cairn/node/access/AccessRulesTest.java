@@ -10,6 +10,7 @@ import io.cairn.node.TestNodes;
 import io.cairn.node.config.Address;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.metrics.NodeMetrics;
+import io.cairn.node.trace.SlowCalls;
 import io.cairn.node.trace.Trace;
 import io.cairn.v1.BackupsRequest;
 import io.cairn.v1.ChangeFeedGrpc;

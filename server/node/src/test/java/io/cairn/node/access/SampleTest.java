@@ -8,6 +8,7 @@ import com.google.protobuf.ByteString;
 import io.cairn.node.TestNodes;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.metrics.NodeMetrics;
+import io.cairn.node.trace.SlowCalls;
 import io.cairn.v1.SampledCall;
 import java.util.List;
 import java.util.Map;

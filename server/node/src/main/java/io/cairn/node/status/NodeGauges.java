@@ -1,5 +1,7 @@
-package io.cairn.node;
+package io.cairn.node.status;
 
+import io.cairn.node.admin.NodeView;
+import io.cairn.node.cluster.ClusterNode;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.request.Admission;
 import io.cairn.node.shard.Engines;
@@ -13,14 +15,15 @@ import java.util.TreeMap;
 import java.util.function.ToDoubleBiFunction;
 
 /** Registers the gauges: values that are read only when the metrics are requested. */
-final class NodeGauges {
+public final class NodeGauges {
   private final NodeMetrics metrics;
 
-  NodeGauges(NodeMetrics metrics) {
+  public NodeGauges(NodeMetrics metrics) {
     this.metrics = metrics;
   }
 
-  void register(CairnNode node, Shards shards, Upkeep upkeep, Admission admission) {
+  public void register(
+      NodeView node, ClusterNode cluster, Shards shards, Upkeep upkeep, Admission admission) {
     metrics.gauge(
         "cairn.in.flight",
         "bytes",
@@ -38,13 +41,13 @@ final class NodeGauges {
         "",
         "Number of problems that cairn status reports for the node",
         node,
-        n -> n.problems().size());
+        n -> n.findProblems().all().size());
     metrics.gauge(
         "cairn.access.differs",
         "",
         "1 while the node's access file persistently differs from a quorum member's",
-        node,
-        n -> n.cluster().accessFiles().problems().isEmpty() ? 0 : 1);
+        cluster,
+        c -> c.accessFiles().problems().isEmpty() ? 0 : 1);
     metrics.gauge(
         "cairn.disk.free",
         "bytes",
@@ -92,7 +95,7 @@ final class NodeGauges {
         e -> e.rowCacheStatistics().bytes());
   }
 
-  private void backups(CairnNode node) {
+  private void backups(NodeView node) {
     metrics.gauge(
         "cairn.backup.age",
         "seconds",

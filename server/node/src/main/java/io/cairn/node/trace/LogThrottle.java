@@ -1,16 +1,16 @@
-package io.cairn.node.access;
+package io.cairn.node.trace;
 
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Lets one line a second into a log, and counts the others. Thread-safe. */
-final class Throttle {
+public final class LogThrottle {
   private boolean hasPassed;
   private long lastNanos;
   private long skipped;
 
   /** Returns null to skip this line, else its end, which says how many were skipped before. */
-  synchronized @Nullable String passOrNull(long nowNanos) {
+  public synchronized @Nullable String passOrNull(long nowNanos) {
     if (hasPassed && nowNanos - lastNanos < TimeUnit.SECONDS.toNanos(1)) {
       skipped++;
       return null;

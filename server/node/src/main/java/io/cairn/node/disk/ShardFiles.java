@@ -1,4 +1,4 @@
-package io.cairn.node;
+package io.cairn.node.disk;
 
 import io.cairn.files.DurableFiles;
 import io.cairn.node.config.NodeConfig;

@@ -1,4 +1,4 @@
-package io.cairn.node;
+package io.cairn.node.process;
 
 import com.sun.management.OperatingSystemMXBean;
 import io.cairn.node.config.NodeConfig;
@@ -16,7 +16,8 @@ import java.nio.file.Path;
  * @param blockCache data read from the store's files, as blocks and as rows. Neither counts towards
  *     Java's limit for direct buffers.
  */
-record MemoryPlan(long available, long heap, long network, long writeBuffers, long blockCache) {
+public record MemoryPlan(
+    long available, long heap, long network, long writeBuffers, long blockCache) {
   private static final long MIB = 1 << 20;
 
   /**
@@ -31,7 +32,7 @@ record MemoryPlan(long available, long heap, long network, long writeBuffers, lo
 
   private static final long MOST_EMBEDDED_CACHE_BYTES = 256 * MIB;
 
-  static MemoryPlan ofThisProcess(NodeConfig config) {
+  public static MemoryPlan ofThisProcess(NodeConfig config) {
     return of(machineBytes(), Runtime.getRuntime().maxMemory(), config.storage());
   }
 
@@ -52,12 +53,12 @@ record MemoryPlan(long available, long heap, long network, long writeBuffers, lo
   }
 
   /** The block cache of an embedded node; small, because the program needs the memory itself. */
-  static long embeddedBlockCacheBytes(long available) {
+  public static long embeddedBlockCacheBytes(long available) {
     return Math.max(LEAST_CACHE_BYTES, Math.min(available / 32, MOST_EMBEDDED_CACHE_BYTES));
   }
 
   /** The memory of the machine, or the lowest limit of the cgroups in which the process runs. */
-  static long machineBytes() {
+  public static long machineBytes() {
     return Math.min(
         ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize(),
         Cgroups.memoryLimit(Path.of("/")));

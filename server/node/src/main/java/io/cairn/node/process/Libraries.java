@@ -1,4 +1,4 @@
-package io.cairn.node;
+package io.cairn.node.process;
 
 import io.cairn.node.data.NodeStartException;
 import io.cairn.storage.StoreResources;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * Refuses other versions of the libraries that keep the data, and explains errors that come from a
  * library whose version does not work with Cairn.
  */
-final class Libraries {
+public final class Libraries {
 
   /** For each artifact whose version is checked, a class that it contains. */
   private static final List<Map.Entry<String, String>> CHECKED =
@@ -40,7 +40,7 @@ final class Libraries {
    * Refuses the versions that Cairn was not tested with. They may link and run, and still lose
    * data.
    */
-  static void check() {
+  public static void check() {
     check("org.rocksdb:rocksdbjni", StoreResources.rocksDbVersion());
     CHECKED.forEach(each -> check(each.getKey(), versionOrNull(each.getKey(), each.getValue())));
   }
@@ -98,7 +98,7 @@ final class Libraries {
     }
   }
 
-  static NodeStartException explain(LinkageError mismatch) {
+  public static NodeStartException explain(LinkageError mismatch) {
     Throwable first = mismatch;
     while (first.getCause() != null) {
       first = first.getCause();
@@ -134,7 +134,8 @@ final class Libraries {
 
   private static Properties read() {
     Properties versions = new Properties();
-    try (InputStream file = Libraries.class.getResourceAsStream("libraries.properties")) {
+    try (InputStream file =
+        Libraries.class.getResourceAsStream("/io/cairn/node/libraries.properties")) {
       versions.load(Objects.requireNonNull(file));
       return versions;
     } catch (IOException unreadable) {

@@ -1,5 +1,6 @@
-package io.cairn.node;
+package io.cairn.node.transport;
 
+import io.cairn.node.access.Security;
 import io.cairn.node.metrics.LimitCounts;
 import io.cairn.node.request.Lanes;
 import io.cairn.node.thread.FailStop;
@@ -7,10 +8,10 @@ import io.grpc.BindableService;
 import java.util.List;
 
 /** The transport of an embedded node that opens no port: only its own process can call it. */
-final class NoNetwork implements Transport {
+public final class NoNetwork implements Transport {
   private final Lanes lanes;
 
-  NoNetwork(FailStop failStop) {
+  public NoNetwork(FailStop failStop) {
     lanes = new Lanes(List.of(), failStop);
   }
 

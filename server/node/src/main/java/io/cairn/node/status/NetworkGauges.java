@@ -1,4 +1,4 @@
-package io.cairn.node;
+package io.cairn.node.status;
 
 import io.cairn.node.admin.NodeView;
 import io.cairn.node.metrics.NodeMetrics;
@@ -10,11 +10,11 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
 
 /** Registers the gauges of a node's links, and of their effect on the node. */
-final class NetworkGauges {
+public final class NetworkGauges {
 
   private NetworkGauges() {}
 
-  static void register(NodeMetrics metrics, NodeView node, HealthBoard health) {
+  public static void register(NodeMetrics metrics, NodeView node, HealthBoard health) {
     metrics.gauge(
         "cairn.node.id",
         "",

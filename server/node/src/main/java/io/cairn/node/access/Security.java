@@ -1,7 +1,5 @@
-package io.cairn.node;
+package io.cairn.node.access;
 
-import io.cairn.node.access.Access;
-import io.cairn.node.access.SlowCalls;
 import io.cairn.node.config.ConfigException;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.NodeStartException;
@@ -9,6 +7,7 @@ import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.node.tls.TlsFiles;
+import io.cairn.node.trace.SlowCalls;
 import io.cairn.v1.SecurityStatus;
 import io.micrometer.core.instrument.Counter;
 import java.time.Instant;
@@ -19,7 +18,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The node's TLS files and access file, and the thread that reads them again. Any thread. */
-final class Security implements AutoCloseable {
+public final class Security implements AutoCloseable {
   private static final long LOOK_MILLIS = 1_000;
 
   private final @Nullable TlsFiles tls;
@@ -30,7 +29,7 @@ final class Security implements AutoCloseable {
    * @param shardOf finds the shard of a key; called only once the client port is open
    * @throws NodeStartException if a file cannot be used
    */
-  Security(
+  public Security(
       NodeConfig config, ToIntFunction<byte[]> shardOf, NodeMetrics metrics, FailStop failStop) {
     NodeConfig.Network network = config.network();
     boolean hasUsers = network.accessFile() != null;
@@ -69,11 +68,11 @@ final class Security implements AutoCloseable {
     }
   }
 
-  @Nullable TlsFiles tlsOrNull() {
+  public @Nullable TlsFiles tlsOrNull() {
     return tls;
   }
 
-  Access access() {
+  public Access access() {
     return access;
   }
 
@@ -82,7 +81,7 @@ final class Security implements AutoCloseable {
   }
 
   /** Returns the files that are not in use, and a certificate that has ended. */
-  List<String> problems() {
+  public List<String> problems() {
     return Stream.of(
             access.problemOrNull(),
             tls != null && tls.namesUser()
@@ -99,7 +98,7 @@ final class Security implements AutoCloseable {
     return tls == null ? null : tls.endingOrNull(Instant.now());
   }
 
-  SecurityStatus status() {
+  public SecurityStatus status() {
     SecurityStatus.Builder status = SecurityStatus.newBuilder().setAccessDigest(access.digest());
     status.addAllAdvice(access.advice());
     String advice = tls == null ? null : tls.adviceOrNull();

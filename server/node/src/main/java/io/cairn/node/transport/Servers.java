@@ -1,4 +1,4 @@
-package io.cairn.node;
+package io.cairn.node.transport;
 
 import io.grpc.Server;
 import java.util.concurrent.TimeUnit;

@@ -1,4 +1,4 @@
-package io.cairn.node;
+package io.cairn.node.transport;
 
 import io.cairn.api.GrpcProviders;
 import io.cairn.node.access.Principals;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * channel is opened, because most nodes need none. Requests run on the caller's thread.
  * Thread-safe.
  */
-final class LocalServer {
+public final class LocalServer {
   private final String name = "cairn-" + UUID.randomUUID();
   private final List<BindableService> services;
   private final ClientInterceptor shortcut;
@@ -31,7 +31,7 @@ final class LocalServer {
    * @param shortcut intercepts the calls that can bypass gRPC
    * @param sampling counts the program's calls for {@code cairn top}
    */
-  LocalServer(
+  public LocalServer(
       List<BindableService> services,
       ClientInterceptor shortcut,
       ClientInterceptor sampling,
@@ -46,12 +46,12 @@ final class LocalServer {
    * Opens a channel to this server. Its callbacks run on the thread that sends the answer, so they
    * must not block.
    */
-  ManagedChannel newChannel() {
+  public ManagedChannel newChannel() {
     return channelBuilder().intercept(sampling).build();
   }
 
   /** Like {@link #newChannel}, for forwarded calls, which have been counted at the client port. */
-  ManagedChannel newRelayChannel() {
+  public ManagedChannel newRelayChannel() {
     return channelBuilder().build();
   }
 
@@ -81,7 +81,7 @@ final class LocalServer {
   }
 
   /** Like {@link Transport#stopCalls}. */
-  void stopCalls(long timeoutMillis) {
+  public void stopCalls(long timeoutMillis) {
     Server started;
     synchronized (this) {
       started = server;

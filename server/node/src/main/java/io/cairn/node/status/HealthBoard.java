@@ -1,4 +1,4 @@
-package io.cairn.node;
+package io.cairn.node.status;
 
 import io.cairn.node.cluster.ClusterNode;
 import io.cairn.node.shard.Shard;
@@ -19,7 +19,7 @@ import java.util.function.Supplier;
  * whole node (the empty name) and for each service. Under the name {@code servez} it reports
  * whether the node can serve calls.
  */
-final class HealthBoard {
+public final class HealthBoard {
   private static final String SERVEZ = "servez";
   private static final List<String> NAMES =
       List.of(
@@ -35,18 +35,18 @@ final class HealthBoard {
   private volatile NodeHealth health = NodeHealth.NODE_HEALTH_STARTING;
 
   /** The suppliers are asked only after {@link #onServing}. */
-  HealthBoard(FailStop failStop, Supplier<List<Shard>> held, Supplier<ClusterNode> cluster) {
+  public HealthBoard(FailStop failStop, Supplier<List<Shard>> held, Supplier<ClusterNode> cluster) {
     this.failStop = failStop;
     this.held = held;
     this.cluster = cluster;
     manager.setStatus(SERVEZ, ServingStatus.NOT_SERVING);
   }
 
-  BindableService service() {
+  public BindableService service() {
     return manager.getHealthService();
   }
 
-  NodeHealth health() {
+  public NodeHealth health() {
     if (failStop.hasFailed()) {
       return NodeHealth.NODE_HEALTH_FAILED;
     }
@@ -60,13 +60,13 @@ final class HealthBoard {
     return health;
   }
 
-  List<String> deadBecause() {
+  public List<String> deadBecause() {
     FailStop.Failure failure = failStop.failureOrNull();
     return failure == null ? List.of() : List.of(failure.reason());
   }
 
   /** Returns why the next node must not be restarted yet. */
-  List<String> unreadyBecause(boolean isStrict) {
+  public List<String> unreadyBecause(boolean isStrict) {
     List<String> reasons = inactiveBecause();
     if (reasons.isEmpty()) {
       reasons = stoppedStore();
@@ -75,7 +75,7 @@ final class HealthBoard {
   }
 
   /** Returns why this node should get no calls. In a cluster it needs no replica: it forwards. */
-  List<String> cannotServeBecause() {
+  public List<String> cannotServeBecause() {
     List<String> reasons = inactiveBecause();
     if (!reasons.isEmpty()) {
       return reasons;
@@ -100,18 +100,18 @@ final class HealthBoard {
     return List.of();
   }
 
-  void onServing() {
+  public void onServing() {
     health = NodeHealth.NODE_HEALTH_SERVING;
     show();
   }
 
-  void onStopping() {
+  public void onStopping() {
     health = NodeHealth.NODE_HEALTH_STOPPING;
     notServing();
   }
 
   /** Brings grpc.health.v1 up to date. */
-  void show() {
+  public void show() {
     ServingStatus ready = status(unreadyBecause(false));
     NAMES.forEach(name -> manager.setStatus(name, ready));
     manager.setStatus(SERVEZ, status(cannotServeBecause()));
@@ -122,7 +122,7 @@ final class HealthBoard {
   }
 
   /** Reports NOT_SERVING permanently: later calls of {@link #show} have no effect. */
-  void notServing() {
+  public void notServing() {
     if (!isOver.getAndSet(true)) { // gRPC logs a stack trace for a second call
       manager.enterTerminalState();
     }

@@ -1,4 +1,4 @@
-package io.cairn.node;
+package io.cairn.node.process;
 
 import io.cairn.replication.journal.ChronicleSetup;
 import java.lang.invoke.MethodHandle;
@@ -8,12 +8,12 @@ import java.util.List;
 import org.slf4j.LoggerFactory;
 
 /** Lets go of what would keep a program's classes loaded after it has closed its last node. */
-final class Unloading {
+public final class Unloading {
 
   private Unloading() {}
 
   /** May be called at any time: nodes that run or start later are not affected. */
-  static void prepare() {
+  public static void prepare() {
     ChronicleSetup.endThreadsIfUnused();
     replaceLastRecord();
   }

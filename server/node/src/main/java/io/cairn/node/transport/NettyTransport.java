@@ -1,6 +1,7 @@
-package io.cairn.node;
+package io.cairn.node.transport;
 
 import io.cairn.node.access.Access;
+import io.cairn.node.access.Security;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.metrics.LimitCounts;
 import io.cairn.node.peer.ConnectionLimit;
@@ -28,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * gRPC over TCP. Requests are served on the event loop that read them, so the node owns the loops.
  */
-final class NettyTransport implements Transport {
+public final class NettyTransport implements Transport {
   private static final long KEEP_ALIVE_SECONDS = 30;
 
   private final NodeConfig config;
@@ -38,7 +39,7 @@ final class NettyTransport implements Transport {
   private volatile @Nullable Server server;
   private volatile @Nullable FileBudget files;
 
-  NettyTransport(NodeConfig config, FailStop failStop) {
+  public NettyTransport(NodeConfig config, FailStop failStop) {
     this.config = config;
     loops = new EventLoops("cairn-io", Runtime.getRuntime().availableProcessors(), failStop);
     lanes = new Lanes(loops.group(), failStop);

@@ -1,4 +1,4 @@
-package io.cairn.node;
+package io.cairn.node.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

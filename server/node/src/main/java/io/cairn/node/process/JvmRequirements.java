@@ -1,4 +1,4 @@
-package io.cairn.node;
+package io.cairn.node.process;
 
 import io.cairn.node.data.NodeStartException;
 import java.lang.reflect.Field;
@@ -7,14 +7,14 @@ import java.lang.reflect.Field;
  * Checks that a program's JVM lets Chronicle Queue use {@code sun.misc.Unsafe}. Otherwise the start
  * would fail in a class initializer, with an error that names no cure.
  */
-final class JvmRequirements {
+public final class JvmRequirements {
 
   static final String ADD_MODULES =
       "start java with --add-modules=java.se,jdk.management,jdk.unsupported";
 
   private JvmRequirements() {}
 
-  static void check() {
+  public static void check() {
     try {
       Class<?> unsafe = Class.forName("sun.misc.Unsafe");
       Field instance = unsafe.getDeclaredField("theUnsafe");

@@ -1,4 +1,4 @@
-package io.cairn.node;
+package io.cairn.node.transport;
 
 import io.cairn.api.Forwarding;
 import io.cairn.v1.ChangeFeedGrpc;

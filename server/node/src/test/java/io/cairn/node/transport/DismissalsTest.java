@@ -1,4 +1,4 @@
-package io.cairn.node;
+package io.cairn.node.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.cairn.node;
+package io.cairn.node.disk;
 
 import io.cairn.files.DurableFiles;
 import io.cairn.node.config.NodeConfig;
@@ -7,6 +7,7 @@ import io.cairn.node.data.DamagedReplica;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.data.DiskRoom;
 import io.cairn.node.data.NodeStartException;
+import io.cairn.node.process.MemoryPlan;
 import io.cairn.node.shard.CommitMarks;
 import io.cairn.node.shard.Engines;
 import io.cairn.node.shard.HeapBudget;
@@ -44,7 +45,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Provides Chronicle Queue logs and RocksDB stores in the node's data directory. */
-final class DiskEngines implements Engines {
+public final class DiskEngines implements Engines {
   /** Chosen so that a record of the default {@code log.max-record} fits in a quarter block. */
   private static final int BLOCK_BYTES = 32 << 20;
 
@@ -69,7 +70,7 @@ final class DiskEngines implements Engines {
   /** By shard, the records that this process has last saved as cut off. */
   private final Map<Integer, DamagedReplica.Saved> saved = new ConcurrentHashMap<>();
 
-  DiskEngines(DataDirectory directory, NodeConfig config) {
+  public DiskEngines(DataDirectory directory, NodeConfig config) {
     this.directory = directory;
     room = new DiskRoom(directory.path());
     marks =

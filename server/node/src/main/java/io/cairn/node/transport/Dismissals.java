@@ -1,4 +1,4 @@
-package io.cairn.node;
+package io.cairn.node.transport;
 
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
  * <p>The dismissal is repeated, because the balancer may not have noticed the fault yet, and leads
  * some of them back. Used by the thread that ticks.
  */
-final class Dismissals {
+public final class Dismissals {
   private static final Logger LOG = LoggerFactory.getLogger(Dismissals.class);
 
   /** Gives a balancer's health check time, and limits how often a stub has to reconnect. */
@@ -29,7 +29,7 @@ final class Dismissals {
   private long dueNanos;
 
   /** Returns true if the stubs must be sent away now. */
-  boolean isDue(List<String> cannotServeBecause, long nowNanos) {
+  public boolean isDue(List<String> cannotServeBecause, long nowNanos) {
     if (cannotServeBecause.isEmpty()) {
       state = State.SERVING;
     } else if (state == State.SERVING) {

@@ -1,4 +1,4 @@
-package io.cairn.node;
+package io.cairn.node.process;
 
 import java.io.IOException;
 import java.nio.file.Files;

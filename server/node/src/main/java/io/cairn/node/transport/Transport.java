@@ -1,5 +1,6 @@
-package io.cairn.node;
+package io.cairn.node.transport;
 
+import io.cairn.node.access.Security;
 import io.cairn.node.metrics.LimitCounts;
 import io.cairn.node.request.Lanes;
 import io.cairn.node.upkeep.FileBudget;
@@ -8,7 +9,7 @@ import java.io.IOException;
 import java.util.List;
 
 /** Delivers clients' requests to the gRPC services, and provides the threads that answer them. */
-interface Transport {
+public interface Transport {
 
   Lanes lanes();
 

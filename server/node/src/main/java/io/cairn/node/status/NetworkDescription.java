@@ -1,4 +1,4 @@
-package io.cairn.node;
+package io.cairn.node.status;
 
 import io.cairn.replication.core.cluster.LinkStatus;
 import io.cairn.replication.core.link.LinkReport;
@@ -9,11 +9,11 @@ import io.cairn.v1.NetworkStatus;
 import java.util.Map;
 
 /** Describes a node's links to operators. */
-final class NetworkDescription {
+public final class NetworkDescription {
 
   private NetworkDescription() {}
 
-  static NetworkStatus of(
+  public static NetworkStatus of(
       int self, LinkStatus links, Map<Integer, Integer> metadataPorts, long metadataVersion) {
     NetworkStatus.Builder network =
         NetworkStatus.newBuilder()

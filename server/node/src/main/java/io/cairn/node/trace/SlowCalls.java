@@ -1,4 +1,4 @@
-package io.cairn.node.access;
+package io.cairn.node.trace;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
@@ -10,12 +10,8 @@ import com.google.protobuf.Message;
 import io.cairn.api.TxnKeys;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.metrics.NodeMetrics;
-import io.cairn.node.trace.Breakdown;
 import io.cairn.node.trace.Breakdown.Cause;
 import io.cairn.node.trace.Breakdown.Part;
-import io.cairn.node.trace.JvmPauses;
-import io.cairn.node.trace.Stage;
-import io.cairn.node.trace.Trace;
 import io.cairn.v1.ClearRequest;
 import io.cairn.v1.KeyRange;
 import io.cairn.v1.MultiGetRequest;
@@ -45,7 +41,7 @@ public final class SlowCalls {
   private final Map<Cause, Counter> seconds = new ConcurrentHashMap<>();
 
   /** One for each longest stage, so that clients who wait for a lock do not hide a slow disk. */
-  private final Map<Stage, Throttle> throttles = new ConcurrentHashMap<>();
+  private final Map<Stage, LogThrottle> throttles = new ConcurrentHashMap<>();
 
   /**
    * @param shardOf finds the shard of a key; called only once the node serves calls
@@ -77,7 +73,7 @@ public final class SlowCalls {
     return nanos >= COUNTED_NANOS || isLogged(nanos);
   }
 
-  boolean isLogged(long nanos) {
+  public boolean isLogged(long nanos) {
     return nanos >= loggedNanos;
   }
 
@@ -103,7 +99,8 @@ public final class SlowCalls {
       return;
     }
     Stage longest = parts.get(0).cause().stage();
-    String more = throttles.computeIfAbsent(longest, stage -> new Throttle()).passOrNull(nowNanos);
+    String more =
+        throttles.computeIfAbsent(longest, stage -> new LogThrottle()).passOrNull(nowNanos);
     if (more != null) {
       LOG.info(
           "Slow call: {}{} by {} took {} ms: {}{}{}",
@@ -128,7 +125,7 @@ public final class SlowCalls {
         + " bytes in, "
         + (response == null ? 0 : response.getSerializedSize())
         + " out"
-        + (shownKeyBytes == 0 ? "" : "; key " + KeyRights.quoted(key, shownKeyBytes));
+        + (shownKeyBytes == 0 ? "" : "; key " + KeyText.quoted(key, shownKeyBytes));
   }
 
   private Counter secondsOf(Cause cause) {
