@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
  * <p>Both shares apply to the time that is left beyond the latency without a queue, such as an
  * fsync and a round trip, because refusing calls would not shorten that latency.
  */
-public final class StandingQueue {
+public class StandingQueue {
   /** The share of its time that a call may spend in a standing queue. */
   public static final double USUAL_SHARE = 0.75;
 

@@ -107,9 +107,10 @@ class LibraryWallsTest {
   @Test
   void threadsLieBelowTheShardsAndChoresAboveThem() {
     ofTheNodeUsesOnly("thread");
-    ofTheNodeUsesOnly("trace", "metrics", "config");
-    ofTheNodeUsesOnly("shard", "thread", "trace", "metrics", "data", "config");
-    ofTheNodeUsesOnly("upkeep", "shard", "thread", "data", "config");
+    ofTheNodeUsesOnly("trace", "metrics", "flow", "config");
+    ofTheNodeUsesOnly("flow", "config");
+    ofTheNodeUsesOnly("shard", "thread", "trace", "metrics", "flow", "data", "config");
+    ofTheNodeUsesOnly("upkeep", "shard", "thread", "flow", "data", "config");
   }
 
   private static void ofTheNodeUsesOnly(String part, String... lower) {

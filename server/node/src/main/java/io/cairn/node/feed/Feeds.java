@@ -4,16 +4,19 @@ import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.client.Relay;
 import io.cairn.node.config.NodeConfig;
+import io.cairn.node.flow.Account;
+import io.cairn.node.flow.HeapAccount;
+import io.cairn.node.flow.Holder;
+import io.cairn.node.flow.Limit;
 import io.cairn.node.forward.Forwarder;
 import io.cairn.node.forward.Routing;
-import io.cairn.node.metrics.Limit;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.request.Answers;
 import io.cairn.node.request.Surroundings;
-import io.cairn.node.shard.HeapAccount;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
+import io.cairn.replication.core.feed.ShardFeed;
 import io.cairn.v1.WatchRequest;
 import io.micrometer.core.instrument.Counter;
 import java.util.Comparator;
@@ -39,6 +42,10 @@ final class Feeds implements AutoCloseable {
           "The open change feeds take a third of this node's heap, or all that its other work"
               + " leaves: watch fewer keys or shards, try another node, or raise CAIRN_HEAP.");
 
+  /** Each kept log reader has an open file, and a buffer of this size. */
+  private static final int MOST_READERS = 64;
+
+  private static final long READER_BYTES = 256 << 10;
   private static final long END_MILLIS = 2_000;
   private static final long END_CHECK_MILLIS = 5;
 
@@ -59,10 +66,9 @@ final class Feeds implements AutoCloseable {
   /** These have a limit of their own, because each may need a subscription on this node too. */
   private final AtomicInteger forwarded = new AtomicInteger();
 
-  private final AtomicLong unsentBytes = new AtomicLong();
-  private final long mostUnsentBytes;
-  private final HeapAccount.Part held;
-  private final KeptReaders readers;
+  private final Account unsent;
+  private final Account held;
+  private final Account readers;
   private volatile boolean closed;
 
   Feeds(
@@ -74,8 +80,8 @@ final class Feeds implements AutoCloseable {
     this.around = around;
     limits = heap.budget().config().feed();
     held = heap.of(HeapAccount.Use.WATCHES);
-    mostUnsentBytes = heap.budget().unsentFeedBytes();
-    readers = new KeptReaders(heap.of(HeapAccount.Use.LOG_READERS));
+    unsent = Account.fixed(heap.budget().unsentFeedBytes());
+    readers = heap.of(HeapAccount.Use.LOG_READERS);
     opener = new FeedOpener(around.shards(), clusterId);
     this.metrics = metrics;
     int count = Math.max(2, Runtime.getRuntime().availableProcessors());
@@ -95,7 +101,7 @@ final class Feeds implements AutoCloseable {
         "cairn.feeds.unsent",
         "bytes",
         "Bytes of watch events that clients have not read yet",
-        unsentBytes,
+        unsent.used(),
         AtomicLong::get);
     metrics.gauge(
         "cairn.feeds.lag.operations",
@@ -177,39 +183,43 @@ final class Feeds implements AutoCloseable {
     return held.tryTake(bytes);
   }
 
-  KeptReaders readers() {
-    return readers;
+  /**
+   * Lets a feed keep its log reader until its next message, which saves searching the log for its
+   * position. Returns the bytes for {@link #onReaderTaken}. If they do not fit, closes the reader.
+   */
+  long keepOrRelease(ShardFeed feed) {
+    long bytes = Math.max(readers.most() / MOST_READERS, READER_BYTES + feed.heldBytes());
+    if (feed.isReading() && readers.tryTake(bytes)) {
+      return bytes;
+    }
+    feed.release();
+    return 0;
   }
 
-  /**
-   * True if another message may be sent. If too many messages are unread, the client that has read
-   * nothing for the longest time loses its subscription.
-   */
+  void onReaderTaken(long bytes) {
+    readers.giveBack(bytes);
+  }
+
+  /** True if another message may be sent. If too many are unread, an idle feed gives way. */
   boolean hasRoom() {
-    if (unsentBytes.get() < mostUnsentBytes) {
+    if (!unsent.isFull()) {
       return true;
     }
-    long nowNanos = System.nanoTime();
-    open.stream()
-        .filter(each -> each.stalledNanos(nowNanos) >= OpenFeed.STALLED_NANOS)
-        .max(Comparator.comparingLong(each -> each.stalledNanos(nowNanos)))
-        .ifPresent(
-            slowest ->
-                slowest.evict(
-                    Limit.WATCH_MEMORY.refusal(
-                        "This feed was not read for a second or more, and others needed its"
-                            + " memory: continue at its cursor.")));
+    OpenFeed idlest = Holder.idlestOrNull(open, System.nanoTime());
+    if (idlest != null) {
+      idlest.evict();
+    }
     return false;
   }
 
   void onSent(int changeCount, int bytes) {
     changes.increment(changeCount);
-    unsentBytes.addAndGet(bytes);
+    unsent.used().addAndGet(bytes);
   }
 
   void onTaken(long bytes) {
     if (bytes > 0) {
-      unsentBytes.addAndGet(-bytes);
+      unsent.giveBack(bytes);
     }
   }
 

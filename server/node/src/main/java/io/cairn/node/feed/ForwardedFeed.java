@@ -80,7 +80,7 @@ final class ForwardedFeed extends OpenFeed {
   /** The messages that wait for a stalled client are dropped, and fetched again at its cursor. */
   @Override
   void afterTurn() {
-    if (stalledNanos(System.nanoTime()) >= STALLED_NANOS) {
+    if (idleNanos(System.nanoTime()) >= IDLE_NANOS) {
       release();
     }
   }

@@ -2,6 +2,8 @@ package io.cairn.node.feed;
 
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.node.flow.Holder;
+import io.cairn.node.flow.Limit;
 import io.cairn.node.request.Answers;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.v1.WatchRequest;
@@ -18,15 +20,10 @@ import org.jspecify.annotations.Nullable;
  * for at most one message. The work runs on the feed threads in short tasks, called turns, which
  * never overlap.
  */
-abstract class OpenFeed {
+abstract class OpenFeed implements Holder {
 
   /** The number of messages after which another feed gets the thread. */
   static final int MESSAGES_PER_TURN = 16;
-
-  /**
-   * A client that reads nothing for this time may lose its subscription if others need its memory.
-   */
-  static final long STALLED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private static final int DEFAULT_HEARTBEAT_MILLIS = 1_000;
 
@@ -113,21 +110,24 @@ abstract class OpenFeed {
     askForTurn();
   }
 
-  /** Ends the feed soon, because other clients need the memory of its messages. Any thread. */
-  final void evict(FailureStatus status) {
+  @Override
+  public final void evict() {
     evicted = true;
-    refuse(status);
+    refuse(
+        Limit.WATCH_MEMORY.refusal(
+            "This feed was not read for a second or more, and others needed its memory: continue"
+                + " at its cursor."));
   }
 
-  /** How long the client has not read any message; 0 if it is reading. Any thread. */
-  final long stalledNanos(long nowNanos) {
+  @Override
+  public final long idleNanos(long nowNanos) {
     return stalled && !evicted ? nowNanos - stalledSinceNanos : 0;
   }
 
   /** Called regularly, by one thread. */
   final void tick(long nowNanos) {
     boolean mustShowLife = !stalled && nowNanos - lastSentNanos >= heartbeatNanos;
-    if (wantsTick || mustShowLife || (holdsMuch() && stalledNanos(nowNanos) >= STALLED_NANOS)) {
+    if (wantsTick || mustShowLife || (holdsMuch() && idleNanos(nowNanos) >= IDLE_NANOS)) {
       askForTurn();
     }
   }

@@ -36,8 +36,8 @@ final class Subscription extends OpenFeed {
     /** True if its last message ended before the log did. */
     private boolean isBehind;
 
-    /** The slots of {@link KeptReaders} that its open log reader occupies. */
-    private int slots;
+    /** What is charged for its open log reader. */
+    private long readerBytes;
 
     private volatile long sentEndOffset;
 
@@ -80,7 +80,7 @@ final class Subscription extends OpenFeed {
   private long burstBytes;
   private final UnsentChanges unsent;
 
-  /** The part that sent the last message. Only its reader may be open without slots. */
+  /** The part that sent the last message. Only its reader may be open without a charge. */
   private @Nullable Part current;
 
   Subscription(WatchRequest request, WatchCaller caller, Feeds all, Answers answers) {
@@ -203,19 +203,19 @@ final class Subscription extends OpenFeed {
 
   private @Nullable Part switchTo(@Nullable Part next) {
     if (current != null && !current.parked) {
-      current.slots = all.readers().keepOrRelease(current.feed);
+      current.readerBytes = all.keepOrRelease(current.feed);
     }
     if (next != null) {
-      giveSlotsBack(next);
+      takeReader(next);
     }
     current = next;
     burstBytes = 0;
     return next;
   }
 
-  private void giveSlotsBack(Part part) {
-    all.readers().giveBack(part.slots);
-    part.slots = 0;
+  private void takeReader(Part part) {
+    all.onReaderTaken(part.readerBytes);
+    part.readerBytes = 0;
   }
 
   /** Returns the next shard that may have something to send; null if none has. */
@@ -342,7 +342,7 @@ final class Subscription extends OpenFeed {
     for (Part part : parts) {
       part.feeds.remove(part.feed);
       part.feed.release();
-      giveSlotsBack(part);
+      takeReader(part);
     }
   }
 
@@ -350,14 +350,14 @@ final class Subscription extends OpenFeed {
   @Override
   void afterTurn() {
     switchTo(null);
-    boolean isStalled = stalledNanos(System.nanoTime()) >= STALLED_NANOS;
+    boolean isStalled = idleNanos(System.nanoTime()) >= IDLE_NANOS;
     boolean keepsAny = false;
     for (Part part : parts) {
-      if (isStalled && part.slots > 0) {
+      if (isStalled && part.readerBytes > 0) {
         part.feed.release();
-        giveSlotsBack(part);
+        takeReader(part);
       }
-      keepsAny |= part.slots > 0;
+      keepsAny |= part.readerBytes > 0;
     }
     keepsFiles = keepsAny;
   }

@@ -5,12 +5,13 @@ import io.cairn.api.FailureStatus;
 import io.cairn.client.CairnException;
 import io.cairn.client.Relay;
 import io.cairn.client.spi.EmbeddedNode;
+import io.cairn.node.flow.Account;
+import io.cairn.node.flow.HeapAccount;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.request.Answers;
 import io.cairn.node.request.Caller;
 import io.cairn.node.request.ClearFinisher;
 import io.cairn.node.request.Surroundings;
-import io.cairn.node.shard.HeapAccount;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
@@ -184,8 +185,8 @@ public final class Forwarder implements ClearFinisher, AutoCloseable {
 
   private synchronized @Nullable Relay openOrNull() {
     if (relay == null && !closed) {
-      HeapAccount.Part events = around.shards().heap().of(HeapAccount.Use.FORWARDED_EVENTS);
-      relay = new Relay(self, events.usedBytes(), events::limitBytes);
+      Account events = around.shards().heap().of(HeapAccount.Use.FORWARDED_EVENTS);
+      relay = new Relay(self, events.used(), events::limit);
     }
     return relay;
   }

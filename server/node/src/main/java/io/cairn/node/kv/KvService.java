@@ -72,7 +72,7 @@ public final class KvService extends KvGrpc.KvImplBase {
     pipelines = new PipelinePath(gate, around.answers(), metrics, limits);
     scanChunkBytes = limits.scanChunkBytes();
     around.shards().onTick(pipelines::tick);
-    around.shards().onTick(() -> around.admission().idleHolders().onTick(System.nanoTime()));
+    around.shards().onTick(() -> around.admission().onTick(System.nanoTime()));
     around.shards().onTick(metrics::tick);
   }
 

@@ -1,6 +1,7 @@
 package io.cairn.node.metrics;
 
 import io.cairn.api.Failure;
+import io.cairn.node.flow.LimitCounts;
 import io.cairn.v1.CallCounts;
 import io.micrometer.core.instrument.Clock;
 import io.micrometer.core.instrument.Counter;

@@ -1,5 +1,6 @@
 package io.cairn.node.metrics;
 
+import io.cairn.node.flow.LimitCounts;
 import io.cairn.replication.core.replica.Effect;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.DistributionSummary;

@@ -1,6 +1,6 @@
 package io.cairn.node.peer;
 
-import io.cairn.node.shard.HeapAccount;
+import io.cairn.node.flow.Account;
 import io.cairn.peer.v1.Batch;
 import io.cairn.peer.v1.PeerMessage;
 import java.util.ArrayList;
@@ -21,7 +21,7 @@ final class Outbox {
   static final int BURST_BYTES = 4 << 20;
 
   private final List<PeerMessage> waiting = new ArrayList<>();
-  private final HeapAccount.Part backlog;
+  private final Account backlog;
   private long waitingBytes;
   private long burstBytes;
 
@@ -32,7 +32,7 @@ final class Outbox {
    * @param backlog the heap for all congested links, of which one may take half. Beyond it records
    *     are dropped; their leaders send them again.
    */
-  Outbox(HeapAccount.Part backlog) {
+  Outbox(Account backlog) {
     this.backlog = backlog;
   }
 
@@ -50,15 +50,13 @@ final class Outbox {
   }
 
   private boolean isFull() {
-    return isCongested()
-        && (waitingBytes >= backlog.mostBytes() / 2
-            || backlog.usedBytes().get() >= backlog.limitBytes());
+    return isCongested() && (waitingBytes >= backlog.most() / 2 || backlog.isFull());
   }
 
   private void charge() {
     long bytes = Math.max(0, waitingBytes - BURST_BYTES);
     if (bytes != chargedBytes) {
-      backlog.usedBytes().addAndGet(bytes - chargedBytes);
+      backlog.used().addAndGet(bytes - chargedBytes);
       chargedBytes = bytes;
     }
   }

@@ -2,7 +2,7 @@ package io.cairn.node.peer;
 
 import com.google.protobuf.ByteString;
 import io.cairn.client.tls.Handshakes;
-import io.cairn.node.shard.HeapAccount;
+import io.cairn.node.flow.Account;
 import io.cairn.node.thread.Round;
 import io.cairn.peer.v1.Hello;
 import io.cairn.peer.v1.PeerGrpc;
@@ -60,7 +60,7 @@ final class PeerLink implements AutoCloseable {
   private final PeerAddresses addresses;
   private final Function<String, PeerConnection> newConnection;
   private final Executor loop;
-  private final HeapAccount.Part backlog;
+  private final Account backlog;
   private final Runnable wakeLoop = this::wakeLoop;
   private final Runnable drain = this::drain;
   private final Hello hello;
@@ -92,7 +92,7 @@ final class PeerLink implements AutoCloseable {
       Executor loop,
       Hello hello,
       ScheduledExecutorService timer,
-      HeapAccount.Part backlog,
+      Account backlog,
       PeerNetwork.Listener listener) {
     this.nodeId = nodeId;
     this.addresses = new PeerAddresses(nodeId, addresses, newConnection);

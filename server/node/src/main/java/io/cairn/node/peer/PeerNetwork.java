@@ -5,10 +5,11 @@ import com.google.common.util.concurrent.Futures;
 import io.cairn.node.config.Address;
 import io.cairn.node.data.AddressAdvice;
 import io.cairn.node.data.NodeStartException;
-import io.cairn.node.shard.HeapAccount;
+import io.cairn.node.flow.Account;
+import io.cairn.node.flow.ConnectionLimit;
+import io.cairn.node.flow.FileBudget;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.tls.TlsFiles;
-import io.cairn.node.upkeep.FileBudget;
 import io.cairn.peer.v1.ClockAnswer;
 import io.cairn.peer.v1.ClockQuestion;
 import io.cairn.peer.v1.Hello;
@@ -81,7 +82,7 @@ public final class PeerNetwork implements LinkHost, AutoCloseable {
   private final PeerChannels channels;
   private final ClientPorts clientPorts;
   private final ScheduledExecutorService timer;
-  private final HeapAccount.Part backlog;
+  private final Account backlog;
   private final Listener listener;
   private final Map<Integer, PeerLink> links = new ConcurrentHashMap<>();
   private final AnswerBytes answerBytes = new AnswerBytes();
@@ -101,7 +102,7 @@ public final class PeerNetwork implements LinkHost, AutoCloseable {
       @Nullable TlsFiles tls,
       ScheduledExecutorService timer,
       FailStop failStop,
-      HeapAccount.Part backlog,
+      Account backlog,
       Listener listener) {
     this.hello = hello;
     this.tls = tls;

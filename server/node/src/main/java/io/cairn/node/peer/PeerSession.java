@@ -1,6 +1,6 @@
 package io.cairn.node.peer;
 
-import io.cairn.node.shard.HeapAccount;
+import io.cairn.node.flow.Account;
 import io.cairn.peer.v1.PeerMessage;
 import io.cairn.peer.v1.Probe;
 import io.cairn.replication.core.link.LinkMeter;
@@ -43,7 +43,7 @@ final class PeerSession {
       boolean takesBatches,
       ControlStream control,
       LinkMeter meter,
-      HeapAccount.Part backlog) {
+      Account backlog) {
     this.peer = peer;
     this.records = records;
     this.takesBatches = takesBatches;

@@ -1,6 +1,7 @@
 package io.cairn.node.request;
 
 import io.cairn.api.FailureStatus;
+import io.cairn.node.flow.Admission;
 import io.micrometer.core.instrument.Timer;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;

@@ -2,7 +2,8 @@ package io.cairn.node.request;
 
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
-import io.cairn.node.metrics.Limit;
+import io.cairn.node.flow.Admission;
+import io.cairn.node.flow.Limit;
 
 /**
  * The only entry point for requests that read or write data, whether they come as single calls or

@@ -3,8 +3,8 @@ package io.cairn.node.request;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.node.config.NodeConfig;
-import io.cairn.node.metrics.Limit;
-import io.cairn.node.metrics.LimitCounts;
+import io.cairn.node.flow.Limit;
+import io.cairn.node.flow.LimitCounts;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.v1.PipelineOperation;
 import io.cairn.v1.PipelineRequest;
@@ -46,7 +46,7 @@ public final class PipelinePath {
     this.gate = gate;
     this.answers = answers;
     this.limits = limits;
-    gate.admission().idleHolders().watch(open);
+    gate.admission().watch(open);
     metrics.gauge("cairn.pipelines.open", "", "Pipelined streams that are open", open, Set::size);
   }
 

@@ -6,7 +6,8 @@ import io.cairn.api.FailureStatus;
 import io.cairn.api.Pipelining;
 import io.cairn.node.access.Origin;
 import io.cairn.node.access.Principals;
-import io.cairn.node.metrics.Limit;
+import io.cairn.node.flow.Admission;
+import io.cairn.node.flow.Limit;
 import io.cairn.v1.PipelineAnswer;
 import io.cairn.v1.PipelineLimits;
 import io.cairn.v1.PipelineOperation;
@@ -34,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * bytes of unanswered operations are limited. An answer that waits keeps its operation's share of
  * the node's budget, as with other calls.
  */
-final class PipelineStream implements StreamObserver<PipelineRequest>, IdleHolders.Holder {
+final class PipelineStream implements StreamObserver<PipelineRequest>, Admission.Results {
   /** The largest response, unless a single answer is larger. */
   private static final int MESSAGE_BYTES = 64 << 10;
 

@@ -1,5 +1,6 @@
 package io.cairn.node.request;
 
+import io.cairn.node.flow.Outflow;
 import io.cairn.v1.ChangeFeedGrpc;
 import io.cairn.v1.KvGrpc;
 import io.grpc.Context;

@@ -3,6 +3,7 @@ package io.cairn.node.request;
 import io.cairn.api.FailureStatus;
 import io.cairn.node.access.Access;
 import io.cairn.node.access.Principals;
+import io.cairn.node.flow.InputWait;
 import io.cairn.node.trace.Trace;
 import io.grpc.Context;
 import io.grpc.Deadline;

@@ -1,5 +1,7 @@
 package io.cairn.node.shard;
 
+import io.cairn.node.flow.Account;
+import io.cairn.node.flow.HeapAccount;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.replication.core.replica.CommitMark;
@@ -19,7 +21,7 @@ final class Appliers implements AutoCloseable {
   private final AtomicInteger smallBatches = new AtomicInteger(SMALL_BATCHES_PER_TICK);
 
   private final Listener listener;
-  private final HeapAccount.Part buffers;
+  private final Account buffers;
 
   /** The records that all streams may hold back. Most memory stays free for a burst of writes. */
   private final long streamBytes;
@@ -39,7 +41,7 @@ final class Appliers implements AutoCloseable {
     threads =
         new ScheduledThreadPoolExecutor( // its queue has one task for each shard at most
             Math.min(
-                heap.budget().storeWriters(),
+                StoreWriter.mostAtOnce(heap.budget()),
                 Math.max(2, Runtime.getRuntime().availableProcessors())),
             NodeThread.factory("cairn-apply-%d", failStop),
             new ThreadPoolExecutor.DiscardPolicy());
@@ -57,7 +59,7 @@ final class Appliers implements AutoCloseable {
 
   /** Counts buffers that an applier keeps, or frees if negative. Returns false beyond the limit. */
   boolean keep(long bytes) {
-    return buffers.allows(buffers.usedBytes().addAndGet(bytes));
+    return buffers.used().addAndGet(bytes) <= buffers.limit();
   }
 
   void onTick() {

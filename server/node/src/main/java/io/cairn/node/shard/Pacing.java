@@ -1,6 +1,7 @@
 package io.cairn.node.shard;
 
-import io.cairn.node.metrics.Limit;
+import io.cairn.node.flow.Limit;
+import io.cairn.node.flow.Throttle;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.replica.Effect;
 import io.cairn.replication.core.replica.Guard;

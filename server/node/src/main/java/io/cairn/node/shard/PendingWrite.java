@@ -1,6 +1,6 @@
 package io.cairn.node.shard;
 
-import io.cairn.api.StandingQueue;
+import io.cairn.node.flow.WorkQueue;
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.replica.WriteResult;
 import org.jspecify.annotations.Nullable;
@@ -16,7 +16,7 @@ public abstract non-sealed class PendingWrite extends PendingCall implements Wri
   private @Nullable WriteResult result;
 
   /** Its place in the {@link WriteQueue}; null unless it is queued. */
-  @Nullable StandingQueue queue;
+  @Nullable WorkQueue queue;
 
   int queuedBytes;
   long ticket;

@@ -1,6 +1,8 @@
 package io.cairn.node.shard;
 
 import io.cairn.node.config.NodeConfig;
+import io.cairn.node.flow.Account;
+import io.cairn.node.flow.HeapAccount;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
@@ -55,12 +57,12 @@ final class ReplicaRuntime {
     this.metrics = metrics;
     this.links = links;
     this.self = self;
-    HeapAccount.Part writes = heap.of(HeapAccount.Use.WRITES);
+    Account writes = heap.of(HeapAccount.Use.WRITES);
     budget =
         new NodeBudget(
             heap.budget().replicas(),
-            writes.usedBytes(),
-            writes::limitBytes,
+            writes.used(),
+            writes::limit,
             heap.budget().replicationBytes());
     rest = new Rest(config.replication());
     appliers = new Appliers(failStop, heap, engines::onApplied);

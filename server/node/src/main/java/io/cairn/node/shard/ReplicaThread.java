@@ -1,6 +1,6 @@
 package io.cairn.node.shard;
 
-import io.cairn.node.metrics.Limit;
+import io.cairn.node.flow.Limit;
 import io.cairn.node.metrics.ShardMetrics;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.Worker;

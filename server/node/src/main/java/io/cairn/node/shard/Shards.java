@@ -4,6 +4,7 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.DamagedReplica;
 import io.cairn.node.data.NodeStartException;
+import io.cairn.node.flow.HeapAccount;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.Round;
@@ -124,7 +125,7 @@ public final class Shards {
     }
     AtomicReference<@Nullable Throwable> refused = new AtomicReference<>();
     CountDownLatch left = new CountDownLatch(numbers.size());
-    Semaphore replays = new Semaphore(heap.budget().storeWriters());
+    Semaphore replays = new Semaphore(StoreWriter.mostAtOnce(heap.budget()));
     for (int number : numbers) {
       replays.acquireUninterruptibly();
       openers.execute(
@@ -302,7 +303,7 @@ public final class Shards {
       operations += shard.operations();
       held += shard.isHeld() ? 1 : 0;
     }
-    heap.of(HeapAccount.Use.SHARDS).usedBytes().set(held * HeapBudget.SHARD_BYTES);
+    heap.onShards(held);
     if (operations != operationsAtTick) { // most reads pass the replicas by
       operationsAtTick = operations;
       rest().disturb();

@@ -1,5 +1,6 @@
 package io.cairn.node.shard;
 
+import io.cairn.node.flow.HeapBudget;
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.OperationCursor;
@@ -212,5 +213,11 @@ public final class StoreWriter implements AutoCloseable {
   @Override
   public void close() {
     batch.close();
+  }
+
+  /** The threads that may replay or apply records at once. Each needs several copies of one. */
+  static int mostAtOnce(HeapBudget budget) {
+    long largest = Math.max(BATCH_BYTES, budget.config().log().maxRecordBytes());
+    return (int) Math.max(2, budget.heapBytes() / (16 * largest));
   }
 }

@@ -2,8 +2,8 @@ package io.cairn.node.status;
 
 import io.cairn.node.admin.NodeView;
 import io.cairn.node.cluster.ClusterNode;
+import io.cairn.node.flow.Admission;
 import io.cairn.node.metrics.NodeMetrics;
-import io.cairn.node.request.Admission;
 import io.cairn.node.shard.Engines;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;

@@ -3,18 +3,18 @@ package io.cairn.node.transport;
 import io.cairn.node.access.Access;
 import io.cairn.node.access.Security;
 import io.cairn.node.config.NodeConfig;
-import io.cairn.node.metrics.LimitCounts;
-import io.cairn.node.peer.ConnectionLimit;
-import io.cairn.node.request.InputWait;
+import io.cairn.node.flow.ConnectionLimit;
+import io.cairn.node.flow.FileBudget;
+import io.cairn.node.flow.InputQueue;
+import io.cairn.node.flow.InputWait;
+import io.cairn.node.flow.LimitCounts;
+import io.cairn.node.flow.PartialRequests;
 import io.cairn.node.request.Lanes;
 import io.cairn.node.request.Malformed;
-import io.cairn.node.request.PartialRequests;
-import io.cairn.node.request.ReadAhead;
 import io.cairn.node.request.StreamResets;
 import io.cairn.node.thread.EventLoops;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.tls.TlsFiles;
-import io.cairn.node.upkeep.FileBudget;
 import io.grpc.BindableService;
 import io.grpc.Server;
 import io.grpc.ServerInterceptors;
@@ -87,7 +87,7 @@ public final class NettyTransport implements Transport {
 
   private ChannelFactory<ServerChannel> listening(Security security) {
     ChannelFactory<ServerChannel> unlimited =
-        ReadAhead.on(plain.watch(TlsFiles.listening(security.tlsOrNull(), "client")));
+        InputQueue.on(plain.watch(TlsFiles.listening(security.tlsOrNull(), "client")));
     FileBudget budget = files;
     return budget == null ? unlimited : ConnectionLimit.of(unlimited, budget.clients());
   }

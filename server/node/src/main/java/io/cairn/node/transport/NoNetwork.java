@@ -1,7 +1,7 @@
 package io.cairn.node.transport;
 
 import io.cairn.node.access.Security;
-import io.cairn.node.metrics.LimitCounts;
+import io.cairn.node.flow.LimitCounts;
 import io.cairn.node.request.Lanes;
 import io.cairn.node.thread.FailStop;
 import io.grpc.BindableService;

@@ -1,9 +1,9 @@
 package io.cairn.node.transport;
 
 import io.cairn.node.access.Security;
-import io.cairn.node.metrics.LimitCounts;
+import io.cairn.node.flow.FileBudget;
+import io.cairn.node.flow.LimitCounts;
 import io.cairn.node.request.Lanes;
-import io.cairn.node.upkeep.FileBudget;
 import io.grpc.BindableService;
 import java.io.IOException;
 import java.util.List;

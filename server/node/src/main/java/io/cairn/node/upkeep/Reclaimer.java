@@ -1,6 +1,7 @@
 package io.cairn.node.upkeep;
 
-import io.cairn.node.shard.TimeShare;
+import io.cairn.node.flow.SlowCursors;
+import io.cairn.node.flow.TimeShare;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.KeyValueStore.Tidiness;
 import io.cairn.storage.StoreClosedException;

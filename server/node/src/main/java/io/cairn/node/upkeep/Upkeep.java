@@ -2,7 +2,10 @@ package io.cairn.node.upkeep;
 
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.DataDirectory;
-import io.cairn.node.shard.HeapBudget;
+import io.cairn.node.flow.FileBudget;
+import io.cairn.node.flow.HeapBudget;
+import io.cairn.node.flow.SlowCursors;
+import io.cairn.node.flow.WriteMemory;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
 import io.cairn.node.thread.NodeThread;

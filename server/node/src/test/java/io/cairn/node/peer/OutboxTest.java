@@ -3,7 +3,7 @@ package io.cairn.node.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.cairn.node.shard.HeapAccount;
+import io.cairn.node.flow.Account;
 import io.cairn.peer.v1.Append;
 import io.cairn.peer.v1.PeerMessage;
 import java.util.ArrayList;
@@ -11,7 +11,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class OutboxTest {
-  private final HeapAccount.Part backlog = HeapAccount.Part.fixed(4L * Outbox.BURST_BYTES);
+  private final Account backlog = Account.fixed(4L * Outbox.BURST_BYTES);
   private final Outbox outbox = new Outbox(backlog);
   private boolean isReady = true;
 
@@ -45,15 +45,15 @@ class OutboxTest {
   @Test
   void onlyWhatWaitsBeyondOneBurstNeedsRoomInTheHeap() {
     add(Outbox.BURST_BYTES, Outbox.BURST_BYTES / 2);
-    assertThat(backlog.usedBytes().get()).isGreaterThan(Outbox.BURST_BYTES / 2);
+    assertThat(backlog.used().get()).isGreaterThan(Outbox.BURST_BYTES / 2);
     outbox.clear();
-    assertThat(backlog.usedBytes()).hasValue(0);
+    assertThat(backlog.used()).hasValue(0);
 
-    backlog.tryTake(backlog.mostBytes());
+    backlog.tryTake(backlog.most());
     add(Outbox.BURST_BYTES, Outbox.BURST_BYTES / 2, 0);
 
     assertThat(drain(false)).containsExactly(List.of(0), List.of(2));
-    assertThat(backlog.usedBytes()).hasValue(backlog.mostBytes());
+    assertThat(backlog.used()).hasValue(backlog.most());
   }
 
   private void add(int... sizes) {

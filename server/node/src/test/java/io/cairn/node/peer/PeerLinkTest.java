@@ -4,7 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.cairn.node.shard.HeapAccount;
+import io.cairn.node.flow.Account;
 import io.cairn.peer.v1.Heartbeat;
 import io.cairn.peer.v1.Hello;
 import io.cairn.peer.v1.PeerGrpc;
@@ -49,7 +49,7 @@ class PeerLinkTest {
             timer,
             Hello.newBuilder().setNodeId(1).build(),
             timer,
-            HeapAccount.Part.fixed(128 << 20),
+            Account.fixed(128 << 20),
             new Listener())) {
       link.connect();
       await().until(() -> streams.get() > 1);
@@ -88,7 +88,7 @@ class PeerLinkTest {
             timer,
             Hello.newBuilder().setNodeId(1).build(),
             timer,
-            HeapAccount.Part.fixed(128 << 20),
+            Account.fixed(128 << 20),
             new Listener())) {
       link.connect();
       await().until(() -> streams.get() > 0);
@@ -113,7 +113,7 @@ class PeerLinkTest {
             timer,
             Hello.newBuilder().setNodeId(1).build(),
             timer,
-            HeapAccount.Part.fixed(128 << 20),
+            Account.fixed(128 << 20),
             new Listener())) {
       link.connect();
       await()
@@ -140,7 +140,7 @@ class PeerLinkTest {
             timer,
             Hello.newBuilder().setNodeId(1).build(),
             timer,
-            HeapAccount.Part.fixed(128 << 20),
+            Account.fixed(128 << 20),
             new Listener())) {
       link.connect();
       await().until(() -> other.greetingBytes.get() > 0);
@@ -168,7 +168,7 @@ class PeerLinkTest {
             timer,
             Hello.newBuilder().setNodeId(1).build(),
             timer,
-            HeapAccount.Part.fixed(128 << 20),
+            Account.fixed(128 << 20),
             new Listener())) {
       link.connect();
       await().until(() -> link.send(PeerMessage.newBuilder().setShard(7).build()));
@@ -213,7 +213,7 @@ class PeerLinkTest {
             timer,
             hello,
             timer,
-            HeapAccount.Part.fixed(128 << 20),
+            Account.fixed(128 << 20),
             new Listener())) {
       link.connect();
       for (Heartbeat next : List.of(first, first, second)) {

@@ -2,7 +2,7 @@ package io.cairn.node.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.cairn.node.shard.HeapAccount;
+import io.cairn.node.flow.Account;
 import io.cairn.peer.v1.Ack;
 import io.cairn.peer.v1.Append;
 import io.cairn.peer.v1.Hello;
@@ -41,7 +41,7 @@ class PeerSessionTest {
             true,
             control,
             meter,
-            HeapAccount.Part.fixed(128 << 20));
+            Account.fixed(128 << 20));
   }
 
   @Test

@@ -5,8 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.node.data.NodeIdentity;
+import io.cairn.node.flow.Account;
+import io.cairn.node.flow.Admission;
 import io.cairn.node.metrics.NodeMetrics;
-import io.cairn.node.shard.HeapAccount;
 import io.cairn.v1.WriteOutcome;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +22,7 @@ class GateTest {
   private static final FailureStatus BAD = FailureStatus.ofRead(Failure.KEY_EMPTY, "It is bad.");
 
   @AutoClose private final NodeMetrics metrics = new NodeMetrics();
-  private final Admission admission = new Admission(HeapAccount.Part.fixed(10));
+  private final Admission admission = new Admission(Account.fixed(10));
   private final Answers answers =
       new Answers(
           new NodeIdentity("cluster", "", 1, "store", 1),

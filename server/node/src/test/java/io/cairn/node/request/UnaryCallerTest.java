@@ -2,6 +2,7 @@ package io.cairn.node.request;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.cairn.node.flow.InputWait;
 import io.cairn.node.metrics.NodeMetrics;
 import io.grpc.Context;
 import io.grpc.Deadline;

@@ -8,6 +8,8 @@ import static org.awaitility.Awaitility.await;
 import com.google.common.reflect.Reflection;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.config.NodeConfigLoader;
+import io.cairn.node.flow.HeapAccount;
+import io.cairn.node.flow.HeapBudget;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.thread.FailStop;
 import io.cairn.replication.core.Invariant;

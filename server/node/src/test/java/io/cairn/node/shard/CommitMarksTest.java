@@ -3,6 +3,7 @@ package io.cairn.node.shard;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.node.config.NodeConfigLoader;
+import io.cairn.node.flow.HeapAccount;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.thread.FailStop;
 import io.cairn.replication.core.log.ReplicaLog;

@@ -2,7 +2,7 @@ package io.cairn.node.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.cairn.node.metrics.Limit;
+import io.cairn.node.flow.Limit;
 import io.cairn.replication.core.replica.Consistency;
 import io.cairn.replication.core.replica.WriteResult;
 import java.util.ArrayDeque;

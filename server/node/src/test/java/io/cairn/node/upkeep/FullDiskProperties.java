@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.cairn.node.cluster.SmallDisks;
+import io.cairn.node.flow.SlowCursors;
 import io.cairn.node.random.Seeds;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.RocksDbStore;

@@ -1,8 +1,8 @@
 package io.cairn.node.kv.commit;
 
+import io.cairn.node.flow.Limit;
 import io.cairn.node.kv.read.DiskReads;
 import io.cairn.node.kv.read.Lookup;
-import io.cairn.node.metrics.Limit;
 import io.cairn.node.shard.OwnWrite;
 import io.cairn.node.shard.PendingRead;
 import io.cairn.node.shard.ReplyLane;

@@ -1,7 +1,7 @@
 package io.cairn.node.kv.read;
 
-import io.cairn.api.StandingQueue;
-import io.cairn.node.metrics.Limit;
+import io.cairn.node.flow.Limit;
+import io.cairn.node.flow.WorkQueue;
 import io.cairn.node.thread.Round;
 import io.cairn.node.trace.Span;
 import io.cairn.node.trace.Stage;
@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * shares a message to the client, which costs more than a read. A read is held for only a fraction
  * of its time in the queue, so there is no delay without a queue.
  *
- * <p>The queue sheds load by the rule of {@link StandingQueue}. It needs no limit of its own,
- * because each call holds a share of the node's bytes in flight.
+ * <p>The queue sheds load as a {@link WorkQueue}. It needs no limit of its own, because each call
+ * holds a share of the node's bytes in flight.
  */
 public final class DiskReads implements Executor {
 
@@ -86,7 +86,7 @@ public final class DiskReads implements Executor {
 
   // Guarded by this
   private final Queue<Waiting> waiting = new ArrayDeque<>();
-  private final StandingQueue rule = new StandingQueue();
+  private final WorkQueue rule = new WorkQueue(Limit.READ_QUEUE);
   private int nextSweep = FIRST_SWEEP;
   private final List<DiskRead> held = new ArrayList<>();
   private long dueNanos;
@@ -131,25 +131,19 @@ public final class DiskReads implements Executor {
    */
   public void add(DiskRead read) {
     long nowNanos = nanoTime.getAsLong();
-    long deadlineNanos = read.deadlineNanos();
-    if (deadlineNanos != Long.MAX_VALUE && deadlineNanos - nowNanos <= 0) {
-      read.shed(Limit.DEADLINE);
-      return;
-    }
-    boolean isRefused;
+    Limit refusal;
     boolean needsReader = false;
     synchronized (this) {
-      isRefused =
-          deadlineNanos != Long.MAX_VALUE && rule.refuses(1, deadlineNanos - nowNanos, nowNanos);
-      if (!isRefused) {
+      refusal = rule.refusalOrNull(1, read.deadlineNanos(), nowNanos);
+      if (refusal == null) {
         maybeSweep();
         waiting.add(read.trace().add(new Waiting(read, nowNanos, rule.enter(1))));
         needsReader = atWork < maxReaders;
         atWork += needsReader ? 1 : 0;
       }
     }
-    if (isRefused) {
-      read.shed(Limit.READ_QUEUE);
+    if (refusal != null) {
+      read.shed(refusal);
     } else if (needsReader) {
       readers.execute(this::readAll);
     }

@@ -3,12 +3,13 @@ package io.cairn.node.kv.read;
 import io.cairn.api.Failure;
 import io.cairn.client.Relay;
 import io.cairn.node.access.Principals;
+import io.cairn.node.flow.OpenScans;
+import io.cairn.node.flow.Share;
 import io.cairn.node.forward.Forwarder;
 import io.cairn.node.forward.Forwards;
 import io.cairn.node.forward.Routing;
 import io.cairn.node.request.Call;
 import io.cairn.node.request.ScanQuery;
-import io.cairn.node.request.Share;
 import io.cairn.node.request.Surroundings;
 import io.cairn.v1.Seen;
 import java.util.List;
@@ -31,8 +32,7 @@ public final class ForwardedScans {
   public ForwardedScans(Forwarder forwarder, int maxScans) {
     this.forwarder = forwarder;
     around = forwarder.around();
-    slots = new OpenScans(maxScans, System::nanoTime);
-    slots.yieldTo(around.admission());
+    slots = new OpenScans(maxScans, around.admission(), System::nanoTime);
   }
 
   /** Returns a call whose scans begin on this node, and are passed on if they fail here. */

@@ -6,6 +6,7 @@ import io.cairn.api.Positions;
 import io.cairn.client.Relay;
 import io.cairn.client.RelayedHold;
 import io.cairn.node.access.Principals;
+import io.cairn.node.flow.OpenScans;
 import io.cairn.node.forward.Forwarder;
 import io.cairn.node.request.Checks;
 import io.cairn.node.request.Surroundings;

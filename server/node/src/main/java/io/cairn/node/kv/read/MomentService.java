@@ -1,6 +1,7 @@
 package io.cairn.node.kv.read;
 
 import io.cairn.node.config.NodeConfig;
+import io.cairn.node.flow.OpenScans;
 import io.cairn.node.forward.Forwarder;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.request.Checks;
@@ -31,7 +32,7 @@ public final class MomentService extends MomentsGrpc.MomentsImplBase {
   public MomentService(
       Forwarder forwarder, ReadPool pool, NodeMetrics metrics, NodeConfig.Limits limits) {
     this.forwarder = forwarder;
-    slots = new OpenScans(limits.maxScans(), System::nanoTime);
+    slots = new OpenScans(limits.maxScans(), forwarder.around().admission(), System::nanoTime);
     shared =
         new HoldCall.Shared(
             forwarder.around(),

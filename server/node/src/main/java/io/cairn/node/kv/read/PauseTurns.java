@@ -1,6 +1,6 @@
 package io.cairn.node.kv.read;
 
-import io.cairn.node.shard.TimeShare;
+import io.cairn.node.flow.TimeShare;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.TimeUnit;

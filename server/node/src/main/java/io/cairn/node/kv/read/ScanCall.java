@@ -2,9 +2,11 @@ package io.cairn.node.kv.read;
 
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
-import io.cairn.node.metrics.Limit;
+import io.cairn.node.flow.Limit;
+import io.cairn.node.flow.OpenScans;
+import io.cairn.node.flow.ScanMemory;
+import io.cairn.node.flow.Share;
 import io.cairn.node.request.Answers;
-import io.cairn.node.request.Share;
 import io.cairn.node.shard.PendingRead;
 import io.cairn.node.shard.ReplyLane;
 import io.cairn.node.shard.Shard;

@@ -1,9 +1,11 @@
 package io.cairn.node.kv.read;
 
+import io.cairn.node.flow.OpenScans;
+import io.cairn.node.flow.ScanMemory;
+import io.cairn.node.flow.Share;
 import io.cairn.node.forward.Forwarder;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.request.ScanQuery;
-import io.cairn.node.request.Share;
 import io.cairn.node.request.Surroundings;
 import io.cairn.node.shard.ShardTable;
 import io.cairn.v1.Consistency;
@@ -30,10 +32,9 @@ public final class Scans {
     readers = pool.multiReaders();
     heldCursors = pool.heldCursors();
 
-    openScans = new OpenScans(maxScans, System::nanoTime);
+    openScans = new OpenScans(maxScans, around.admission(), System::nanoTime);
     memory = new ScanMemory(3 * around.admission().mostBytes(), System::nanoTime);
     around.shards().onTick(memory::onTick);
-    openScans.yieldTo(around.admission());
     metrics.gauge("cairn.scans.open", "", "Scans that are open", openScans, OpenScans::count);
   }
 

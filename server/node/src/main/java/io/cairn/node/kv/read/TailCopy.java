@@ -1,7 +1,7 @@
 package io.cairn.node.kv.read;
 
 import com.google.protobuf.ByteString;
-import io.cairn.node.request.Share;
+import io.cairn.node.flow.Share;
 import io.cairn.node.shard.Shard;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.replica.PendingTail;

@@ -2,7 +2,7 @@ package io.cairn.node.kv.read;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.cairn.node.metrics.Limit;
+import io.cairn.node.flow.Limit;
 import io.cairn.node.thread.Round;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -3,11 +3,12 @@ package io.cairn.node.kv.read;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.node.data.NodeIdentity;
+import io.cairn.node.flow.Account;
+import io.cairn.node.flow.Admission;
+import io.cairn.node.flow.OpenScans;
+import io.cairn.node.flow.Share;
 import io.cairn.node.metrics.NodeMetrics;
-import io.cairn.node.request.Admission;
 import io.cairn.node.request.Answers;
-import io.cairn.node.request.Share;
-import io.cairn.node.shard.HeapAccount;
 import io.cairn.node.shard.ReplyLane;
 import io.cairn.storage.ScanRange;
 import io.cairn.v1.KeysResponse;
@@ -26,9 +27,9 @@ class ScanCallTest {
   /** The queue of the scan threads has space for only a few tasks of each open scan. */
   @Test
   void aScanThatHasEndedAsksForNoTurn() {
-    Admission admission = new Admission(HeapAccount.Part.fixed(1 << 20));
+    Admission admission = new Admission(Account.fixed(1 << 20));
     assertThat(admission.enterOrRefuse(1000)).isNull();
-    OpenScans scans = new OpenScans(1, () -> 0L);
+    OpenScans scans = new OpenScans(1, new Admission(Account.fixed(1)), () -> 0L);
     OpenScans.Place place = Objects.requireNonNull(scans.takeOrNull());
     Queue<Runnable> turns = new ArrayDeque<>();
     try (NodeMetrics metrics = new NodeMetrics()) {

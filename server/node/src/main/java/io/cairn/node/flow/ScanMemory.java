@@ -1,0 +1,233 @@
+package io.cairn.node.flow;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Limits the memory of the scans' messages that clients have not taken yet. A message stays until
+ * its stream closes, which may be long after the scan has ended and given up its slot. Beyond the
+ * limit, streams are reset, and the clients resume them.
+ *
+ * <p>Only idle streams should be reset: scans that are being read would resume at once, and reset
+ * each other again before any message arrives. So a large message needs a reservation, and waits in
+ * line for it while the messages that are on their way fill the memory. Any thread.
+ */
+public final class ScanMemory {
+  /** A message up to this size needs no reservation. */
+  public static final long SMALL_BYTES = 128 << 10;
+
+  /**
+   * For this time a scan may send further messages without going to the end of the line. The scans
+   * in line are woken as often, so that they can tell their clients to keep waiting.
+   */
+  public static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+  /** Heartbeats change a window too, but by much less. */
+  private static final int LEAST_MOVE_BYTES = 1 << 10;
+
+  private final long limitBytes;
+  private final LongSupplier nanoTime;
+
+  // Guarded by this
+  private final Set<Claim> holders = new LinkedHashSet<>();
+  private final Map<Claim, Runnable> line = new LinkedHashMap<>();
+  private long usedBytes;
+  private long rollCallNanos;
+
+  public ScanMemory(long limitBytes, LongSupplier nanoTime) {
+    this.limitBytes = limitBytes;
+    this.nanoTime = nanoTime;
+    rollCallNanos = nanoTime.getAsLong();
+  }
+
+  /**
+   * @param reset frees the stream's messages. It runs on the thread of another scan.
+   */
+  public Claim open(Outflow outflow, Runnable reset) {
+    return new Claim(outflow, reset);
+  }
+
+  public void onTick() {
+    List<Runnable> waiting;
+    synchronized (this) {
+      long nowNanos = nanoTime.getAsLong();
+      if (nowNanos - rollCallNanos < TURN_NANOS) {
+        return;
+      }
+      rollCallNanos = nowNanos;
+      for (Claim holder : holders) {
+        int window = holder.outflow.window().getAsInt();
+        if (Math.abs((long) window - holder.window) >= LEAST_MOVE_BYTES) {
+          holder.window = window;
+          holder.movedNanos = nowNanos;
+        }
+      }
+      waiting = List.copyOf(line.values());
+    }
+    waiting.forEach(Runnable::run);
+  }
+
+  private void wakeNext() {
+    Runnable wake;
+    synchronized (this) {
+      wake = line.isEmpty() ? null : line.get(nextOrNull(new Moving()));
+    }
+    if (wake != null) {
+      wake.run();
+    }
+  }
+
+  private @Nullable Claim nextOrNull(Moving moving) {
+    return line.keySet().stream().filter(moving::leaveRoomFor).findFirst().orElse(null);
+  }
+
+  /** The bytes of the streams that are not idle. */
+  private final class Moving {
+    private final Map<Object, Long> byConnection = new HashMap<>();
+    private long allBytes;
+
+    Moving() {
+      for (Claim holder : holders) {
+        if (holder.idleNanos(nanoTime.getAsLong()) < Holder.IDLE_NANOS) {
+          byConnection.merge(holder.outflow.connection(), holder.bytes, Long::sum);
+          allBytes += holder.bytes;
+        }
+      }
+    }
+
+    /**
+     * A connection may hold only as much as remains free, so slow links leave room for the others.
+     * The last quarter is for small messages, and for the large one that crosses the mark.
+     */
+    boolean leaveRoomFor(Claim claim) {
+      long ownBytes = byConnection.getOrDefault(claim.outflow.connection(), 0L);
+      return ownBytes < limitBytes - limitBytes / 4 - allBytes;
+    }
+  }
+
+  /** Returns true if the claim may go ahead. Otherwise it is in line. */
+  private boolean admit(Claim claim, Runnable wake) {
+    if (claim.ended) {
+      return true;
+    }
+    release(claim);
+    long nowNanos = nanoTime.getAsLong();
+    Moving moving = new Moving();
+    line.putIfAbsent(claim, wake);
+    if (nowNanos - claim.turnEndNanos >= 0 || !moving.leaveRoomFor(claim)) {
+      if (!claim.equals(nextOrNull(moving))) {
+        return false;
+      }
+      claim.turnEndNanos = nowNanos + TURN_NANOS;
+    }
+    line.remove(claim);
+    return true;
+  }
+
+  private void release(Claim claim) {
+    holders.remove(claim);
+    usedBytes -= claim.bytes;
+    claim.bytes = 0;
+  }
+
+  /** Returns the claims that must go. The limit is hard, so they need not be idle for long. */
+  private synchronized List<Claim> charge(Claim claim, long bytes) {
+    if (claim.ended) {
+      return List.of();
+    }
+    release(claim);
+    holders.add(claim);
+    usedBytes += bytes;
+    claim.bytes = bytes;
+    claim.movedNanos = nanoTime.getAsLong();
+    List<Claim> evicted = new ArrayList<>();
+    while (usedBytes > limitBytes && holders.size() > 1) {
+      Claim idlest = Objects.requireNonNull(Holder.idlestOrNull(holders, 0, claim.movedNanos));
+      idlest.forget();
+      evicted.add(idlest);
+    }
+    return evicted;
+  }
+
+  /** The memory of one stream. */
+  public final class Claim implements Holder {
+    private final Outflow outflow;
+    private final Runnable reset;
+
+    // Guarded by the ScanMemory
+    private boolean ended;
+    private long bytes;
+    private int window;
+    private long movedNanos;
+    private long turnEndNanos = nanoTime.getAsLong();
+
+    private Claim(Outflow outflow, Runnable reset) {
+      this.outflow = outflow;
+      this.reset = reset;
+      window = outflow.window().getAsInt();
+    }
+
+    @Override
+    public long idleNanos(long nowNanos) {
+      return nowNanos - movedNanos;
+    }
+
+    @Override
+    public void evict() {
+      reset.run();
+    }
+
+    /**
+     * Reserves memory for the next message, in place of the last one, which the client has taken.
+     *
+     * @param wake runs when the scan should ask again
+     * @return false if the scan must wait
+     */
+    public boolean tryReserve(long wantedBytes, Runnable wake) {
+      boolean admitted;
+      List<Claim> evicted;
+      synchronized (ScanMemory.this) {
+        admitted = admit(this, wake);
+        evicted = admitted ? charge(this, wantedBytes) : List.of();
+      }
+      evicted.forEach(Claim::evict);
+      wakeNext();
+      return admitted;
+    }
+
+    /** Called when the scan reads no more here. Its last message stays charged. */
+    public void leaveLine() {
+      synchronized (ScanMemory.this) {
+        line.remove(this);
+      }
+      wakeNext();
+    }
+
+    /** Charges a message in place of its reservation, or of the last one. */
+    public void onMessage(long messageBytes) {
+      charge(this, messageBytes).forEach(Claim::evict);
+    }
+
+    public void end() {
+      forget();
+      wakeNext();
+    }
+
+    private void forget() {
+      synchronized (ScanMemory.this) {
+        ended = true;
+        line.remove(this);
+        release(this);
+      }
+    }
+  }
+}
