@@ -12,6 +12,11 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import net.bytebuddy.jar.asm.ClassReader;
+import net.bytebuddy.jar.asm.ClassWriter;
+import net.bytebuddy.jar.asm.commons.ClassRemapper;
+import net.bytebuddy.jar.asm.commons.Remapper;
+import net.bytebuddy.utility.OpenedClassReader;
 import org.junit.platform.engine.TestExecutionResult;
 import org.junit.platform.engine.support.descriptor.ClassSource;
 import org.junit.platform.engine.support.descriptor.MethodSource;
@@ -61,6 +66,7 @@ final class ReleasedTests implements TestExecutionListener {
     Map<String, String> listed = listed(interfaces.resolve(args[1]), module);
     Map<String, Long> declared = declared(Path.of(args[2], "server", module));
 
+    followMovedClasses(Path.of("target/test-classes"));
     System.setOut(output);
     System.setErr(output);
     long leftOut = 0;
@@ -135,6 +141,32 @@ final class ReleasedTests implements TestExecutionListener {
       }
     }
     return declared;
+  }
+
+  /**
+   * Rewrites the copy of the release's compiled tests for the classes that have since moved to
+   * {@code io.cairn.client.internal}. Most tests of the client build it from those, and would
+   * otherwise be left out.
+   */
+  private static void followMovedClasses(Path testClasses) throws IOException {
+    Remapper moves =
+        new Remapper(OpenedClassReader.ASM_API) {
+          @Override
+          public String map(String name) {
+            String moved = name.replace("io/cairn/client/", "io/cairn/client/internal/");
+            return ClassLoader.getSystemResource(name + ".class") == null
+                    && ClassLoader.getSystemResource(moved + ".class") != null
+                ? moved
+                : name;
+          }
+        };
+    try (Stream<Path> files = Files.walk(testClasses)) {
+      for (Path file : files.filter(each -> each.toString().endsWith(".class")).toList()) {
+        ClassWriter writer = new ClassWriter(0);
+        new ClassReader(Files.readAllBytes(file)).accept(new ClassRemapper(writer, moves), 0);
+        Files.write(file, writer.toByteArray());
+      }
+    }
   }
 
   private boolean isOfInternalClass(String testClass, Path module) {

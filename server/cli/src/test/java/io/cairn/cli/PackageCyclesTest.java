@@ -10,7 +10,7 @@ class PackageCyclesTest {
 
   /** For example, no command depends on {@link RootCommand}, which refers to all commands. */
   @Test
-  void noTwoPackagesOfTheCommandDependOnEachOther() {
+  void noTwoPackagesOfTheCommandOrTheClientDependOnEachOther() {
     slices()
         .matching("io.cairn.(**)")
         .should()
@@ -18,6 +18,6 @@ class PackageCyclesTest {
         .check(
             new ClassFileImporter()
                 .withImportOption(new ImportOption.DoNotIncludeTests())
-                .importPackages("io.cairn.cli"));
+                .importPackages("io.cairn.cli", "io.cairn.client"));
   }
 }

@@ -3,9 +3,15 @@ package io.cairn.client;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.cairn.api.TxnKeys;
+import io.cairn.client.internal.Call;
+import io.cairn.client.internal.Route;
+import io.cairn.client.internal.Rpc;
+import io.cairn.client.internal.Write;
 import io.cairn.v1.BackupStatus;
 import io.cairn.v1.BackupsRequest;
+import io.cairn.v1.BackupsResponse;
 import io.cairn.v1.ChangeRequest;
+import io.cairn.v1.ChangeResponse;
 import io.cairn.v1.Consistency;
 import io.cairn.v1.DeleteRequest;
 import io.cairn.v1.DeleteResponse;
@@ -90,7 +96,7 @@ public final class AsyncCairnClient {
 
   /** Returns the value of a key, or null if the key does not exist. */
   public CompletableFuture<@Nullable VersionedValue> get(byte[] key, ConsistencyLevel asked) {
-    ConsistencyLevel level = client.cluster().levelOfRead(asked);
+    ConsistencyLevel level = client.levelOfRead(asked);
     byte[] own = key.clone();
     GetRequest request =
         GetRequest.newBuilder()
@@ -100,14 +106,14 @@ public final class AsyncCairnClient {
     Route route = Route.toShardOf(client, own, level == ConsistencyLevel.STRONG);
     return level == ConsistencyLevel.SESSION
         ? ask(
-            Rpc.GET,
+            Results.GET,
             route,
             id ->
                 request.toBuilder()
                     .addAllSeen(route.seen())
                     .setMaxStalenessMillis(client.options().maxStalenessMillis())
                     .build())
-        : call(Rpc.GET, route, request);
+        : call(Results.GET, route, request);
   }
 
   /** Returns the values of several keys in the same order, with null for keys that do not exist. */
@@ -122,7 +128,7 @@ public final class AsyncCairnClient {
    */
   public CompletableFuture<List<@Nullable VersionedValue>> multiGet(
       List<byte[]> keys, ConsistencyLevel level) {
-    return MultiGet.of(client, keys, client.cluster().levelOfRead(level)).start(mayWait);
+    return MultiGet.of(client, keys, client.levelOfRead(level)).start(mayWait);
   }
 
   /** Returns true if a key exists. */
@@ -132,7 +138,7 @@ public final class AsyncCairnClient {
 
   /** Returns true if a key exists. */
   public CompletableFuture<Boolean> exists(byte[] key, ConsistencyLevel asked) {
-    ConsistencyLevel level = client.cluster().levelOfRead(asked);
+    ConsistencyLevel level = client.levelOfRead(asked);
     byte[] own = key.clone();
     ExistsRequest request =
         ExistsRequest.newBuilder()
@@ -142,14 +148,14 @@ public final class AsyncCairnClient {
     Route route = Route.toShardOf(client, own, level == ConsistencyLevel.STRONG);
     return level == ConsistencyLevel.SESSION
         ? ask(
-            Rpc.EXISTS,
+            Results.EXISTS,
             route,
             id ->
                 request.toBuilder()
                     .addAllSeen(route.seen())
                     .setMaxStalenessMillis(client.options().maxStalenessMillis())
                     .build())
-        : call(Rpc.EXISTS, route, request);
+        : call(Results.EXISTS, route, request);
   }
 
   /** Returns the epoch and the high watermark of a key's shard, by a STRONG read. */
@@ -186,7 +192,7 @@ public final class AsyncCairnClient {
     ByteString valueBytes = ByteString.copyFrom(value);
     Consistency consistency = level.toWire();
     return write(
-        Rpc.PUT,
+        Results.PUT,
         own,
         value.length,
         id ->
@@ -224,7 +230,7 @@ public final class AsyncCairnClient {
     ByteString keyBytes = UnsafeByteOperations.unsafeWrap(own);
     Consistency consistency = level.toWire();
     return write(
-        Rpc.DELETE,
+        Results.DELETE,
         own,
         0,
         id ->
@@ -252,7 +258,7 @@ public final class AsyncCairnClient {
     ByteString keyBytes = UnsafeByteOperations.unsafeWrap(own);
     ByteString valueBytes = ByteString.copyFrom(value);
     return write(
-        Rpc.PUT_IF,
+        Results.PUT_IF,
         own,
         value.length,
         id ->
@@ -270,7 +276,7 @@ public final class AsyncCairnClient {
 
   /** Deletes a key if a condition holds. Otherwise like {@link #putIf}. */
   public CompletableFuture<Written> deleteIf(byte[] key, Condition condition) {
-    return deleteIf(Rpc.DELETE_IF, key, condition);
+    return deleteIf(Results.DELETE_IF, key, condition);
   }
 
   <R> CompletableFuture<R> deleteIf(
@@ -303,7 +309,7 @@ public final class AsyncCairnClient {
     byte[] own = key.clone();
     ByteString keyBytes = UnsafeByteOperations.unsafeWrap(own);
     return write(
-        Rpc.INCREMENT,
+        Results.INCREMENT,
         own,
         0,
         id ->
@@ -373,12 +379,12 @@ public final class AsyncCairnClient {
     TxnRequest request = txn.toWire();
     Route route = Route.toShardOf(client, TxnKeys.deciding(request).toByteArray(), true);
     if (request.getWritesCount() == 0) {
-      return call(Rpc.TXN_READ, route, request);
+      return call(Results.TXN_READ, route, request);
     }
     Write write = txn.write(client);
     return new Call<>(
             client,
-            Rpc.TXN,
+            Results.TXN,
             route,
             write,
             id -> request.toBuilder().setWriteId(id).build(),
@@ -427,7 +433,7 @@ public final class AsyncCairnClient {
    * {@link OutcomeUnknownException}, look at {@link #describe} before you ask again.
    */
   public CompletableFuture<Long> change(ChangeRequest request) {
-    return call(Rpc.CHANGE, Route.toAnyNode(client), request);
+    return call(Rpc.CHANGE.returning(ChangeResponse::getVersion), Route.toAnyNode(client), request);
   }
 
   /**
@@ -435,7 +441,8 @@ public final class AsyncCairnClient {
    * reason {@code UNIMPLEMENTED} if all nodes run an older release.
    */
   public CompletableFuture<BackupStatus> backups(BackupsRequest request) {
-    return call(Rpc.BACKUPS, Route.toAnyNode(client), request);
+    return call(
+        Rpc.BACKUPS.returning(BackupsResponse::getStatus), Route.toAnyNode(client), request);
   }
 
   /** Sends a request that has no write id. */

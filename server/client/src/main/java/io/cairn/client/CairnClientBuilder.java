@@ -2,6 +2,15 @@ package io.cairn.client;
 
 import io.cairn.api.FailureStatus;
 import io.cairn.api.Tokens;
+import io.cairn.client.internal.Deadlines;
+import io.cairn.client.internal.Endpoints;
+import io.cairn.client.internal.LibraryVersions;
+import io.cairn.client.internal.Network;
+import io.cairn.client.internal.Node;
+import io.cairn.client.internal.NodeAddress;
+import io.cairn.client.internal.Nodes;
+import io.cairn.client.internal.SystemTimer;
+import io.cairn.client.internal.Timer;
 import io.cairn.client.spi.EmbeddedNode;
 import io.cairn.client.tls.FileCredentials;
 import io.grpc.ChannelCredentials;

@@ -1,6 +1,7 @@
 package io.cairn.client;
 
 import io.cairn.api.Failure;
+import io.cairn.client.internal.Rpc;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 

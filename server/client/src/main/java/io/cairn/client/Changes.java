@@ -2,6 +2,7 @@ package io.cairn.client;
 
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.client.internal.Failures;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.NoSuchElementException;
@@ -180,7 +181,7 @@ public final class Changes implements Iterable<ChangeBatch>, AutoCloseable {
   /** Ends the watch, and wakes a thread that is waiting for changes. Closing twice is allowed. */
   @Override
   public void close() {
-    client.callbacks().awaitIfMayBlock(end(), client.options().deadline().toNanos());
+    client.awaitIfMayBlock(end(), client.options().deadline().toNanos());
   }
 
   private CompletableFuture<?> end() {

@@ -1,7 +1,11 @@
 package io.cairn.client;
 
 import io.cairn.api.FailureStatus;
+import io.cairn.client.internal.Call;
+import io.cairn.client.internal.Route;
+import io.cairn.client.internal.Rpc;
 import io.cairn.v1.ClearRequest;
+import io.cairn.v1.ClearResponse;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -49,26 +53,26 @@ final class Clear extends CompletableFuture<@Nullable Void> {
             .setPartial(true)
             .build();
     Route route = Route.toShardOf(client, range.start(), true);
-    Call<ClearRequest, ?, @Nullable KeyRange> call =
+    Call<ClearRequest, ?, ClearResponse> call =
         new Call<>(client, Rpc.CLEAR, route, null, id -> request, startNanos);
     current = call;
-    call.whenComplete((rest, error) -> onEnd(rest, error, anyDone));
+    call.whenComplete((answer, error) -> onEnd(answer, error, anyDone));
     if (isCancelled()) {
       call.cancel(true);
     }
     call.begin();
   }
 
-  private void onEnd(@Nullable KeyRange rest, @Nullable Throwable error, boolean anyDone) {
+  private void onEnd(ClearResponse answer, @Nullable Throwable error, boolean anyDone) {
     if (error instanceof CairnException failed) {
       completeExceptionally(anyDone && !failed.outcomeUnknown() ? failed.asUnknown() : failed);
     } else if (error != null) {
       completeExceptionally(error);
-    } else if (rest == null) {
+    } else if (!answer.hasRest()) {
       complete(null);
     } else {
       client.enter(false);
-      clear(rest, true);
+      clear(KeyRange.fromWire(answer.getRest()), true); // another node leads those keys
     }
   }
 

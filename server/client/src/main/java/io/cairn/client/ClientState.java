@@ -2,73 +2,27 @@ package io.cairn.client;
 
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.client.internal.CallState;
+import io.cairn.client.internal.Nodes;
+import io.cairn.client.internal.Rpc;
+import io.cairn.client.internal.Timer;
 import io.cairn.client.spi.EmbeddedNode;
-import io.cairn.v1.DescribeRequest;
-import io.cairn.v1.DescribeResponse;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.DoubleSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state that all calls of a client share: its nodes, what it knows of the cluster, the calls
- * that wait for a retry, and the number of calls under way. Thread-safe.
+ * A client's {@link CallState}, together with what the API builds on calls: its exceptions, its
+ * listener, and the open locks, elections, watches and kept keys. Thread-safe.
  */
-final class ClientState implements AutoCloseable {
-
-  /** One permit for each call that may be under way. */
-  private static final class Places extends Semaphore {
-
-    private static final long serialVersionUID = 1L;
-
-    /** The semaphore is fair, because a thread that has waited long is near its deadline. */
-    Places(int count) {
-      super(count, true);
-    }
-
-    boolean tryTake() {
-      return !hasQueuedThreads() && tryAcquire();
-    }
-
-    /** Takes a permit even if none is free. */
-    void take() {
-      reducePermits(1);
-    }
-  }
-
-  private final Nodes nodes;
+final class ClientState extends CallState implements AutoCloseable {
   private final ClientOptions options;
-  private final Timer timer;
-  private final DoubleSupplier random;
-  private final long clientId;
   private final CallReports reports;
-  private final AtomicLong lastSequence;
-  private final Places usualPlaces;
-
-  /** For reads that any replica answers. Calls that wait for a leader can take all the others. */
-  private final Places replicaPlaces;
-
-  private final Cluster cluster;
-  private final WaitingCalls waiting;
-  private final Detours detours;
-  private final Callbacks callbacks;
   private final Dependents dependents;
   private final Locks locks;
   private final AsyncCairnClient ownCalls;
-  private final String principal;
-  private final boolean isLastHop;
   private volatile Runnable onClosed = () -> {};
 
-  private final AtomicBoolean closed;
-
-  /**
-   * The state of a new client, which owns the nodes and the timer from now on.
-   *
-   * @param random returns numbers from 0 to below 1
-   * @param clientId names the client in the ids of its writes; never 0
-   */
   ClientState(
       Nodes nodes,
       ClientOptions options,
@@ -76,158 +30,50 @@ final class ClientState implements AutoCloseable {
       DoubleSupplier random,
       long clientId,
       CallReports reports) {
-    lastSequence = new AtomicLong();
-    callbacks = new Callbacks();
+    super(nodes, options, timer, random, clientId);
+    this.options = options;
+    this.reports = reports;
     dependents = new Dependents();
     locks = new Locks();
-    closed = new AtomicBoolean();
-    principal = "";
-    isLastHop = false;
     ownCalls = AsyncCairnClient.ofOwnCalls(this);
-    this.reports = reports;
-    this.nodes = nodes;
-    this.options = options;
-    this.timer = timer;
-    this.random = random;
-    this.clientId = clientId;
-    this.usualPlaces = new Places(options.maxOutstanding());
-    this.replicaPlaces = new Places(options.maxOutstanding());
-    this.cluster = new Cluster(nodes, timer, this::describe, this::onMap);
-    this.waiting = new WaitingCalls(this);
-    this.detours = new Detours(this);
   }
 
-  /** A view of a {@link Relay}'s state, whose calls name the caller for whom they are made. */
   ClientState(ClientState shared, String principal, boolean isLastHop) {
-    this.isLastHop = isLastHop;
-    this.principal = principal;
-    nodes = shared.nodes;
+    super(shared, principal, isLastHop);
     options = shared.options;
-    timer = shared.timer;
-    random = shared.random;
-    clientId = shared.clientId;
     reports = shared.reports;
-    lastSequence = shared.lastSequence;
-    usualPlaces = shared.usualPlaces;
-    replicaPlaces = shared.replicaPlaces;
-    cluster = shared.cluster;
-    waiting = shared.waiting;
-    detours = shared.detours;
-    callbacks = shared.callbacks;
     dependents = shared.dependents;
     locks = shared.locks;
     ownCalls = shared.ownCalls;
-    closed = shared.closed;
   }
 
-  private Call<?, ?, DescribeResponse> describe() {
-    DescribeRequest request = DescribeRequest.getDefaultInstance();
-    Call<?, ?, DescribeResponse> call =
-        new Call<>(
-            this, Rpc.DESCRIBE, Route.toAnyNode(this), null, id -> request, timer.nanoTime());
-    enter(false);
-    call.begin();
-    return call;
+  @Override
+  protected CairnException exceptionOf(FailureStatus status, @Nullable Throwable cause) {
+    return CairnException.of(status, cause);
   }
 
-  private void onMap(ShardMap map) {
-    waiting.onMap(map);
+  @Override
+  protected void onEnd(Rpc<?, ?, ?> rpc, long nanos, int attempts, @Nullable Failure failure) {
+    reports.onEnd(rpc, nanos, attempts, failure);
   }
 
-  /**
-   * Counts a call by the user as outstanding. The call must {@link #leave} when it ends, even if it
-   * is refused.
-   *
-   * @param mayWait true if the thread may wait until other calls have ended
-   * @return why the call must fail; null if it may start
-   */
-  @Nullable FailureStatus enterOrRefuse(boolean isReplicaRead, boolean mayWait) {
-    Places places = places(isReplicaRead);
-    if (mayWait) {
-      callbacks.requireMayBlock();
-    }
-    FailureStatus refusal = null;
-    if (!places.tryTake()) {
-      refusal = mayWait ? awaitPlace(places) : tooMany();
-      if (refusal != null) {
-        places.take();
-      }
-    }
-    return refusal == null && isClosed()
-        ? FailureStatus.ofRead(Failure.CLIENT_CLOSED, "The client is closed.")
-        : refusal;
-  }
-
-  private Places places(boolean isReplicaRead) {
-    return isReplicaRead ? replicaPlaces : usualPlaces;
-  }
-
-  private @Nullable FailureStatus awaitPlace(Places places) {
-    try {
-      return places.tryAcquire(options.deadline().toNanos(), TimeUnit.NANOSECONDS)
-          ? null
-          : tooMany();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return FailureStatus.ofRead(
-          Failure.CANCELLED, "The thread was interrupted while it waited for its turn.");
-    }
-  }
-
-  private FailureStatus tooMany() {
-    return FailureStatus.ofRead(
-        Failure.TOO_MANY_OUTSTANDING,
-        "This client has "
-            + options.maxOutstanding()
-            + " calls under way, its limit: wait for some to complete, or raise maxOutstanding.");
-  }
-
-  /** Counts an internal call of the client as outstanding. Such a call is never refused. */
-  void enter(boolean isReplicaRead) {
-    places(isReplicaRead).take();
-  }
-
-  /** A call has ended. */
-  void leave(boolean isReplicaRead) {
-    places(isReplicaRead).release();
-  }
-
-  Nodes nodes() {
-    return nodes;
-  }
-
-  ClientOptions options() {
+  @Override
+  public ClientOptions options() {
     return options;
   }
 
-  Timer timer() {
-    return timer;
+  /** Returns the level at which a read is made. */
+  ConsistencyLevel levelOfRead(ConsistencyLevel asked) {
+    return asked == ConsistencyLevel.SESSION && cluster().hasGapInSession()
+        ? ConsistencyLevel.STRONG
+        : asked;
   }
 
-  Cluster cluster() {
-    return cluster;
-  }
-
-  WaitingCalls waiting() {
-    return waiting;
-  }
-
-  Detours detours() {
-    return detours;
-  }
-
-  /** True if another node has already forwarded the calls, so that they must take no detour. */
-  boolean isLastHop() {
-    return isLastHop;
-  }
-
-  /** Returns the node to call: this one, or another that forwards to it. */
-  Node wayTo(Node node) {
-    return isLastHop ? node : detours.to(node);
-  }
-
-  Callbacks callbacks() {
-    return callbacks;
+  /** Like {@link Dependents#await}, but returns at once in the callback of a call. */
+  void awaitIfMayBlock(CompletableFuture<?> future, long nanos) {
+    if (callbacks().mayBlock()) {
+      Dependents.await(future, nanos);
+    }
   }
 
   Dependents dependents() {
@@ -252,47 +98,18 @@ final class ClientState implements AutoCloseable {
             });
   }
 
-  CallReports reports() {
-    return reports;
-  }
-
-  /** Empty unless a node forwards the calls of somebody else. */
-  String principal() {
-    return principal;
-  }
-
-  long clientId() {
-    return clientId;
-  }
-
-  long nextSequence() {
-    return lastSequence.incrementAndGet();
-  }
-
-  double random() {
-    return random.getAsDouble();
-  }
-
-  boolean isClosed() {
-    return closed.get();
-  }
-
   @Override
   public void close() {
-    if (callbacks.mayBlock() || dependents.isEmpty()) {
+    if (callbacks().mayBlock() || dependents.isEmpty()) {
       var unused = dependents.end().thenRun(this::disconnect); // it does not fail
     } else {
-      callbacks.execute(this::close); // this thread has to bring the answers to the last writes
+      callbacks().execute(this::close); // this thread has to bring the answers to the last writes
     }
   }
 
-  private void disconnect() {
-    closed.set(true);
+  @Override
+  protected void disconnect() {
+    super.disconnect();
     onClosed.run();
-    timer.close();
-    nodes.close();
-    cluster.close();
-    waiting.retryAll(); // they fail now: the timer would not wake them
-    callbacks.close();
   }
 }

@@ -1,6 +1,7 @@
 package io.cairn.client;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.cairn.client.internal.Failures;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;

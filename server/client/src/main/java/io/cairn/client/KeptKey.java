@@ -83,7 +83,7 @@ public final class KeptKey implements AutoCloseable {
   @Override
   public void close() {
     long nanos = Math.min(ttl.toNanos(), state.options().deadline().toNanos());
-    state.callbacks().awaitIfMayBlock(delete(), nanos);
+    state.awaitIfMayBlock(delete(), nanos);
   }
 
   /** Deletes only once, because a successor may keep the same key with the same value. */

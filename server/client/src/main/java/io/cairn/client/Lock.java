@@ -1,5 +1,6 @@
 package io.cairn.client;
 
+import io.cairn.client.internal.Rpc;
 import io.cairn.v1.DeleteResponse;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -236,7 +237,7 @@ public final class Lock implements AutoCloseable {
   @Override
   public void close() {
     long nanos = Math.min(ttl.toNanos(), state.options().deadline().toNanos());
-    state.callbacks().awaitIfMayBlock(CompletableFuture.allOf(release(), queueLeft), nanos);
+    state.awaitIfMayBlock(CompletableFuture.allOf(release(), queueLeft), nanos);
   }
 
   private CompletableFuture<?> release() {
@@ -272,7 +273,7 @@ public final class Lock implements AutoCloseable {
         var unused = // the callback handles both endings
             state
                 .ownCalls()
-                .deleteIf(Rpc.DELETE.whole(), key, Condition.value(owner))
+                .deleteIf(Rpc.DELETE, key, Condition.value(owner))
                 .whenComplete(this::onEnd);
       }
 

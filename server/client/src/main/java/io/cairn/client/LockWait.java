@@ -2,6 +2,7 @@ package io.cairn.client;
 
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.client.internal.Failures;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;

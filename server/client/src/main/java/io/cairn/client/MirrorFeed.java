@@ -5,6 +5,8 @@ import static java.util.Objects.requireNonNull;
 
 import io.cairn.api.Failure;
 import io.cairn.api.Printable;
+import io.cairn.client.internal.Backoff;
+import io.cairn.client.internal.Failures;
 import java.time.Duration;
 import java.util.NavigableMap;
 import java.util.concurrent.CompletableFuture;

@@ -3,6 +3,12 @@ package io.cairn.client;
 import com.google.protobuf.UnsafeByteOperations;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.client.internal.Call;
+import io.cairn.client.internal.Node;
+import io.cairn.client.internal.Oversize;
+import io.cairn.client.internal.Route;
+import io.cairn.client.internal.Rpc;
+import io.cairn.client.internal.ShardMap;
 import io.cairn.v1.MultiGetRequest;
 import io.cairn.v1.MultiGetResponse;
 import io.cairn.v1.OptionalValue;
@@ -68,7 +74,7 @@ final class MultiGet<R> extends CompletableFuture<R> {
         keys.stream().map(byte[]::clone).toList(),
         level == ConsistencyLevel.STRONG,
         route -> request(client, level, route),
-        Rpc::fromWire,
+        Results::fromWire,
         client.options().deadline().toNanos());
   }
 

@@ -3,6 +3,8 @@ package io.cairn.client;
 import com.google.common.util.concurrent.MoreExecutors;
 import com.google.protobuf.ByteString;
 import io.cairn.api.FailureStatus;
+import io.cairn.client.internal.Failures;
+import io.cairn.client.internal.Node;
 import io.cairn.v1.MomentPart;
 import io.cairn.v1.MomentsGrpc;
 import io.cairn.v1.OpenMomentRequest;

@@ -4,6 +4,16 @@ import com.google.protobuf.ByteString;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.api.TxnKeys;
+import io.cairn.client.internal.Call;
+import io.cairn.client.internal.Failures;
+import io.cairn.client.internal.Network;
+import io.cairn.client.internal.Node;
+import io.cairn.client.internal.ReadAhead;
+import io.cairn.client.internal.RetryRule;
+import io.cairn.client.internal.Route;
+import io.cairn.client.internal.Rpc;
+import io.cairn.client.internal.ShardMap;
+import io.cairn.client.internal.Write;
 import io.cairn.client.spi.EmbeddedNode;
 import io.cairn.v1.ClearRequest;
 import io.cairn.v1.ClearResponse;
@@ -55,19 +65,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Relay implements AutoCloseable {
   /** The unread bytes that one stream may hold. gRPC would raise that to 8 MiB for each. */
-  public static final int WINDOW_BYTES = 1 << 20;
-
-  private static final Rpc<GetRequest, GetResponse, GetResponse> GET = Rpc.GET.whole();
-  private static final Rpc<ExistsRequest, ExistsResponse, ExistsResponse> EXISTS =
-      Rpc.EXISTS.whole();
-  private static final Rpc<PutRequest, PutResponse, PutResponse> PUT = Rpc.PUT.whole();
-  private static final Rpc<DeleteRequest, DeleteResponse, DeleteResponse> DELETE =
-      Rpc.DELETE.whole();
-  private static final Rpc<IncrementRequest, IncrementResponse, IncrementResponse> INCREMENT =
-      Rpc.INCREMENT.whole();
-  private static final Rpc<TxnRequest, TxnResponse, TxnResponse> TXN = Rpc.TXN.whole();
-  private static final Rpc<TxnRequest, TxnResponse, TxnResponse> TXN_READ = Rpc.TXN_READ.whole();
-  private static final Rpc<ClearRequest, ClearResponse, ClearResponse> CLEAR = Rpc.CLEAR.whole();
+  public static final int WINDOW_BYTES = Network.RELAY_WINDOW_BYTES;
 
   private static final FailureStatus FOUND_IS_LOST =
       FailureStatus.ofWrite(
@@ -139,12 +137,13 @@ public final class Relay implements AutoCloseable {
   }
 
   public CompletableFuture<GetResponse> get(GetRequest request, long nanos) {
-    return send(GET, route(request.getKey(), isStrong(request.getConsistency())), request, nanos);
+    return send(
+        Rpc.GET, route(request.getKey(), isStrong(request.getConsistency())), request, nanos);
   }
 
   public CompletableFuture<ExistsResponse> exists(ExistsRequest request, long nanos) {
     return send(
-        EXISTS, route(request.getKey(), isStrong(request.getConsistency())), request, nanos);
+        Rpc.EXISTS, route(request.getKey(), isStrong(request.getConsistency())), request, nanos);
   }
 
   /** The answer has no header if it is joined from several. */
@@ -163,7 +162,7 @@ public final class Relay implements AutoCloseable {
     Write write = new Write(client, request.getWriteId());
     CompletableFuture<PutResponse> sent =
         write(
-            PUT,
+            Rpc.PUT,
             request.getKey(),
             write,
             request.getReturnFound() || request.hasCondition(),
@@ -178,7 +177,7 @@ public final class Relay implements AutoCloseable {
     Write write = new Write(client, request.getWriteId());
     CompletableFuture<DeleteResponse> sent =
         write(
-            DELETE,
+            Rpc.DELETE,
             request.getKey(),
             write,
             request.getReturnFound() || request.hasCondition(),
@@ -213,7 +212,7 @@ public final class Relay implements AutoCloseable {
 
   public CompletableFuture<IncrementResponse> increment(IncrementRequest request, long nanos) {
     return write(
-        INCREMENT,
+        Rpc.INCREMENT,
         request.getKey(),
         new Write(client, request.getWriteId()),
         /* returnsFound= */ false,
@@ -234,9 +233,9 @@ public final class Relay implements AutoCloseable {
   public CompletableFuture<TxnResponse> txn(TxnRequest request, long nanos) {
     ByteString key = TxnKeys.deciding(request);
     return request.getWritesCount() == 0
-        ? send(TXN_READ, route(key, true), request, nanos)
+        ? send(Rpc.TXN_READ, route(key, true), request, nanos)
         : write(
-            TXN,
+            Rpc.TXN,
             key,
             new Write(client, request.getWriteId()),
             request.getChecksCount() > 0,
@@ -250,7 +249,7 @@ public final class Relay implements AutoCloseable {
     ClearRequest request =
         ClearRequest.newBuilder().setRange(range).setConsistency(level).setPartial(true).build();
     return send(
-        CLEAR, Route.toShardOf(client, KeyRange.fromWire(range).start(), true), request, nanos);
+        Rpc.CLEAR, Route.toShardOf(client, KeyRange.fromWire(range).start(), true), request, nanos);
   }
 
   private static boolean isStrong(Consistency level) {

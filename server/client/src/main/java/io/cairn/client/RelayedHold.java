@@ -1,6 +1,9 @@
 package io.cairn.client;
 
 import com.google.common.util.concurrent.MoreExecutors;
+import io.cairn.client.internal.Cluster;
+import io.cairn.client.internal.Failures;
+import io.cairn.client.internal.Node;
 import io.cairn.v1.HoldRequest;
 import io.cairn.v1.HoldResponse;
 import io.cairn.v1.MomentsGrpc;

@@ -7,6 +7,13 @@ import io.cairn.api.Positions;
 import io.cairn.client.ScanStream.Chunk;
 import io.cairn.client.ScanStream.End;
 import io.cairn.client.ScanStream.Event;
+import io.cairn.client.internal.Failures;
+import io.cairn.client.internal.MomentLeaders;
+import io.cairn.client.internal.Node;
+import io.cairn.client.internal.Oversize;
+import io.cairn.client.internal.Probe;
+import io.cairn.client.internal.ScanRetries;
+import io.cairn.client.internal.ShardMap;
 import io.cairn.replication.core.position.Frontier;
 import io.cairn.replication.core.position.Frontier.Span;
 import io.cairn.replication.core.record.Key;
@@ -93,8 +100,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     this.options = options;
     this.range = options.range();
     ConsistencyLevel asked = options.oneMoment() ? ConsistencyLevel.STRONG : options.level();
-    this.level =
-        client.cluster().levelOfRead(asked == null ? client.options().defaultLevel() : asked);
+    this.level = client.levelOfRead(asked == null ? client.options().defaultLevel() : asked);
     this.retries = new ScanRetries(client, isStrong());
     this.ending = FORGOTTEN.register(this, current::closeAll);
   }
@@ -229,7 +235,8 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
       return;
     }
     boolean hasParts = options.oneMoment() && shard != lastShard(map);
-    MomentLeaders leaders = hasParts ? new MomentLeaders(client, map, range) : null;
+    MomentLeaders leaders =
+        hasParts ? new MomentLeaders(client, map, range.start(), range.end()) : null;
     node = leaders == null ? client.wayTo(node) : leaders.way(node);
     if (node.equals(brokenNode)) {
       node.reconnect();

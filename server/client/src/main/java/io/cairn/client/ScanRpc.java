@@ -105,7 +105,8 @@ record ScanRpc<Q, A, T>(
           chunk -> {
             List<KeyValue> items = new ArrayList<>(chunk.getEntriesCount());
             for (Entry entry : chunk.getEntriesList()) {
-              items.add(new KeyValue(entry.getKey().toByteArray(), Rpc.fromWire(entry.getValue())));
+              items.add(
+                  new KeyValue(entry.getKey().toByteArray(), Results.fromWire(entry.getValue())));
             }
             return items;
           },

@@ -1,6 +1,7 @@
 package io.cairn.client;
 
 import com.google.common.util.concurrent.MoreExecutors;
+import io.cairn.client.internal.Node;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;

@@ -1,6 +1,7 @@
 package io.cairn.client;
 
 import io.cairn.api.Positions;
+import io.cairn.client.internal.ShardMap;
 import io.cairn.replication.core.position.Frontier;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;

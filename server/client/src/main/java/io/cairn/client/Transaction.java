@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import com.google.common.collect.ObjectArrays;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.client.internal.ShardMap;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

@@ -3,6 +3,7 @@ package io.cairn.client;
 import com.google.common.util.concurrent.Futures;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.client.internal.Backoff;
 import java.util.Arrays;
 import java.util.NavigableMap;
 import java.util.TreeMap;

@@ -1,6 +1,7 @@
 package io.cairn.client;
 
 import com.google.protobuf.ByteString;
+import io.cairn.client.internal.Write;
 import io.cairn.v1.TxnCheck;
 import io.cairn.v1.TxnIncrement;
 import io.cairn.v1.TxnPut;

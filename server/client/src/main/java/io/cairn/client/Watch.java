@@ -2,6 +2,7 @@ package io.cairn.client;
 
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.client.internal.Failures;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -226,7 +227,7 @@ public final class Watch implements AutoCloseable {
   public void close() {
     streams.close();
     if (kept != null && !isReporter()) {
-      client.callbacks().awaitIfMayBlock(saved, Dependents.PATIENCE_NANOS);
+      client.awaitIfMayBlock(saved, Dependents.PATIENCE_NANOS);
     }
   }
 }

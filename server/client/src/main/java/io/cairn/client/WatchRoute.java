@@ -2,6 +2,10 @@ package io.cairn.client;
 
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.client.internal.Backoff;
+import io.cairn.client.internal.Failures;
+import io.cairn.client.internal.Node;
+import io.cairn.client.internal.ShardMap;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -41,7 +45,7 @@ final class WatchRoute {
   @Nullable Node detourOrNull(ShardMap map) {
     List<Node> detours =
         options.ranges().stream()
-            .flatMap(range -> map.shardsOf(range).stream())
+            .flatMap(range -> map.shardsOf(range.start(), range.end()).stream())
             .map(map::replicas)
             .filter(replicas -> replicas.stream().allMatch(client.detours()::isCutOff))
             .flatMap(List::stream)

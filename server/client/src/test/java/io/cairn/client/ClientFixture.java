@@ -1,5 +1,8 @@
 package io.cairn.client;
 
+import io.cairn.client.internal.Network;
+import io.cairn.client.internal.Node;
+import io.cairn.client.internal.Nodes;
 import io.grpc.ManagedChannel;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.cairn.api.Failure;
 import io.cairn.api.Forwarding;
+import io.cairn.client.internal.NodeStream;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.Metadata;

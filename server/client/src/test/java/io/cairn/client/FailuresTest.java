@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.client.internal.Failures;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import java.io.IOException;

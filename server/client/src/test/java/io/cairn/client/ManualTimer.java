@@ -1,5 +1,6 @@
 package io.cairn.client;
 
+import io.cairn.client.internal.Timer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

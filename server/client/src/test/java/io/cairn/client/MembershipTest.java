@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.cairn.api.Failure;
+import io.cairn.client.internal.Network;
+import io.cairn.client.internal.Node;
+import io.cairn.client.internal.Nodes;
 import io.cairn.v1.DescribeResponse;
 import java.io.IOException;
 import java.util.List;

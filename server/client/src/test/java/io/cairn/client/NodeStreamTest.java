@@ -4,6 +4,7 @@ import static io.cairn.client.ClientFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.api.Pipelining;
+import io.cairn.client.internal.Node;
 import io.cairn.v1.GetRequest;
 import io.cairn.v1.KvGrpc;
 import io.cairn.v1.PipelineAnswer;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.cairn.api.Positions;
+import io.cairn.client.internal.ShardMap;
 import io.cairn.replication.core.position.Bound;
 import io.cairn.replication.core.position.Frontier;
 import io.cairn.v1.DescribeResponse;

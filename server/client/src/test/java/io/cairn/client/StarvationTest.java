@@ -5,6 +5,7 @@ import static io.cairn.client.ConsistencyLevel.EVENTUAL;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.api.Failure;
+import io.cairn.client.internal.Uploads;
 import io.cairn.v1.GetRequest;
 import io.cairn.v1.PipelineLimits;
 import java.io.IOException;

@@ -7,6 +7,11 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.cairn.api.Failure;
+import io.cairn.client.internal.Network;
+import io.cairn.client.internal.Node;
+import io.cairn.client.internal.Nodes;
+import io.cairn.client.internal.SystemTimer;
+import io.cairn.client.internal.Timer;
 import io.cairn.replication.core.position.Bound;
 import io.cairn.replication.core.position.Session;
 import io.cairn.replication.core.record.Key;

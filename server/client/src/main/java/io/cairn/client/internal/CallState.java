@@ -1,0 +1,250 @@
+package io.cairn.client.internal;
+
+import io.cairn.api.Failure;
+import io.cairn.api.FailureStatus;
+import io.cairn.v1.DescribeRequest;
+import io.cairn.v1.DescribeResponse;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.DoubleSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state that all calls of a client share: its nodes, what it knows of the cluster, the calls
+ * that wait for a retry, and the number of calls under way. Thread-safe.
+ */
+public abstract class CallState {
+
+  /** One permit for each call that may be under way. */
+  private static final class Places extends Semaphore {
+
+    private static final long serialVersionUID = 1L;
+
+    /** The semaphore is fair, because a thread that has waited long is near its deadline. */
+    Places(int count) {
+      super(count, true);
+    }
+
+    boolean tryTake() {
+      return !hasQueuedThreads() && tryAcquire();
+    }
+
+    /** Takes a permit even if none is free. */
+    void take() {
+      reducePermits(1);
+    }
+  }
+
+  private final Nodes nodes;
+  private final CallLimits options;
+  private final Timer timer;
+  private final DoubleSupplier random;
+  private final long clientId;
+  private final AtomicLong lastSequence;
+  private final Places usualPlaces;
+
+  /** For reads that any replica answers. Calls that wait for a leader can take all the others. */
+  private final Places replicaPlaces;
+
+  private final Cluster cluster;
+  private final WaitingCalls waiting;
+  private final Detours detours;
+  private final Callbacks callbacks;
+  private final String principal;
+  private final boolean isLastHop;
+
+  private final AtomicBoolean closed;
+
+  /**
+   * The state of a new client, which owns the nodes and the timer from now on.
+   *
+   * @param random returns numbers from 0 to below 1
+   * @param clientId names the client in the ids of its writes; never 0
+   */
+  protected CallState(
+      Nodes nodes, CallLimits options, Timer timer, DoubleSupplier random, long clientId) {
+    lastSequence = new AtomicLong();
+    callbacks = new Callbacks();
+    closed = new AtomicBoolean();
+    principal = "";
+    isLastHop = false;
+    this.nodes = nodes;
+    this.options = options;
+    this.timer = timer;
+    this.random = random;
+    this.clientId = clientId;
+    this.usualPlaces = new Places(options.maxOutstanding());
+    this.replicaPlaces = new Places(options.maxOutstanding());
+    this.cluster = new Cluster(nodes, timer, this::describe, this::onMap);
+    this.waiting = new WaitingCalls(this);
+    this.detours = new Detours(this);
+  }
+
+  /** A view of a {@code Relay}'s state, whose calls name the caller for whom they are made. */
+  protected CallState(CallState shared, String principal, boolean isLastHop) {
+    this.isLastHop = isLastHop;
+    this.principal = principal;
+    nodes = shared.nodes;
+    options = shared.options;
+    timer = shared.timer;
+    random = shared.random;
+    clientId = shared.clientId;
+    lastSequence = shared.lastSequence;
+    usualPlaces = shared.usualPlaces;
+    replicaPlaces = shared.replicaPlaces;
+    cluster = shared.cluster;
+    waiting = shared.waiting;
+    detours = shared.detours;
+    callbacks = shared.callbacks;
+    closed = shared.closed;
+  }
+
+  /** Returns the exception with which a call fails. */
+  protected abstract RuntimeException exceptionOf(FailureStatus status, @Nullable Throwable cause);
+
+  /** Reports a call that has ended; without a failure if it has succeeded. */
+  protected abstract void onEnd(
+      Rpc<?, ?, ?> rpc, long nanos, int attempts, @Nullable Failure failure);
+
+  private Call<?, ?, DescribeResponse> describe() {
+    DescribeRequest request = DescribeRequest.getDefaultInstance();
+    Call<?, ?, DescribeResponse> call =
+        new Call<>(
+            this, Rpc.DESCRIBE, Route.toAnyNode(this), null, id -> request, timer.nanoTime());
+    enter(false);
+    call.begin();
+    return call;
+  }
+
+  private void onMap(ShardMap map) {
+    waiting.onMap(map);
+  }
+
+  /**
+   * Counts a call by the user as outstanding. The call must {@link #leave} when it ends, even if it
+   * is refused.
+   *
+   * @param mayWait true if the thread may wait until other calls have ended
+   * @return why the call must fail; null if it may start
+   */
+  public @Nullable FailureStatus enterOrRefuse(boolean isReplicaRead, boolean mayWait) {
+    Places places = places(isReplicaRead);
+    if (mayWait) {
+      callbacks.requireMayBlock();
+    }
+    FailureStatus refusal = null;
+    if (!places.tryTake()) {
+      refusal = mayWait ? awaitPlace(places) : tooMany();
+      if (refusal != null) {
+        places.take();
+      }
+    }
+    return refusal == null && isClosed()
+        ? FailureStatus.ofRead(Failure.CLIENT_CLOSED, "The client is closed.")
+        : refusal;
+  }
+
+  private Places places(boolean isReplicaRead) {
+    return isReplicaRead ? replicaPlaces : usualPlaces;
+  }
+
+  private @Nullable FailureStatus awaitPlace(Places places) {
+    try {
+      return places.tryAcquire(options.deadline().toNanos(), TimeUnit.NANOSECONDS)
+          ? null
+          : tooMany();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return FailureStatus.ofRead(
+          Failure.CANCELLED, "The thread was interrupted while it waited for its turn.");
+    }
+  }
+
+  private FailureStatus tooMany() {
+    return FailureStatus.ofRead(
+        Failure.TOO_MANY_OUTSTANDING,
+        "This client has "
+            + options.maxOutstanding()
+            + " calls under way, its limit: wait for some to complete, or raise maxOutstanding.");
+  }
+
+  /** Counts an internal call of the client as outstanding. Such a call is never refused. */
+  public void enter(boolean isReplicaRead) {
+    places(isReplicaRead).take();
+  }
+
+  /** A call has ended. */
+  public void leave(boolean isReplicaRead) {
+    places(isReplicaRead).release();
+  }
+
+  public Nodes nodes() {
+    return nodes;
+  }
+
+  public CallLimits options() {
+    return options;
+  }
+
+  public Timer timer() {
+    return timer;
+  }
+
+  public Cluster cluster() {
+    return cluster;
+  }
+
+  WaitingCalls waiting() {
+    return waiting;
+  }
+
+  public Detours detours() {
+    return detours;
+  }
+
+  /** True if another node has already forwarded the calls, so that they must take no detour. */
+  public boolean isLastHop() {
+    return isLastHop;
+  }
+
+  /** Returns the node to call: this one, or another that forwards to it. */
+  public Node wayTo(Node node) {
+    return isLastHop ? node : detours.to(node);
+  }
+
+  public Callbacks callbacks() {
+    return callbacks;
+  }
+
+  /** Empty unless a node forwards the calls of somebody else. */
+  public String principal() {
+    return principal;
+  }
+
+  long clientId() {
+    return clientId;
+  }
+
+  long nextSequence() {
+    return lastSequence.incrementAndGet();
+  }
+
+  public double random() {
+    return random.getAsDouble();
+  }
+
+  public boolean isClosed() {
+    return closed.get();
+  }
+
+  protected void disconnect() {
+    closed.set(true);
+    timer.close();
+    nodes.close();
+    cluster.close();
+    waiting.retryAll(); // they fail now: the timer would not wake them
+    callbacks.close();
+  }
+}

@@ -1,0 +1,123 @@
+package io.cairn.client.internal;
+
+import com.google.common.util.concurrent.MoreExecutors;
+import com.google.protobuf.Int32Value;
+import com.google.protobuf.StringValue;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.protobuf.ProtoUtils;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+
+/**
+ * Leads a connection away from a node that cannot serve, if its address may be a load balancer's.
+ * Such a node keeps answering, and a balancer chooses a node only once for each connection.
+ *
+ * <p>While the connection is in use, its node is asked each second what the balancer asks. Each
+ * time it says no, a trial connection is opened. That replaces the old one only if it has reached a
+ * node that serves, so EVENTUAL reads go on when the whole cluster has lost its quorum.
+ * Thread-safe.
+ */
+final class HealthCheck {
+  private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /** A wrapper has the encoding of each health message, which saves the user a dependency. */
+  private static final MethodDescriptor<StringValue, Int32Value> CHECK =
+      MethodDescriptor.newBuilder(
+              ProtoUtils.marshaller(StringValue.getDefaultInstance()),
+              ProtoUtils.marshaller(Int32Value.getDefaultInstance()))
+          .setType(MethodDescriptor.MethodType.UNARY)
+          .setFullMethodName("grpc.health.v1.Health/Check")
+          .build();
+
+  private static final int SERVING = 1;
+
+  private enum Health {
+    SERVES,
+    CANNOT_SERVE,
+    UNKNOWN
+  }
+
+  private final Node node;
+  private final Timer timer;
+  private final AtomicBoolean isRunning = new AtomicBoolean();
+  private volatile boolean wasUsed;
+
+  HealthCheck(Node node, Timer timer) {
+    this.node = node;
+    this.timer = timer;
+  }
+
+  /** Called for each request. */
+  void onUsed() {
+    if (!wasUsed) {
+      wasUsed = true;
+      maybeStart();
+    }
+  }
+
+  private void maybeStart() {
+    if (isRunning.compareAndSet(false, true)) {
+      timer.schedule(this::check, PAUSE_NANOS);
+    }
+  }
+
+  private void check() {
+    Pulse pulse = node.pulse();
+    if (!wasUsed && !node.isBusy()) {
+      pulse.setCannotServe(false); // it would be outdated at the next use
+      isRunning.set(false);
+      if (wasUsed) {
+        maybeStart();
+      }
+      return;
+    }
+    wasUsed = false;
+    timer.schedule(this::check, PAUSE_NANOS);
+    ask(node.channel(), health -> onChecked(pulse, health));
+  }
+
+  private void onChecked(Pulse pulse, Health health) {
+    if (!pulse.equals(node.pulse())) {
+      return;
+    }
+    pulse.setCannotServe(health == Health.CANNOT_SERVE);
+    ManagedChannel trial = pulse.cannotServe() ? node.openTrialOrNull() : null;
+    if (trial != null) {
+      ask(trial, other -> node.endTrial(trial, pulse, other == Health.SERVES));
+    }
+  }
+
+  private static void ask(ManagedChannel channel, Consumer<Health> then) {
+    ClientCall<StringValue, Int32Value> call =
+        channel.newCall(
+            CHECK,
+            CallOptions.DEFAULT
+                .withExecutor(MoreExecutors.directExecutor())
+                .withDeadlineAfter(Pulse.CONNECT_NANOS, TimeUnit.NANOSECONDS));
+    call.start(
+        new ClientCall.Listener<>() {
+          private Health health = Health.UNKNOWN;
+
+          @Override
+          public void onMessage(Int32Value status) {
+            health = status.getValue() == SERVING ? Health.SERVES : Health.CANNOT_SERVE;
+          }
+
+          @Override
+          public void onClose(Status status, Metadata trailers) {
+            // A node before release 0.5 does not know the name.
+            then.accept(status.getCode() == Status.Code.NOT_FOUND ? Health.SERVES : health);
+          }
+        },
+        new Metadata());
+    call.request(2); // the second is for the end of the stream
+    call.sendMessage(StringValue.of("servez"));
+    call.halfClose();
+  }
+}

@@ -1,0 +1,457 @@
+package io.cairn.client.internal;
+
+import com.google.common.collect.Iterables;
+import com.google.common.util.concurrent.MoreExecutors;
+import io.cairn.api.CombiningQueue;
+import io.cairn.api.Failure;
+import io.cairn.api.FailureStatus;
+import io.cairn.api.Pipelining;
+import io.cairn.v1.KvGrpc;
+import io.cairn.v1.PipelineAnswer;
+import io.cairn.v1.PipelineOperation;
+import io.cairn.v1.PipelineRequest;
+import io.cairn.v1.PipelineResponse;
+import io.grpc.Attributes;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
+import io.grpc.netty.shaded.io.netty.util.internal.ThreadExecutorMap;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A pipelined stream to a node, from its start to its end. Thread-safe.
+ *
+ * <p>Batches form naturally. An operation is sent at once if the network has accepted the previous
+ * message. Otherwise it goes with the next message, as do operations that are added while answers
+ * are being delivered.
+ *
+ * <p>The node and the client limit how many bytes may be unanswered. Operations beyond the limit
+ * wait here. Their number is limited by the client's limit of outstanding calls. An operation does
+ * not time out while the node keeps answering those ahead of it, and a write does not while the
+ * connection has a {@link Pulse}. A queue that stands refuses operations ({@link Backlog}).
+ */
+public final class NodeStream extends ClientCall.Listener<PipelineResponse> {
+
+  /** Larger requests are sent as separate gRPC calls, because they would delay the others. */
+  public static final int MAX_REQUEST_BYTES = 32 << 10;
+
+  /** Size limit of a message, unless a single operation is larger. */
+  private static final int MESSAGE_BYTES = 32 << 10;
+
+  private static final long MAX_UNANSWERED_BYTES = 16 << 20;
+
+  private static final long MILLI_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+
+  /** A shorter wait in the queue is ignored. */
+  private static final long BRIEF_NANOS = 10 * MILLI_NANOS;
+
+  /**
+   * Uses the smallest on-ready threshold, so the stream is not ready until the network has accepted
+   * the whole previous message. This is what creates batches.
+   */
+  private static final CallOptions OPTIONS =
+      CallOptions.DEFAULT.withExecutor(MoreExecutors.directExecutor()).withOnReadyThreshold(1);
+
+  private final Node node;
+  private final Pulse pulse;
+  private final ClientCall<PipelineRequest, PipelineResponse> call;
+  private final CombiningQueue<Operation<?>> outgoing = new CombiningQueue<>(this::write);
+  private final Map<Long, Operation<?>> unanswered = new ConcurrentHashMap<>();
+
+  private final Backlog[] backlogs = Backlog.ofStream();
+  private final AtomicLong unansweredBytes = new AtomicLong();
+  private final AtomicLong lastId = new AtomicLong();
+  private final Deadlines deadlines = new Deadlines(this::operations);
+  private volatile long maxUnansweredBytes = Pipelining.INITIAL_UNANSWERED_BYTES;
+  private volatile int maxMessageBytes = (int) Pipelining.INITIAL_UNANSWERED_BYTES;
+  private volatile @Nullable Attributes connection;
+  private volatile long heardNanos = System.nanoTime();
+
+  /** The id of an answered operation. All operations with lower ids have reached the node. */
+  private volatile long answeredId;
+
+  private volatile boolean started;
+  private volatile boolean retired;
+  private volatile @Nullable End end;
+  private volatile @Nullable EventExecutor loop;
+  private final Runnable sendPlanned = this::sendPlanned;
+  private boolean isSendPlanned; // only used on the loop
+  private boolean halfClosed; // only used in write
+  private @Nullable OutOfMemoryError lackOfMemory; // only used in write
+
+  private record End(FailureStatus failure, @Nullable Throwable cause, boolean unknownMethod) {}
+
+  NodeStream(Node node) {
+    this.node = node;
+    this.pulse = node.pulse();
+    this.call = node.newCall(KvGrpc.getPipelineMethod(), OPTIONS);
+  }
+
+  void open() {
+    call.start(this, node.headers("")); // each operation names its own caller
+    call.request(1);
+    started = true;
+    outgoing.drain();
+  }
+
+  /** Lists the queue first, so that an operation that leaves it meanwhile is not missed. */
+  private Iterable<Operation<?>> operations() {
+    return Iterables.concat(outgoing.waiting(), unanswered.values());
+  }
+
+  boolean isOpen() {
+    return end == null && !retired;
+  }
+
+  /** Null until the node has answered, because gRPC may still move the stream to another one. */
+  @Nullable Attributes connectionOrNull() {
+    return connection;
+  }
+
+  /** True if operations wait to be sent. */
+  boolean hasQueue() {
+    return outgoing.waiting().iterator().hasNext();
+  }
+
+  boolean isBusy() {
+    return isOpen() && !unanswered.isEmpty();
+  }
+
+  /** True if a request of this size fits into a message. */
+  boolean takes(int requestBytes) {
+    return requestBytes <= maxMessageBytes / 2;
+  }
+
+  /** Creates the {@link Exchange} for one request. The request is sent when the exchange starts. */
+  <Q, A> Exchange exchange(
+      Rpc.Piped<Q, A> rpc, Q request, long timeoutNanos, Call<?, A, ?> caller) {
+    PipelineOperation.Builder message = PipelineOperation.newBuilder();
+    message.setId(lastId.incrementAndGet()); // never 0
+    // The node's timeout ends just after the client's. The node's answer then frees the operation's
+    // share of the limit on unanswered bytes.
+    long longestNanos = caller.queuedTimeoutNanos();
+    long atNodeNanos = caller.waitsAtLiveNode() ? longestNanos : timeoutNanos;
+    message.setTimeoutMillis((int) Math.min(Integer.MAX_VALUE, 1 + atNodeNanos / MILLI_NANOS));
+    rpc.request().accept(message, request);
+    message.setPrincipal(caller.principal());
+    return new Operation<>(message.build(), timeoutNanos, longestNanos, rpc.answer(), caller);
+  }
+
+  /** A request on this stream. */
+  private final class Operation<A> implements Exchange {
+
+    private final PipelineOperation message;
+    private final long bytes;
+    private final long timeoutNanos;
+    private final long startNanos = System.nanoTime();
+    private volatile long deadlineNanos;
+
+    /** The deadline is never extended beyond this time. */
+    private volatile long latestDeadlineNanos;
+
+    private final Function<PipelineAnswer, @Nullable A> reader;
+    private final Call<?, A, ?> caller;
+    private long departedNanos; // published by the map of unanswered operations
+    private final Backlog backlog;
+    private long ticket; // published by the queue
+    private volatile boolean departed;
+    private volatile boolean over;
+
+    Operation(
+        PipelineOperation message,
+        long timeoutNanos,
+        long longestNanos,
+        Function<PipelineAnswer, @Nullable A> reader,
+        Call<?, A, ?> caller) {
+      this.message = message;
+      this.bytes = Pipelining.bytesOf(message);
+      this.timeoutNanos = timeoutNanos;
+      this.deadlineNanos =
+          startNanos + (caller.waitsAtLiveNode() ? timeoutNanos / 2 : timeoutNanos);
+      this.latestDeadlineNanos = startNanos + longestNanos;
+      this.reader = reader;
+      this.caller = caller;
+      backlog = Backlog.of(backlogs, caller.route().attemptedShard(), caller.waitsAtLiveNode());
+    }
+
+    @Override
+    public void start() {
+      ticket =
+          backlog.enter(
+              bytes, latestDeadlineNanos - startNanos, startNanos, node.retryBudget().isSpent());
+      if (ticket == Backlog.REFUSED) {
+        if (endNow()) {
+          caller.onFailure(node, Failures.shed(node.name()), null, false);
+        }
+        return;
+      }
+      outgoing.add(this);
+      deadlines.watch(deadlineNanos);
+      sendSoon();
+    }
+
+    /** Called when its turn has come. Returns false if the exchange has already ended. */
+    boolean depart(long nowNanos) {
+      departedNanos = nowNanos;
+      departed = !over; // set first, so that any later failure treats the request as sent
+      boolean isSent = !over;
+      if (!isSent) {
+        backlog.onDropped(bytes, ticket);
+      }
+      return isSent;
+    }
+
+    /** Returns the request, whose timeout tells the node how much time is really left. */
+    PipelineOperation departingMessage() {
+      if (departedNanos - startNanos <= BRIEF_NANOS) {
+        return message;
+      }
+      long leftMillis = 1 + Math.max(0, latestDeadlineNanos - departedNanos) / MILLI_NANOS;
+      return message.toBuilder()
+          .setTimeoutMillis((int) Math.min(message.getTimeoutMillis(), leftMillis))
+          .build();
+    }
+
+    /** Ends the exchange. Returns false if it had already ended. */
+    private synchronized boolean endNow() {
+      boolean first = !over;
+      over = true;
+      return first;
+    }
+
+    void onAnswer(PipelineAnswer answer) {
+      if (answer.hasFailure()) {
+        backlog.onDropped(bytes, ticket);
+      } else {
+        backlog.onServed(bytes, ticket, Math.max(0, heardNanos - startNanos), heardNanos);
+      }
+      if (!endNow()) {
+        return;
+      }
+      A answered = answer.hasFailure() ? null : reader.apply(answer);
+      if (answered != null) {
+        caller.onAnswer(node, answered);
+      } else {
+        FailureStatus failure =
+            answer.hasFailure()
+                ? Failures.worded(FailureStatus.read(answer.getFailure()), node.name())
+                : FailureStatus.ofRead(
+                    Failure.UNRECOGNISED, node.name() + " sent the wrong kind of answer.");
+        if (failure.failure() == Failure.UNAUTHENTICATED && caller.principal().isEmpty()) {
+          retire(); // the next stream sends the newest token
+          caller.onStaleToken(node, failure);
+        } else {
+          caller.onFailure(node, failure, null, true);
+        }
+      }
+    }
+
+    void onStreamEnd(End streamEnd) {
+      if (!endNow()) {
+        return;
+      }
+      if (streamEnd.unknownMethod()) {
+        caller.onNoStream(node);
+      } else {
+        caller.onFailure(node, streamEnd.failure(), streamEnd.cause(), departed);
+      }
+    }
+
+    /**
+     * Cancels only in the client. The operation's bytes count as unanswered until the node answers.
+     */
+    @Override
+    public void cancel(String why) {
+      if (endNow()) {
+        FailureStatus failure =
+            FailureStatus.ofRead(
+                Failure.UNREACHABLE, "Cannot reach " + node.name() + ": " + why + ".");
+        caller.onFailure(node, failure, null, departed);
+      }
+    }
+
+    @Override
+    public long deadlineNanos() {
+      return deadlineNanos;
+    }
+
+    @Override
+    public boolean isOver() {
+      return over;
+    }
+
+    @Override
+    public void onTimeout() {
+      long nowNanos = System.nanoTime();
+      boolean isWrite = caller.waitsAtLiveNode();
+      long patienceNanos =
+          isWrite
+              ? caller.patienceNanos(this, node, pulse, startNanos, timeoutNanos)
+              : heardNanos + timeoutNanos - nowNanos;
+      long leftNanos = Math.min(patienceNanos, latestDeadlineNanos - nowNanos);
+      if (leftNanos > 0) {
+        deadlineNanos = nowNanos + leftNanos;
+        if (!isWrite && answeredId > message.getId()) { // it has reached the node by now
+          latestDeadlineNanos = deadlineNanos;
+        }
+      } else if (endNow()) {
+        caller.onFailure(node, Failures.noAnswer(node.name()), null, departed);
+      }
+    }
+  }
+
+  /** On the network thread, sends when that has read the answers of all nodes; else at once. */
+  private void sendSoon() {
+    EventExecutor own = loop;
+    if (own == null || !own.inEventLoop() || own.isShuttingDown()) {
+      outgoing.drain();
+    } else if (!isSendPlanned) {
+      isSendPlanned = true;
+      own.execute(sendPlanned);
+    }
+  }
+
+  private void sendPlanned() {
+    isSendPlanned = false;
+    outgoing.drain();
+  }
+
+  /** Sends the queued operations. The queue runs this method on one thread at a time. */
+  private void write() {
+    End over = end;
+    if (over != null) {
+      endAll(
+          lackOfMemory == null
+              ? over
+              : new End(
+                  over.failure().withMessage(Failures.outOfMemory(lackOfMemory, node.name())),
+                  lackOfMemory,
+                  false));
+      return;
+    }
+    if (lackOfMemory != null) {
+      return; // the stream is about to end
+    }
+    boolean more = started;
+    while (more && call.isReady()) {
+      PipelineRequest message = nextMessageOrNull();
+      more = message != null;
+      if (message != null) {
+        try {
+          call.sendMessage(message);
+        } catch (OutOfMemoryError full) { // this thread may be sending for other callers
+          lackOfMemory = full;
+          call.cancel("The client is out of memory.", full);
+          return;
+        }
+      }
+    }
+    if (retired && started && !halfClosed && outgoing.peekOrNull() == null) {
+      halfClosed = true;
+      call.halfClose();
+    }
+  }
+
+  private @Nullable PipelineRequest nextMessageOrNull() {
+    PipelineRequest.Builder message = null;
+    int limit = Math.min(MESSAGE_BYTES, maxMessageBytes);
+    long bytes = 0;
+    Operation<?> next = outgoing.peekOrNull();
+    long nowNanos = next == null ? 0 : System.nanoTime();
+    while (next != null) {
+      if (!next.isOver()
+          && ((message != null && bytes + next.bytes > limit) || !mayBeUnanswered(next))) {
+        break;
+      }
+      if (next.depart(nowNanos)) {
+        unanswered.put(next.message.getId(), next);
+        unansweredBytes.addAndGet(next.bytes);
+        message = message == null ? PipelineRequest.newBuilder() : message;
+        message.addOperations(next.departingMessage());
+        bytes += next.bytes;
+      }
+      outgoing.pollOrNull();
+      next = outgoing.peekOrNull();
+    }
+    return message == null ? null : message.build();
+  }
+
+  private boolean mayBeUnanswered(Operation<?> next) {
+    return unansweredBytes.get() + next.bytes <= maxUnansweredBytes || unanswered.isEmpty();
+  }
+
+  private void endAll(End over) {
+    List<Operation<?>> all = new ArrayList<>(unanswered.values());
+    unanswered.clear();
+    Operation<?> waiting = outgoing.pollOrNull();
+    while (waiting != null) {
+      all.add(waiting);
+      waiting = outgoing.pollOrNull();
+    }
+    all.forEach(operation -> operation.onStreamEnd(over));
+  }
+
+  @Override
+  public void onReady() {
+    outgoing.drain();
+  }
+
+  @Override
+  public void onMessage(PipelineResponse response) {
+    heardNanos = System.nanoTime();
+    pulse.onHeard(heardNanos);
+    int answers = response.getAnswersCount();
+    if (answers > 0) {
+      answeredId = Math.max(answeredId, response.getAnswers(answers - 1).getId());
+    }
+    if (response.hasLimits()) {
+      connection = call.getAttributes();
+      loop = ThreadExecutorMap.currentExecutor();
+      maxUnansweredBytes =
+          Math.min(MAX_UNANSWERED_BYTES, response.getLimits().getMaxUnansweredBytes());
+      maxMessageBytes = response.getLimits().getMaxMessageBytes();
+    }
+    if (loop == null) {
+      outgoing.gather(() -> response.getAnswersList().forEach(this::onAnswer));
+    } else {
+      response.getAnswersList().forEach(this::onAnswer);
+      sendSoon(); // operations may wait for the bytes that are now answered
+    }
+    call.request(1);
+  }
+
+  private void onAnswer(PipelineAnswer answer) {
+    Operation<?> operation = unanswered.remove(answer.getId());
+    if (operation != null) {
+      unansweredBytes.addAndGet(-operation.bytes);
+      operation.onAnswer(answer);
+    }
+  }
+
+  @Override
+  public void onClose(Status status, Metadata trailers) {
+    boolean unknownMethod = status.getCode() == Status.Code.UNIMPLEMENTED;
+    if (unknownMethod) {
+      node.onStreamUnknown();
+    }
+    node.handshake().forget();
+    end =
+        new End(Failures.ofStream(status, trailers, node.name()), status.getCause(), unknownMethod);
+    outgoing.drain();
+  }
+
+  /** Takes no more operations. The stream ends when all its operations are answered. */
+  void retire() {
+    retired = true;
+    outgoing.drain();
+  }
+}
