@@ -15,7 +15,6 @@ import io.cairn.node.process.JvmRequirements;
 import io.cairn.node.process.Libraries;
 import io.cairn.node.process.MemoryPlan;
 import io.cairn.node.process.Unloading;
-import io.cairn.node.transport.NoNetwork;
 import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannel;
 import java.nio.file.Path;
@@ -170,11 +169,7 @@ public final class CairnMember implements EmbeddedNode {
         () -> {
           Map<String, String> settings = Map.of("data-dir", dataDirectory.toString());
           LoadedConfig loaded = NodeConfigLoader.load(defaults(), settings, Map.of(), null);
-          return new CairnMember(
-              CairnNode.start(
-                  loaded.config(),
-                  (config, failStop) -> new NoNetwork(failStop),
-                  DiskEngines::new));
+          return new CairnMember(CairnNode.start(loaded.config(), false, DiskEngines::new));
         });
   }
 

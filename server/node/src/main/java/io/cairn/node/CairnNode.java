@@ -4,8 +4,6 @@ import io.cairn.api.FailureStatus;
 import io.cairn.node.access.Sampler;
 import io.cairn.node.access.Security;
 import io.cairn.node.admin.ClusterService;
-import io.cairn.node.admin.NodeProblems;
-import io.cairn.node.admin.NodeView;
 import io.cairn.node.cluster.ClusterNode;
 import io.cairn.node.config.Address;
 import io.cairn.node.config.NodeConfig;
@@ -26,34 +24,26 @@ import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.ShardWaits;
 import io.cairn.node.shard.Shards;
 import io.cairn.node.status.HealthBoard;
-import io.cairn.node.status.NetworkDescription;
-import io.cairn.node.status.NetworkGauges;
 import io.cairn.node.status.NodeGauges;
+import io.cairn.node.status.NodeProblems;
+import io.cairn.node.status.NodeView;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.node.tls.TlsFiles;
 import io.cairn.node.transport.NettyTransport;
-import io.cairn.node.transport.Transport;
 import io.cairn.node.upkeep.Upkeep;
-import io.cairn.peer.v1.AccessQuestion;
 import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.storage.StoreException;
-import io.cairn.v1.BackupStatus;
-import io.cairn.v1.BackupsRequest;
-import io.cairn.v1.NetworkStatus;
 import io.cairn.v1.NodeHealth;
 import io.cairn.v1.SecurityStatus;
 import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannel;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.BiFunction;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -66,7 +56,7 @@ import org.slf4j.LoggerFactory;
  * #awaitTermination} returns and {@link #failureOrNull} reports the reason. It never ends the
  * process.
  */
-public final class CairnNode implements NodeView, AutoCloseable {
+public final class CairnNode implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(CairnNode.class);
 
   /** The longest time that a stop waits for other nodes to take over this node's shards. */
@@ -86,7 +76,7 @@ public final class CairnNode implements NodeView, AutoCloseable {
   public record Ports(int client, int metrics) {}
 
   private final NodeConfig config;
-  private final Transport transport;
+  private final NettyTransport transport;
   private final long startedNanos = System.nanoTime();
   private final FailStop failStop = new FailStop(this::onFailure);
   private final HealthBoard healthBoard = new HealthBoard(failStop, this::shards, this::cluster);
@@ -97,22 +87,17 @@ public final class CairnNode implements NodeView, AutoCloseable {
   private final OpenParts parts;
   private final NodeServices services;
 
-  private @Nullable Shards shards;
-  private @Nullable Upkeep upkeep;
-  private List<String> warnings = List.of();
-  private @Nullable Security security;
-  private @Nullable DataDirectory directory;
-  private @Nullable ClusterNode cluster;
+  private volatile @Nullable NodeView view;
   private @Nullable MetricsServer metricsServer;
 
-  private CairnNode(NodeConfig config, BiFunction<NodeConfig, FailStop, Transport> transport) {
+  private CairnNode(NodeConfig config, boolean opensPort) {
     this.config = config;
     metrics = new NodeMetrics(config.limits().maxShardHistograms());
-    this.transport = transport.apply(config, failStop);
+    transport = new NettyTransport(config, opensPort, failStop);
     heap = HeapAccount.ofThisProcess(config);
     admission = new Admission(heap.of(HeapAccount.Use.REQUESTS));
     parts = new OpenParts(config.drainTimeoutMillis());
-    services = new NodeServices(config, this.transport, admission, healthBoard, metrics, failStop);
+    services = new NodeServices(transport, admission, metrics, failStop);
   }
 
   /**
@@ -121,14 +106,17 @@ public final class CairnNode implements NodeView, AutoCloseable {
    * @throws NodeStartException with the reason; everything that was opened is closed again
    */
   public static CairnNode start(NodeConfig config) {
-    return start(config, NettyTransport::new, DiskEngines::new);
+    return start(config, true, DiskEngines::new);
   }
 
+  /**
+   * @param opensPort false if only this process is to call the node
+   */
   static CairnNode start(
       NodeConfig config,
-      BiFunction<NodeConfig, FailStop, Transport> transport,
+      boolean opensPort,
       BiFunction<DataDirectory, NodeConfig, Engines> engines) {
-    CairnNode node = new CairnNode(config, transport);
+    CairnNode node = new CairnNode(config, opensPort);
     node.parts.add(node.metrics::close);
     node.parts.add(node.transport::close);
     try {
@@ -163,21 +151,17 @@ public final class CairnNode implements NodeView, AutoCloseable {
   private void open(BiFunction<DataDirectory, NodeConfig, Engines> engines) throws IOException {
     Libraries.check();
     Security secured =
-        new Security(
-            config, key -> Objects.requireNonNull(shards).of(key).number(), metrics, failStop);
-    security = secured;
+        new Security(config, key -> view().shards().of(key).number(), metrics, failStop);
     parts.add(secured::close);
     DataDirectory opened = DataDirectory.open(config);
-    directory = opened;
     parts.add(opened::close);
-    warnings =
+    List<String> warnings =
         Stream.concat(SelfTest.run(opened.path()).stream(), AddressAdvice.warnings(config).stream())
             .toList();
     warnings.forEach(LOG::warn);
     startMetricsServer();
     ClusterNode joined =
         ClusterNode.open(heap, opened, secured.tlsOrNull(), secured.access(), failStop);
-    cluster = joined;
     parts.add(joined::close);
     Engines disk = engines.apply(opened, config);
     disk.holdCompactions(true); // until the upkeep sees that the start is over
@@ -190,19 +174,18 @@ public final class CairnNode implements NodeView, AutoCloseable {
             metrics,
             joined.replicaLinks(),
             opened.process());
-    shards = all;
     Upkeep chores =
         new Upkeep(all, opened, config, MemoryPlan.ofThisProcess(config).writeBuffers());
-    upkeep = chores;
+    NodeView whole =
+        new NodeView(
+            config, opened, secured, joined, all, chores, healthBoard, warnings, startedNanos);
+    view = whole;
     parts.add(chores::stopDiskWatch);
     parts.add(() -> chores.stopWithShards(parts.drainMillisLeft()));
     chores.start(() -> joined.cannotServeBecause().isEmpty());
-    transport.limitConnections(chores.files());
     opened.noteStart();
-    new NodeGauges(metrics).register(this, joined, all, chores, admission);
-    NetworkGauges.register(metrics, this, healthBoard);
-    NodeServices.Started started =
-        services.start(this, opened, secured, joined, all, chores, parts);
+    new NodeGauges(metrics, whole).register(admission);
+    NodeServices.Started started = services.start(whole, parts);
     parts.add(joined::disconnect);
     joined.start(all, chores, clientAddress(), started.commits());
     if (joined.isAlone()) {
@@ -283,44 +266,15 @@ public final class CairnNode implements NodeView, AutoCloseable {
   }
 
   Sampler sampler() {
-    return Objects.requireNonNull(security, "not started").access().sampler();
+    return view().security().access().sampler();
   }
 
   @Nullable TlsFiles tlsOrNull() {
-    return Objects.requireNonNull(security, "not started").tlsOrNull();
+    return view().security().tlsOrNull();
   }
 
-  @Override
   public SecurityStatus securityStatus() {
-    return Objects.requireNonNull(security, "not started").status();
-  }
-
-  @Override
-  public NetworkStatus networkStatus() {
-    return cluster().isAlone()
-        ? NetworkStatus.getDefaultInstance()
-        : NetworkDescription.of(
-            identity().nodeId(),
-            cluster().links(),
-            cluster().metadataPorts(),
-            metadataQuorum().current().version());
-  }
-
-  @Override
-  public BackupStatus backupStatus() {
-    return cluster().backupNotes().status();
-  }
-
-  @Override
-  public void askBackups(
-      BackupsRequest request, Consumer<BackupStatus> then, Consumer<FailureStatus> otherwise) {
-    cluster().backupNotes().onRequest(request, then, otherwise);
-  }
-
-  @Override
-  public void approve(AccessQuestion question, Runnable then, Consumer<FailureStatus> otherwise) {
-    Runnable allowed = () -> cluster().objections().check(question.getChange(), then, otherwise);
-    cluster().accessFiles().approve(question, question.hasChange() ? allowed : then, otherwise);
+    return view().security().status();
   }
 
   /** Waits until the node is closed or has failed. */
@@ -352,8 +306,8 @@ public final class CairnNode implements NodeView, AutoCloseable {
 
   /** Nothing is lost by giving up, because all confirmed writes are in the logs. */
   private boolean givesUpClosing(long overdueMillis) {
-    Upkeep chores = upkeep;
-    boolean givesUp = chores != null && chores.disk().preventsStop(overdueMillis);
+    NodeView opened = view;
+    boolean givesUp = opened != null && opened.upkeep().disk().preventsStop(overdueMillis);
     if (givesUp) {
       failStop.fail("Its files cannot be closed", new IOException("the disk is sick"));
     }
@@ -378,8 +332,7 @@ public final class CairnNode implements NodeView, AutoCloseable {
 
   /** The shards that this node holds, ordered by number. */
   public List<Shard> shards() {
-    Shards opened = shards;
-    return opened == null ? List.of() : opened.held();
+    return view().shards().held();
   }
 
   public Ports ports() {
@@ -392,69 +345,28 @@ public final class CairnNode implements NodeView, AutoCloseable {
     return FirstLines.of(this);
   }
 
-  @Override
   public NodeConfig config() {
     return config;
   }
 
-  @Override
   public NodeIdentity identity() {
-    return openDirectory().identity();
+    return view().identity();
   }
 
-  @Override
   public Path dataDirectory() {
-    return openDirectory().path();
-  }
-
-  private DataDirectory openDirectory() {
-    DataDirectory opened = directory;
-    if (opened == null) {
-      throw new IllegalStateException("the data directory is not open yet");
-    }
-    return opened;
+    return view().directory().path();
   }
 
   /** This node's part in the cluster. */
   public ClusterNode cluster() {
-    ClusterNode opened = cluster;
-    if (opened == null) {
-      throw new IllegalStateException("the cluster is not open yet");
-    }
-    return opened;
+    return view().cluster();
   }
 
-  @Override
-  public @Nullable String misplacedOrNull() {
-    return cluster().misplacedOrNull();
-  }
-
-  @Override
-  public long millisUntilLevelRises() {
-    return cluster().millisUntilLevelRises();
-  }
-
-  @Override
-  public List<String> placementObstacles() {
-    return cluster().placementPlan().obstacles();
-  }
-
-  @Override
-  public Map<String, Integer> stuckReplicas() {
-    return cluster().placementPlan().stuck();
-  }
-
-  @Override
-  public List<String> checkMetadata() throws IOException {
-    return cluster().checkMetadata();
-  }
-
-  @Override
+  /** The metadata on which the cluster has agreed. */
   public MetadataQuorum metadataQuorum() {
     return cluster().quorum();
   }
 
-  @Override
   public NodeHealth health() {
     return healthBoard.health();
   }
@@ -464,33 +376,11 @@ public final class CairnNode implements NodeView, AutoCloseable {
     return findProblems().all();
   }
 
-  @Override
   public NodeProblems findProblems() {
-    List<String> problems = new ArrayList<>(healthBoard.deadBecause());
-    Shards all = shards;
-    Upkeep chores = upkeep;
-    if (all != null && chores != null) {
-      problems.addAll(all.damage().problems());
-      problems.addAll(chores.problems());
-    }
-    if (directory != null) {
-      problems.addAll(directory.setAside().problems());
-    }
-    List<String> risks = new ArrayList<>(warnings);
-    ClusterNode opened = cluster;
-    if (opened != null) {
-      risks.addAll(opened.risks());
-      problems.addAll(opened.ownProblems());
-      problems.addAll(opened.accessFiles().problems());
-    }
-    if (security != null) {
-      problems.addAll(security.problems());
-    }
-    return new NodeProblems(problems, opened == null ? Map.of() : opened.unreachable(), risks);
+    return view().findProblems();
   }
 
-  @Override
-  public long uptimeMillis() {
-    return (System.nanoTime() - startedNanos) / 1_000_000;
+  private NodeView view() {
+    return Objects.requireNonNull(view, "the shards are not open yet");
   }
 }

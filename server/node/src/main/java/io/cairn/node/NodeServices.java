@@ -3,10 +3,8 @@ package io.cairn.node;
 import io.cairn.node.access.OwnCalls;
 import io.cairn.node.access.Security;
 import io.cairn.node.admin.ClusterService;
-import io.cairn.node.admin.NodeView;
 import io.cairn.node.cluster.ClusterNode;
 import io.cairn.node.config.NodeConfig;
-import io.cairn.node.data.DataDirectory;
 import io.cairn.node.feed.ChangeFeedService;
 import io.cairn.node.flow.Admission;
 import io.cairn.node.forward.Forwarder;
@@ -21,6 +19,7 @@ import io.cairn.node.request.Surroundings;
 import io.cairn.node.shard.Rest;
 import io.cairn.node.shard.Shards;
 import io.cairn.node.status.HealthBoard;
+import io.cairn.node.status.NodeView;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.node.tls.TlsFiles;
@@ -28,7 +27,7 @@ import io.cairn.node.trace.JvmPauses;
 import io.cairn.node.trace.SlowCalls;
 import io.cairn.node.transport.Dismissals;
 import io.cairn.node.transport.LocalServer;
-import io.cairn.node.transport.Transport;
+import io.cairn.node.transport.NettyTransport;
 import io.cairn.node.upkeep.Upkeep;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.grpc.BindableService;
@@ -51,25 +50,16 @@ final class NodeServices {
   /** The services that the rest of the start needs. */
   record Started(Commits commits, ClusterService admin) {}
 
-  private final NodeConfig config;
-  private final Transport transport;
+  private final NettyTransport transport;
   private final Admission admission;
-  private final HealthBoard healthBoard;
   private final NodeMetrics metrics;
   private final FailStop failStop;
   private volatile @Nullable LocalServer localServer;
 
   NodeServices(
-      NodeConfig config,
-      Transport transport,
-      Admission admission,
-      HealthBoard healthBoard,
-      NodeMetrics metrics,
-      FailStop failStop) {
-    this.config = config;
+      NettyTransport transport, Admission admission, NodeMetrics metrics, FailStop failStop) {
     this.transport = transport;
     this.admission = admission;
-    this.healthBoard = healthBoard;
     this.metrics = metrics;
     this.failStop = failStop;
   }
@@ -80,15 +70,12 @@ final class NodeServices {
    * @param parts gets the action that closes each part, as soon as that is open
    * @throws IOException if the node cannot listen at its address
    */
-  Started start(
-      NodeView node,
-      DataDirectory directory,
-      Security security,
-      ClusterNode cluster,
-      Shards shards,
-      Upkeep upkeep,
-      OpenParts parts)
-      throws IOException {
+  Started start(NodeView node, OpenParts parts) throws IOException {
+    NodeConfig config = node.config();
+    Security security = node.security();
+    ClusterNode cluster = node.cluster();
+    Shards shards = node.shards();
+    Upkeep upkeep = node.upkeep();
     ReadPool pool = new ReadPool(config, failStop);
     parts.add(pool::close);
     upkeep.disk().watch(pool.diskReads()::waitMillis);
@@ -98,7 +85,7 @@ final class NodeServices {
             transport.lanes(),
             admission,
             new Answers(
-                directory.identity(),
+                node.identity(),
                 metrics,
                 admission,
                 cluster::clientAddressOrNull,
@@ -109,7 +96,7 @@ final class NodeServices {
     parts.add(commits::close);
     Forwarder.Self self =
         new Forwarder.Self(
-            directory.identity().nodeId(),
+            node.identity().nodeId(),
             () -> localServer().newRelayChannel(),
             TlsFiles.ofCalls(security.tlsOrNull()));
     Forwarder forwarder = new Forwarder(around, self, metrics, failStop);
@@ -117,11 +104,9 @@ final class NodeServices {
         new KvService(
             around, pool, metrics, config, commits, forwarder, cluster.backupNotes()::holdsLease);
     ChangeFeedService feed =
-        new ChangeFeedService(around, directory.identity(), config, metrics, failStop);
+        new ChangeFeedService(around, node.identity(), config, metrics, failStop);
     parts.add(Expiry.start(shards, metrics)::close);
-    ClusterService service =
-        new ClusterService(
-            node, shards, upkeep, transport.lanes(), metrics, security.access().sampler());
+    ClusterService service = new ClusterService(node, transport.lanes(), metrics);
     parts.add(service::close);
     upkeep.startScrub();
     parts.add(upkeep::stopScrub);
@@ -129,7 +114,7 @@ final class NodeServices {
         () -> {
           NodeMetadata own = shards.table().metadata().nodes().get(self.nodeId());
           forwarder.onUnreached(
-              own != null && !own.alive() && own.process().equals(directory.process())
+              own != null && !own.alive() && own.process().equals(node.directory().process())
                   ? cluster.links().reachedOnlyByOthers(self.nodeId())
                   : List.of());
         });
@@ -145,7 +130,7 @@ final class NodeServices {
     MomentService moments = new MomentService(forwarder, pool, metrics, config.limits());
     localServer =
         new LocalServer(
-            services(kv, moments, feed, service),
+            services(kv, moments, feed, service, node.healthBoard()),
             kv.localCalls(),
             new OwnCalls(security.access(), self.nodeId()),
             config.limits().maxMessageBytes());
@@ -158,8 +143,10 @@ final class NodeServices {
             kv.forwarding(forwarder, config.limits().maxScans()),
             moments,
             feed.forwarding(forwarder),
-            service),
+            service,
+            node.healthBoard()),
         security,
+        upkeep.files(),
         metrics.limits());
     return new Started(commits, service);
   }
@@ -177,7 +164,11 @@ final class NodeServices {
 
   @SuppressWarnings("deprecation") // Many tools know only the older version of reflection.
   private List<BindableService> services(
-      BindableService kv, MomentService moments, BindableService feed, ClusterService cluster) {
+      BindableService kv,
+      MomentService moments,
+      BindableService feed,
+      ClusterService cluster,
+      HealthBoard healthBoard) {
     return List.of(
         kv,
         moments,

@@ -6,7 +6,6 @@ import io.cairn.node.data.DataDirectory;
 import io.cairn.node.disk.DiskEngines;
 import io.cairn.node.shard.Engines;
 import io.cairn.node.shard.Shard;
-import io.cairn.node.transport.NettyTransport;
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.placement.Placement;
@@ -68,7 +67,7 @@ final class FailingEngines implements Engines {
   static CairnNode start(NodeConfig settings, Consumer<FailingEngines> onMade) {
     return CairnNode.start(
         settings,
-        NettyTransport::new,
+        true,
         (opened, config) -> {
           FailingEngines failing = new FailingEngines(opened, config);
           onMade.accept(failing);

@@ -10,7 +10,6 @@ import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.node.disk.DiskEngines;
 import io.cairn.node.shard.Engines;
-import io.cairn.node.transport.NettyTransport;
 import io.cairn.replication.core.placement.Placement;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.v1.Consistency;
@@ -39,7 +38,7 @@ class RevokedScanTest {
     try (CairnNode node =
         CairnNode.start(
             TestNodes.config(directory, Map.of()),
-            NettyTransport::new,
+            true,
             (opened, config) -> reportingNoRoom(new DiskEngines(opened, config)))) {
       ManagedChannel channel = TestNodes.narrowChannel(node);
       try {

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.cairn.api.Capability;
 import io.cairn.node.peer.PeerCodec;
 import io.cairn.node.shard.Shard;
-import io.cairn.node.shard.Shards;
+import io.cairn.node.status.NodeView;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ClusterSetting;
 import io.cairn.replication.core.metadata.MergedShard;
@@ -24,8 +24,8 @@ final class ClusterDescription {
 
   private ClusterDescription() {}
 
-  static DescribeResponse of(NodeView view, ResponseHeader header, Limits limits, Shards shards) {
-    MetadataQuorum quorum = view.metadataQuorum();
+  static DescribeResponse of(NodeView view, ResponseHeader header, Limits limits) {
+    MetadataQuorum quorum = view.cluster().quorum();
     ClusterMetadata metadata = quorum.current();
     DescribeResponse.Builder response =
         DescribeResponse.newBuilder()
@@ -35,7 +35,7 @@ final class ClusterDescription {
             .setReadLeaseMillis(metadata.settings().get(ClusterSetting.READ_LEASE))
             .setLevel(metadata.level())
             .setRandomId(view.identity().randomId())
-            .setMillisUntilLevelRises(Math.max(0, view.millisUntilLevelRises()))
+            .setMillisUntilLevelRises(Math.max(0, view.cluster().millisUntilLevelRises()))
             .setController(quorum.controllerOrNone())
             .addAllMetadataMembers(quorum.memberIds())
             .addAllForgottenNodes(metadata.forgotten())
@@ -57,7 +57,7 @@ final class ClusterDescription {
       response.addNodes(node(node));
     }
     for (ShardMetadata shard : metadata.shards().values()) {
-      Shard open = shards.openOrNull(shard.shard());
+      Shard open = view.shards().openOrNull(shard.shard());
       response.addShards(
           shard(shard)
               .addAllInSyncReplicas(metadata.nodesInSync(shard))

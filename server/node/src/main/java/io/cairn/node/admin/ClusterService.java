@@ -3,7 +3,6 @@ package io.cairn.node.admin;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.node.access.Principals;
-import io.cairn.node.access.Sampler;
 import io.cairn.node.config.CairnVersion;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.metrics.NodeMetrics;
@@ -12,11 +11,14 @@ import io.cairn.node.request.Checks;
 import io.cairn.node.request.Lanes;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
+import io.cairn.node.status.NodeProblems;
+import io.cairn.node.status.NodeView;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.node.upkeep.Upkeep;
 import io.cairn.peer.v1.AccessQuestion;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.storage.StoreStatistics;
+import io.cairn.v1.BackupStatus;
 import io.cairn.v1.BackupsRequest;
 import io.cairn.v1.BackupsResponse;
 import io.cairn.v1.ChangeRequest;
@@ -45,12 +47,14 @@ import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 
 /**
  * The cluster service. Status requests have a thread of their own: they query the file system, and
@@ -70,24 +74,18 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   private final AtomicLong cuts = new AtomicLong();
   private final Timer cutPauses;
 
-  public ClusterService(
-      NodeView node,
-      Shards shards,
-      Upkeep upkeep,
-      Lanes lanes,
-      NodeMetrics metrics,
-      Sampler sampler) {
+  public ClusterService(NodeView node, Lanes lanes, NodeMetrics metrics) {
     this.node = node;
-    this.shards = shards;
-    this.upkeep = upkeep;
+    shards = node.shards();
+    upkeep = node.upkeep();
     this.lanes = lanes;
     cutPauses =
         metrics.timer(
             "cairn.cut.pause",
             "Duration of the write pauses that backups request for restore points");
     this.metrics = metrics;
-    digests = new Digests(shards, node);
-    samples = new Samples(sampler, shards.failStop());
+    digests = new Digests(node);
+    samples = new Samples(node.security().access().sampler(), shards.failStop());
     statusThread =
         new ThreadPoolExecutor(
             1,
@@ -131,18 +129,18 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
         StatusResponse.newBuilder()
             .setHeader(header())
             .setVersion(CairnVersion.version())
-            .setUptimeMillis(node.uptimeMillis())
-            .setHealth(node.health())
+            .setUptimeMillis((System.nanoTime() - node.startedNanos()) / 1_000_000)
+            .setHealth(node.healthBoard().health())
             .addAllProblems(problems.all())
             .putAllUnreachable(problems.unreachable())
             .addAllRisks(problems.risks())
             .addAllRepairs(shards.damage().repairs())
-            .setDataDirectory(node.dataDirectory().toString())
+            .setDataDirectory(node.directory().path().toString())
             .setLimits(limits(node.config()))
-            .addAllPlacementObstacles(node.placementObstacles())
-            .putAllStuckReplicas(node.stuckReplicas())
+            .addAllPlacementObstacles(node.cluster().placementPlan().obstacles())
+            .putAllStuckReplicas(node.cluster().placementPlan().stuck())
             .setCalls(metrics.callCounts())
-            .setSecurity(node.securityStatus())
+            .setSecurity(node.security().status())
             .setBackups(node.backupStatus())
             .setDisk(disk());
     NodeConfig.Cluster cluster = node.config().cluster();
@@ -158,7 +156,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
   @Override
   public void describe(DescribeRequest request, StreamObserver<DescribeResponse> observer) {
-    String misplaced = node.misplacedOrNull();
+    String misplaced = node.cluster().misplacedOrNull();
     if (misplaced != null) { // the client would take another cluster's shards for its own
       observer.onError(
           FailureStatus.ofRead(Failure.NOT_SERVING, "The other nodes refuse this one: " + misplaced)
@@ -170,28 +168,29 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   }
 
   public DescribeResponse describe() {
-    return ClusterDescription.of(node, header(), limits(node.config()), shards);
+    return ClusterDescription.of(node, header(), limits(node.config()));
   }
 
   @Override
   public void change(ChangeRequest request, StreamObserver<ChangeResponse> observer) {
     FailureStatus problem = new Checks(node.config().limits()).change(request);
-    if (problem == null) {
-      node.approve(
-          question().setChange(request).build(),
-          () ->
-              new OperatorChange(
-                      node.metadataQuorum(),
-                      node.networkStatus().getAsideMap().keySet(),
-                      header(),
-                      observer)
-                  .begin(request),
-          refusal ->
-              observer.onError(
-                  refusal.withWriteOutcome(WriteOutcome.WRITE_OUTCOME_NOT_APPLIED).toException()));
-    } else {
+    if (problem != null) {
       observer.onError(problem.withWriteOutcome(problem.failure().writeOutcome()).toException());
+      return;
     }
+    Consumer<FailureStatus> refuse =
+        refusal ->
+            observer.onError(
+                refusal.withWriteOutcome(WriteOutcome.WRITE_OUTCOME_NOT_APPLIED).toException());
+    Runnable propose =
+        () -> {
+          Set<Integer> aside = node.networkStatus().getAsideMap().keySet();
+          new OperatorChange(node.cluster().quorum(), aside, header(), observer).begin(request);
+        };
+    // The quorum's members judge the caller. Then the nodes that must carry out the change may
+    // object.
+    Runnable allowed = () -> node.cluster().objections().check(request, propose, refuse);
+    node.cluster().accessFiles().approve(question().setChange(request).build(), allowed, refuse);
   }
 
   @Override
@@ -224,25 +223,19 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
       return;
     }
     ((ServerCallStreamObserver<BackupsResponse>) observer).setOnCancelHandler(() -> {});
-    node.approve(
-        question().setBackups(request).build(),
-        () -> askBackups(request, observer),
-        refusal -> observer.onError(refusal.toException()));
-  }
-
-  private static AccessQuestion.Builder question() {
-    return AccessQuestion.newBuilder().setPrincipal(Principals.current());
-  }
-
-  private void askBackups(BackupsRequest request, StreamObserver<BackupsResponse> observer) {
-    node.askBackups(
-        request,
+    Consumer<FailureStatus> refuse = refusal -> observer.onError(refusal.toException());
+    Consumer<BackupStatus> answer =
         status -> {
           observer.onNext(
               BackupsResponse.newBuilder().setHeader(header()).setStatus(status).build());
           observer.onCompleted();
-        },
-        failure -> observer.onError(failure.toException()));
+        };
+    Runnable allowed = () -> node.cluster().backupNotes().onRequest(request, answer, refuse);
+    node.cluster().accessFiles().approve(question().setBackups(request).build(), allowed, refuse);
+  }
+
+  private static AccessQuestion.Builder question() {
+    return AccessQuestion.newBuilder().setPrincipal(Principals.current());
   }
 
   private ResponseHeader header() {
@@ -265,7 +258,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   }
 
   private DiskStatus disk() throws IOException {
-    FileStore fileStore = Files.getFileStore(node.dataDirectory());
+    FileStore fileStore = Files.getFileStore(node.directory().path());
     return DiskStatus.newBuilder()
         .setTotalBytes(fileStore.getTotalSpace())
         .setUsableBytes(fileStore.getUsableSpace())

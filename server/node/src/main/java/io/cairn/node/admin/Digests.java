@@ -9,6 +9,7 @@ import io.cairn.node.request.Answers;
 import io.cairn.node.shard.Damage;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
+import io.cairn.node.status.NodeView;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.node.thread.Pace;
 import io.cairn.node.upkeep.FileCheck;
@@ -41,8 +42,8 @@ final class Digests implements AutoCloseable {
   private final NodeThread thread;
   private volatile boolean closed;
 
-  Digests(Shards shards, NodeView node) {
-    this.shards = shards;
+  Digests(NodeView node) {
+    shards = node.shards();
     this.node = node;
     bytesPerSecond = node.config().replication().snapshotBytesPerSecond();
     thread = new NodeThread("cairn-digest", shards.failStop());
@@ -95,7 +96,7 @@ final class Digests implements AutoCloseable {
 
     private DigestState checkMetadata() {
       try {
-        answer.setDamage(String.join("; ", node.checkMetadata()));
+        answer.setDamage(String.join("; ", node.cluster().checkMetadata()));
       } catch (IOException notNow) {
         answer.setDamage(String.valueOf(notNow.getMessage()));
         return DigestState.DIGEST_STATE_MISSED;

@@ -36,6 +36,7 @@ import io.cairn.v1.GetRequest;
 import io.cairn.v1.GetResponse;
 import io.cairn.v1.IncrementRequest;
 import io.cairn.v1.IncrementResponse;
+import io.cairn.v1.KvGrpc;
 import io.cairn.v1.MultiGetRequest;
 import io.cairn.v1.MultiGetResponse;
 import io.cairn.v1.PipelineAnswer;
@@ -46,7 +47,9 @@ import io.cairn.v1.SetExpiryRequest;
 import io.cairn.v1.SetExpiryResponse;
 import io.cairn.v1.TxnRequest;
 import io.cairn.v1.TxnResponse;
+import io.grpc.MethodDescriptor;
 import java.util.List;
+import java.util.Map;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -268,6 +271,20 @@ final class Calls implements PipelinePath.Table {
 
   private static long bytes(ByteString key) {
     return (long) Admission.CALL_BYTES + key.size();
+  }
+
+  /** Returns the calls that have one answer, by their gRPC methods. */
+  Map<MethodDescriptor<?, ?>, PipelinedCall<?, ?>> unary() {
+    return Map.of(
+        KvGrpc.getGetMethod(), get,
+        KvGrpc.getMultiGetMethod(), multiGet,
+        KvGrpc.getExistsMethod(), exists,
+        KvGrpc.getPutMethod(), put,
+        KvGrpc.getDeleteMethod(), delete,
+        KvGrpc.getIncrementMethod(), increment,
+        KvGrpc.getSetExpiryMethod(), setExpiry,
+        KvGrpc.getTxnMethod(), txn,
+        KvGrpc.getClearMethod(), clear);
   }
 
   @Override

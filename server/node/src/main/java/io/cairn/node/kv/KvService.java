@@ -18,41 +18,23 @@ import io.cairn.node.request.PipelinedCall;
 import io.cairn.node.request.ScanQuery;
 import io.cairn.node.request.Surroundings;
 import io.cairn.node.request.UnaryCaller;
-import io.cairn.v1.ClearRequest;
-import io.cairn.v1.ClearResponse;
-import io.cairn.v1.DeleteRequest;
-import io.cairn.v1.DeleteResponse;
-import io.cairn.v1.ExistsRequest;
-import io.cairn.v1.ExistsResponse;
-import io.cairn.v1.GetRequest;
-import io.cairn.v1.GetResponse;
-import io.cairn.v1.IncrementRequest;
-import io.cairn.v1.IncrementResponse;
 import io.cairn.v1.KeysRequest;
 import io.cairn.v1.KeysResponse;
 import io.cairn.v1.KvGrpc;
-import io.cairn.v1.MultiGetRequest;
-import io.cairn.v1.MultiGetResponse;
-import io.cairn.v1.PipelineRequest;
-import io.cairn.v1.PipelineResponse;
-import io.cairn.v1.PutRequest;
-import io.cairn.v1.PutResponse;
 import io.cairn.v1.ScanRequest;
 import io.cairn.v1.ScanResponse;
-import io.cairn.v1.SetExpiryRequest;
-import io.cairn.v1.SetExpiryResponse;
-import io.cairn.v1.TxnRequest;
-import io.cairn.v1.TxnResponse;
 import io.grpc.BindableService;
 import io.grpc.ClientInterceptor;
-import io.grpc.stub.StreamObserver;
-import java.util.Map;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.stub.ServerCalls;
+import io.grpc.stub.ServerCalls.ServerStreamingMethod;
 import java.util.function.LongPredicate;
 
 /** The key-value service. Called on event loops; nothing here waits. */
-public final class KvService extends KvGrpc.KvImplBase {
-  private final Calls calls;
-  private final Calls pipelined;
+public final class KvService implements BindableService {
+  private final Calls own;
   private final Gate gate;
   private final PipelinePath pipelines;
   private final int scanChunkBytes;
@@ -66,8 +48,7 @@ public final class KvService extends KvGrpc.KvImplBase {
       Forwarder forwarder,
       LongPredicate holdsLease) {
     NodeConfig.Limits limits = config.limits();
-    calls = new Calls(around, pool, metrics, config, commits, forwarder, holdsLease);
-    pipelined = calls;
+    own = new Calls(around, pool, metrics, config, commits, forwarder, holdsLease);
     gate = new Gate(around.admission(), around.answers());
     pipelines = new PipelinePath(gate, around.answers(), metrics, limits);
     scanChunkBytes = limits.scanChunkBytes();
@@ -76,12 +57,10 @@ public final class KvService extends KvGrpc.KvImplBase {
     around.shards().onTick(metrics::tick);
   }
 
-  private KvService(KvService own, Calls calls, Calls pipelined) {
-    this.calls = calls;
-    this.pipelined = pipelined;
-    gate = own.gate;
-    pipelines = own.pipelines;
-    scanChunkBytes = own.scanChunkBytes;
+  /** Binds the service as it is called within the process, where it forwards nothing. */
+  @Override
+  public ServerServiceDefinition bindService() {
+    return bind(own, own);
   }
 
   /** Returns this service for the network, where it forwards unless the client routes. */
@@ -91,81 +70,46 @@ public final class KvService extends KvGrpc.KvImplBase {
         routing ->
             routing == Routing.CLIENT
                 ? this
-                : new KvService(
-                    this,
-                    new Calls(calls, new Forwards(forwarder, routing, false), scans),
-                    new Calls(calls, new Forwards(forwarder, routing, true), scans)));
+                : () ->
+                    bind(
+                        new Calls(own, new Forwards(forwarder, routing, false), scans),
+                        new Calls(own, new Forwards(forwarder, routing, true), scans)));
   }
 
-  @Override
-  public void get(GetRequest request, StreamObserver<GetResponse> observer) {
-    enter(calls.get, request, observer);
+  private ServerServiceDefinition bind(Calls calls, Calls pipelined) {
+    ServerServiceDefinition.Builder service =
+        ServerServiceDefinition.builder(KvGrpc.getServiceDescriptor());
+    calls.unary().forEach((method, declared) -> service.addMethod(bindUnary(method, declared)));
+    ServerStreamingMethod<ScanRequest, ScanResponse> scan =
+        (request, observer) ->
+            gate.enter(
+                calls.scan,
+                ScanQuery.of(request),
+                new ScanSink.Entries(observer, calls.scan.timer(), scanChunkBytes));
+    ServerStreamingMethod<KeysRequest, KeysResponse> keys =
+        (request, observer) ->
+            gate.enter(
+                calls.keys,
+                ScanQuery.of(request),
+                new ScanSink.Keys(observer, calls.keys.timer(), scanChunkBytes));
+    return service
+        .addMethod(KvGrpc.getScanMethod(), ServerCalls.asyncServerStreamingCall(scan))
+        .addMethod(KvGrpc.getKeysMethod(), ServerCalls.asyncServerStreamingCall(keys))
+        .addMethod(
+            KvGrpc.getPipelineMethod(),
+            ServerCalls.asyncBidiStreamingCall(observer -> pipelines.open(pipelined, observer)))
+        .build();
   }
 
-  @Override
-  public void multiGet(MultiGetRequest request, StreamObserver<MultiGetResponse> observer) {
-    enter(calls.multiGet, request, observer);
-  }
-
-  @Override
-  public void exists(ExistsRequest request, StreamObserver<ExistsResponse> observer) {
-    enter(calls.exists, request, observer);
-  }
-
-  @Override
-  public void put(PutRequest request, StreamObserver<PutResponse> observer) {
-    enter(calls.put, request, observer);
-  }
-
-  @Override
-  public void delete(DeleteRequest request, StreamObserver<DeleteResponse> observer) {
-    enter(calls.delete, request, observer);
-  }
-
-  @Override
-  public void increment(IncrementRequest request, StreamObserver<IncrementResponse> observer) {
-    enter(calls.increment, request, observer);
-  }
-
-  @Override
-  public void setExpiry(SetExpiryRequest request, StreamObserver<SetExpiryResponse> observer) {
-    enter(calls.setExpiry, request, observer);
-  }
-
-  @Override
-  public void txn(TxnRequest request, StreamObserver<TxnResponse> observer) {
-    enter(calls.txn, request, observer);
-  }
-
-  @Override
-  public void clear(ClearRequest request, StreamObserver<ClearResponse> observer) {
-    enter(calls.clear, request, observer);
-  }
-
-  private <Q, R> void enter(PipelinedCall<Q, R> declared, Q request, StreamObserver<R> observer) {
+  @SuppressWarnings("unchecked") // the table has each method's own call
+  private <Q, R> ServerMethodDefinition<Q, R> bindUnary(
+      MethodDescriptor<?, ?> method, PipelinedCall<Q, R> declared) {
     Call<Q, Caller<R>> call = declared.call();
-    gate.enterOrShed(call, request, new UnaryCaller<>(observer, call.timer()));
-  }
-
-  @Override
-  public void scan(ScanRequest request, StreamObserver<ScanResponse> observer) {
-    gate.enter(
-        calls.scan,
-        ScanQuery.of(request),
-        new ScanSink.Entries(observer, calls.scan.timer(), scanChunkBytes));
-  }
-
-  @Override
-  public void keys(KeysRequest request, StreamObserver<KeysResponse> observer) {
-    gate.enter(
-        calls.keys,
-        ScanQuery.of(request),
-        new ScanSink.Keys(observer, calls.keys.timer(), scanChunkBytes));
-  }
-
-  @Override
-  public StreamObserver<PipelineRequest> pipeline(StreamObserver<PipelineResponse> observer) {
-    return pipelines.open(pipelined, observer);
+    return ServerMethodDefinition.create(
+        (MethodDescriptor<Q, R>) method,
+        ServerCalls.asyncUnaryCall(
+            (request, observer) ->
+                gate.enterOrShed(call, request, new UnaryCaller<>(observer, call.timer()))));
   }
 
   /**
@@ -173,18 +117,7 @@ public final class KvService extends KvGrpc.KvImplBase {
    * gRPC.
    */
   public ClientInterceptor localCalls() {
-    return new LocalCalls(
-        gate,
-        Map.of(
-            KvGrpc.getGetMethod(), calls.get,
-            KvGrpc.getMultiGetMethod(), calls.multiGet,
-            KvGrpc.getExistsMethod(), calls.exists,
-            KvGrpc.getPutMethod(), calls.put,
-            KvGrpc.getDeleteMethod(), calls.delete,
-            KvGrpc.getIncrementMethod(), calls.increment,
-            KvGrpc.getSetExpiryMethod(), calls.setExpiry,
-            KvGrpc.getTxnMethod(), calls.txn,
-            KvGrpc.getClearMethod(), calls.clear));
+    return new LocalCalls(gate, own.unary());
   }
 
   /** Ends the pipelined streams. Otherwise they would stay open for as long as clients like. */

@@ -32,6 +32,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
@@ -216,9 +217,9 @@ public final class NodeMetrics implements AutoCloseable {
   }
 
   /** Registers a value of one shard, like {@link #gauge}. */
-  public <T> void shardGauge(
-      int shard, String name, String unit, String meaning, T source, ToDoubleFunction<T> value) {
-    Gauge.builder(name, source, value)
+  public void shardGauge(
+      int shard, String name, String unit, String meaning, DoubleSupplier value) {
+    Gauge.builder(name, value, DoubleSupplier::getAsDouble)
         .description(meaning)
         .baseUnit(unit.isEmpty() ? null : unit)
         .tag("shard", Integer.toString(shard))

@@ -1,6 +1,7 @@
 package io.cairn.node.shard;
 
 import io.cairn.replication.core.replica.WriteResult;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,6 +13,37 @@ public abstract non-sealed class PendingRead extends PendingCall {
 
   protected PendingRead(ReplyLane lane, long beganNanos) {
     super(lane, beganNanos);
+  }
+
+  /** Returns a read that passes its outcome to a callback, and has no answer to flush. */
+  public static PendingRead of(
+      ReplyLane lane, Runnable onReadable, Consumer<WriteResult.Refusal> onRefused) {
+    return of(lane, System.nanoTime(), onReadable, onRefused, () -> {});
+  }
+
+  /** Returns a read that passes its outcome to a callback, and then flushes its caller's answer. */
+  public static PendingRead of(
+      ReplyLane lane,
+      long beganNanos,
+      Runnable onReadable,
+      Consumer<WriteResult.Refusal> onRefused,
+      Runnable flush) {
+    return new PendingRead(lane, beganNanos) {
+      @Override
+      protected void onReadable() {
+        onReadable.run();
+      }
+
+      @Override
+      protected void onRefused(WriteResult.Refusal reason) {
+        onRefused.accept(reason);
+      }
+
+      @Override
+      protected void flush() {
+        flush.run();
+      }
+    };
   }
 
   /** Called when the read may answer with the values that it saw, or may read the store now. */

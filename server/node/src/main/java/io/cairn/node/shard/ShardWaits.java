@@ -2,7 +2,6 @@ package io.cairn.node.shard;
 
 import io.cairn.node.data.NodeStartException;
 import io.cairn.node.thread.FailStop;
-import io.cairn.replication.core.replica.WriteResult;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -64,18 +63,7 @@ public final class ShardWaits {
     CountDownLatch applied = new CountDownLatch(waitedFor.size());
     ReplyLane lane = new ReplyLane(Runnable::run);
     for (Shard shard : waitedFor) {
-      shard.whenApplied(
-          new PendingRead(lane, System.nanoTime()) {
-            @Override
-            protected void onReadable() {
-              applied.countDown();
-            }
-
-            @Override
-            protected void onRefused(WriteResult.Refusal reason) {
-              applied.countDown();
-            }
-          });
+      shard.whenApplied(PendingRead.of(lane, applied::countDown, refused -> applied.countDown()));
     }
     long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
     try {

@@ -18,7 +18,6 @@ import io.cairn.peer.v1.SnapshotHeader;
 import io.cairn.peer.v1.SnapshotPart;
 import io.cairn.replication.core.host.History;
 import io.cairn.replication.core.metadata.ClusterMetadata;
-import io.cairn.replication.core.replica.WriteResult;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.StoreException;
 import io.grpc.Status;
@@ -275,17 +274,10 @@ public final class SnapshotSource implements AutoCloseable {
   private static void awaitApplied(Shard shard) throws IOException {
     CompletableFuture<Boolean> applied = new CompletableFuture<>();
     shard.whenApplied(
-        new PendingRead(new ReplyLane(Runnable::run), System.nanoTime()) {
-          @Override
-          protected void onReadable() {
-            applied.complete(true);
-          }
-
-          @Override
-          protected void onRefused(WriteResult.Refusal reason) {
-            applied.complete(false);
-          }
-        });
+        PendingRead.of(
+            new ReplyLane(Runnable::run),
+            () -> applied.complete(true),
+            refused -> applied.complete(false)));
     if (!applied.completeOnTimeout(false, APPLIED_SECONDS, TimeUnit.SECONDS).join()) {
       throw new IOException("this node does not lead, or its store is behind");
     }

@@ -9,11 +9,11 @@ import io.cairn.v1.NetworkStatus;
 import java.util.Map;
 
 /** Describes a node's links to operators. */
-public final class NetworkDescription {
+final class NetworkDescription {
 
   private NetworkDescription() {}
 
-  public static NetworkStatus of(
+  static NetworkStatus of(
       int self, LinkStatus links, Map<Integer, Integer> metadataPorts, long metadataVersion) {
     NetworkStatus.Builder network =
         NetworkStatus.newBuilder()

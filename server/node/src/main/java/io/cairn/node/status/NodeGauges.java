@@ -1,79 +1,63 @@
 package io.cairn.node.status;
 
-import io.cairn.node.admin.NodeView;
-import io.cairn.node.cluster.ClusterNode;
 import io.cairn.node.flow.Admission;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.shard.Engines;
-import io.cairn.node.shard.Shard;
-import io.cairn.node.shard.Shards;
 import io.cairn.node.upkeep.Upkeep;
-import io.cairn.replication.core.replica.ReplicaStatus;
+import io.cairn.v1.AsideReason;
 import io.cairn.v1.BackupStatus;
+import io.cairn.v1.LinkState;
+import io.cairn.v1.NodeLink;
 import java.util.Map;
-import java.util.TreeMap;
-import java.util.function.ToDoubleBiFunction;
+import java.util.function.DoubleSupplier;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.Collectors;
 
-/** Registers the gauges: values that are read only when the metrics are requested. */
-public final class NodeGauges {
-  private final NodeMetrics metrics;
+/** Registers the node's gauges: values that are read only when the metrics are requested. */
+public record NodeGauges(NodeMetrics metrics, NodeView node) {
 
-  public NodeGauges(NodeMetrics metrics) {
-    this.metrics = metrics;
+  public void register(Admission admission) {
+    bytes("cairn.in.flight", "Bytes of requests being served", admission::inFlightBytes);
+    bytes(
+        "cairn.unread",
+        "Bytes in flight that wait for a slow reader, and do not count against the limit",
+        admission::unreadBytes);
+    gauge(
+        "cairn.node.id",
+        "The node's number, which other nodes use in the labels peer and follower",
+        () -> node.identity().nodeId());
+    gauge(
+        "cairn.serving",
+        "1 while the node can serve calls, as /servez reports",
+        () -> node.healthBoard().cannotServeBecause().isEmpty() ? 1 : 0);
+    gauge(
+        "cairn.problems",
+        "Number of problems that cairn status reports for the node",
+        () -> node.findProblems().all().size());
+    gauge(
+        "cairn.access.differs",
+        "1 while the node's access file persistently differs from a quorum member's",
+        () -> node.cluster().accessFiles().problems().isEmpty() ? 0 : 1);
+    disk(node.upkeep());
+    backups();
+    rowCache(node.shards().engines());
+    links();
+    node.shards().whenHeld(shard -> new ShardGauges(metrics, node.upkeep(), shard).register());
   }
 
-  public void register(
-      NodeView node, ClusterNode cluster, Shards shards, Upkeep upkeep, Admission admission) {
-    metrics.gauge(
-        "cairn.in.flight",
-        "bytes",
-        "Bytes of requests being served",
-        admission,
-        Admission::inFlightBytes);
-    metrics.gauge(
-        "cairn.unread",
-        "bytes",
-        "Bytes in flight that wait for a slow reader, and do not count against the limit",
-        admission,
-        Admission::unreadBytes);
-    metrics.gauge(
-        "cairn.problems",
-        "",
-        "Number of problems that cairn status reports for the node",
-        node,
-        n -> n.findProblems().all().size());
-    metrics.gauge(
-        "cairn.access.differs",
-        "",
-        "1 while the node's access file persistently differs from a quorum member's",
-        cluster,
-        c -> c.accessFiles().problems().isEmpty() ? 0 : 1);
-    metrics.gauge(
+  private void disk(Upkeep upkeep) {
+    bytes(
         "cairn.disk.free",
-        "bytes",
         "Free space on the disk of the data directory",
-        upkeep,
-        u -> u.usage().disk().freeBytes());
-    metrics.gauge(
+        () -> upkeep.usage().disk().freeBytes());
+    bytes(
         "cairn.disk.size",
-        "bytes",
         "Size of the disk of the data directory",
-        upkeep,
-        u -> u.usage().disk().totalBytes());
-    metrics.gauge(
+        () -> upkeep.usage().disk().totalBytes());
+    gauge(
         "cairn.disk.sick",
-        "",
         "1 while the disk is considered unhealthy because fsyncs or reads are too slow",
-        upkeep,
-        u -> u.disk().isSick() ? 1 : 0);
-    backups(node);
-    rowCache(shards.engines());
-    shards.whenHeld(
-        shard -> {
-          offsets(shard);
-          sizes(shard, upkeep);
-          replicas(shard);
-        });
+        () -> upkeep.disk().isSick() ? 1 : 0);
   }
 
   private void rowCache(Engines engines) {
@@ -87,192 +71,78 @@ public final class NodeGauges {
         "Reads that missed the row cache",
         engines,
         e -> e.rowCacheStatistics().misses());
-    metrics.gauge(
+    bytes(
         "cairn.row.cache.size",
-        "bytes",
         "Memory that the row cache has taken so far",
-        engines,
-        e -> e.rowCacheStatistics().bytes());
+        () -> engines.rowCacheStatistics().bytes());
   }
 
-  private void backups(NodeView node) {
+  private void backups() {
     metrics.gauge(
         "cairn.backup.age",
         "seconds",
         "Age of the latest restore point; NaN if the cluster knows of no backup",
         node,
-        n -> ageSeconds(n.backupStatus()));
-    metrics.gauge(
+        it -> ageSeconds(it.backupStatus()));
+    gauge(
         "cairn.backup.overdue",
-        "",
         "1 while the next restore point is overdue",
-        node,
-        n -> n.backupStatus().getLastCut().getOverdue() ? 1 : 0);
-    metrics.gauge(
+        () -> node.backupStatus().getLastCut().getOverdue() ? 1 : 0);
+    gauge(
         "cairn.restores.unfinished",
-        "",
         "Restores that are running, or were interrupted",
-        node,
-        n -> n.backupStatus().getUnfinishedRestoresCount());
+        () -> node.backupStatus().getUnfinishedRestoresCount());
   }
 
   private static double ageSeconds(BackupStatus status) {
     return status.hasLastCut() ? status.getLastCut().getAgeMillis() / 1_000.0 : Double.NaN;
   }
 
-  private void offsets(Shard shard) {
-    int number = shard.number();
-    metrics.shardGauge(
-        number,
-        "cairn.log.start.offset",
-        "",
-        "The oldest offset that the log still has",
-        shard,
-        s -> s.log().startOffset());
-    metrics.shardGauge(
-        number,
-        "cairn.log.end.offset",
-        "",
-        "The offset that the next operation will get",
-        shard,
-        s -> s.status().logEndOffset());
-    metrics.shardGauge(
-        number,
-        "cairn.durable.offset",
-        "",
-        "Everything below this offset is on this node's disk",
-        shard,
-        s -> s.status().durableEndOffset());
-    metrics.shardGauge(
-        number,
-        "cairn.high.watermark",
-        "",
-        "Everything below this offset is committed",
-        shard,
-        s -> s.status().highWatermark());
-    metrics.shardGauge(
-        number,
-        "cairn.applied.offset",
-        "",
-        "Everything below this offset is in the store",
-        shard,
-        s -> s.status().appliedOffset());
-    metrics.shardGauge(
-        number,
-        "cairn.flushed.offset",
-        "",
-        "Everything below this offset is in the store's files",
-        shard,
-        s -> s.status().flushedOffset());
-    metrics.shardGauge(
-        number,
-        "cairn.epoch",
-        "",
-        "Epoch of the shard's leadership",
-        shard,
-        s -> s.status().epoch());
+  private void links() {
+    metrics.gauges(
+        "cairn.standing.aside",
+        "1 while this cause (broken_link, slow_link or sick_disk) makes the node stand aside wherever it can",
+        "cause",
+        this::perCause);
+    metrics.gauges(
+        "cairn.link.up",
+        "1 while this node and the peer reach each other on all ports",
+        "peer",
+        () -> perPeer(link -> link.getState() == LinkState.LINK_STATE_UP ? 1 : 0));
+    metrics.gauges(
+        "cairn.link.round.trip.seconds",
+        "Round trip to the peer; NaN if it is not measured",
+        "peer",
+        () -> perPeer(NodeGauges::roundTripSeconds));
+    metrics.gauges(
+        "cairn.link.losses",
+        "Retransmitted probes and broken connections in the last 15 seconds",
+        "peer",
+        () -> perPeer(NodeLink::getLosses));
   }
 
-  private void sizes(Shard shard, Upkeep upkeep) {
-    int number = shard.number();
-    metrics.shardGauge(
-        number,
-        "cairn.log.size",
-        "bytes",
-        "Bytes of the log on disk",
-        shard,
-        s -> s.log().sizeBytes());
-    metrics.shardGauge(
-        number,
-        "cairn.store.size",
-        "bytes",
-        "Bytes of the store on disk",
-        shard,
-        s -> upkeep.disk().statistics(s).diskBytes());
-    metrics.shardGauge(
-        number,
-        "cairn.store.memory",
-        "bytes",
-        "Bytes in the store's memtables",
-        shard,
-        s -> upkeep.disk().statistics(s).memoryBytes());
-    metrics.shardGauge(
-        number,
-        "cairn.store.backlog",
-        "",
-        "Files waiting for compaction; backpressure starts at 8",
-        shard,
-        upkeep.disk()::backlog);
-    metrics.shardGauge(
-        number,
-        "cairn.store.keys",
-        "",
-        "Estimated number of keys in the store",
-        shard,
-        s -> upkeep.estimatedKeys(number));
-    metrics.shardGauge(
-        number,
-        "cairn.disk.stalled",
-        "",
-        "1 while an fsync of the log is taking longer than log.slow-sync",
-        shard,
-        s -> s.isDiskStalled() ? 1 : 0);
+  private Map<String, Double> perCause() {
+    AsideReason reason = node.networkStatus().getAsideMap().get(node.identity().nodeId());
+    return Map.of(
+        "broken_link", reason == AsideReason.ASIDE_REASON_BROKEN_LINK ? 1.0 : 0.0,
+        "slow_link", reason == AsideReason.ASIDE_REASON_SLOW_LINK ? 1.0 : 0.0,
+        "sick_disk", reason == AsideReason.ASIDE_REASON_SICK_DISK ? 1.0 : 0.0);
   }
 
-  private void replicas(Shard shard) {
-    int number = shard.number();
-    metrics.shardGauge(
-        number,
-        "cairn.leads",
-        "",
-        "1 while this node leads the shard",
-        shard,
-        s -> s.status().leader() == s.nodeId() ? 1 : 0);
-    metrics.shardGauge(
-        number,
-        "cairn.insync.replicas",
-        "",
-        "In-sync replicas of the shard, as far as this node knows",
-        shard,
-        s -> s.status().isr().size());
-    metrics.shardGauge(
-        number,
-        "cairn.under.min.insync",
-        "",
-        "1 while this node leads the shard and too few replicas are in sync for STRONG writes",
-        shard,
-        s -> s.status().lacksInSync() ? 1 : 0);
-    metrics.shardGauges(
-        number,
-        "cairn.follower.lag.operations",
-        "On the leader: operations that the follower has not acknowledged",
-        "follower",
-        () -> perFollower(shard, NodeGauges::lagOperations));
-    metrics.shardGauges(
-        number,
-        "cairn.follower.lag.seconds",
-        "On the leader: how long the follower has been behind",
-        "follower",
-        () -> perFollower(shard, NodeGauges::lagSeconds));
+  private Map<String, Double> perPeer(ToDoubleFunction<NodeLink> value) {
+    return node.networkStatus().getLinksList().stream()
+        .collect(Collectors.toMap(link -> Integer.toString(link.getPeer()), value::applyAsDouble));
   }
 
-  private static Map<String, Double> perFollower(
-      Shard shard, ToDoubleBiFunction<ReplicaStatus, ReplicaStatus.Follower> value) {
-    Map<String, Double> values = new TreeMap<>();
-    ReplicaStatus status = shard.status();
-    for (ReplicaStatus.Follower follower : status.followers()) {
-      values.put(Integer.toString(follower.nodeId()), value.applyAsDouble(status, follower));
-    }
-    return values;
+  private static double roundTripSeconds(NodeLink link) {
+    return link.getRoundTripMicros() == 0 ? Double.NaN : link.getRoundTripMicros() / 1e6;
   }
 
-  private static double lagOperations(ReplicaStatus status, ReplicaStatus.Follower follower) {
-    return Math.max(0, status.logEndOffset() - follower.ackedOffset());
+  private void gauge(String name, String meaning, DoubleSupplier value) {
+    metrics.gauge(name, "", meaning, value, DoubleSupplier::getAsDouble);
   }
 
-  private static double lagSeconds(ReplicaStatus status, ReplicaStatus.Follower follower) {
-    return lagOperations(status, follower) == 0
-        ? 0
-        : follower.lagTicks() * Shards.TICK_MILLIS / 1_000.0;
+  private void bytes(String name, String meaning, DoubleSupplier value) {
+    metrics.gauge(name, "bytes", meaning, value, DoubleSupplier::getAsDouble);
   }
 }

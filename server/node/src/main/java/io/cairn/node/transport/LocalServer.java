@@ -80,14 +80,12 @@ public final class LocalServer {
     }
   }
 
-  /** Like {@link Transport#stopCalls}. */
+  /** Like {@link NettyTransport#stopCalls}. */
   public void stopCalls(long timeoutMillis) {
     Server started;
     synchronized (this) {
       started = server;
     }
-    if (started != null) {
-      Servers.stop(started, timeoutMillis);
-    }
+    NettyTransport.stop(started, timeoutMillis);
   }
 }

@@ -27,37 +27,46 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * gRPC over TCP. Requests are served on the event loop that read them, so the node owns the loops.
+ * Delivers clients' requests to the gRPC services over TCP, and provides the threads that answer
+ * them. Requests are served on the event loop that read them, so the node owns the loops.
  */
-public final class NettyTransport implements Transport {
+public final class NettyTransport {
+  private static final long CUT_OFF_SECONDS = 5;
   private static final long KEEP_ALIVE_SECONDS = 30;
 
   private final NodeConfig config;
-  private final EventLoops loops;
+  private final @Nullable EventLoops loops;
   private final Lanes lanes;
   private final PlainConnections plain = new PlainConnections();
   private volatile @Nullable Server server;
-  private volatile @Nullable FileBudget files;
 
-  public NettyTransport(NodeConfig config, FailStop failStop) {
+  /**
+   * @param opensPort false for an embedded node that only its own process can call
+   */
+  public NettyTransport(NodeConfig config, boolean opensPort, FailStop failStop) {
     this.config = config;
-    loops = new EventLoops("cairn-io", Runtime.getRuntime().availableProcessors(), failStop);
-    lanes = new Lanes(loops.group(), failStop);
+    int threads = Runtime.getRuntime().availableProcessors();
+    loops = opensPort ? new EventLoops("cairn-io", threads, failStop) : null;
+    lanes = new Lanes(loops == null ? List.of() : loops.group(), failStop);
   }
 
-  @Override
   public Lanes lanes() {
     return lanes;
   }
 
-  @Override
-  public void limitConnections(FileBudget budget) {
-    files = budget;
-  }
-
-  @Override
-  public void start(List<BindableService> services, Security security, LimitCounts counts)
+  /**
+   * Starts to accept calls, on as many connections as the budget has files for.
+   *
+   * @throws IOException when the address cannot be used
+   */
+  public void start(
+      List<BindableService> services, Security security, FileBudget files, LimitCounts counts)
       throws IOException {
+    if (loops == null) {
+      return;
+    }
+    ChannelFactory<ServerChannel> unlimited =
+        InputQueue.on(plain.watch(TlsFiles.listening(security.tlsOrNull(), "client")));
     Access access = security.access();
     PartialRequests partial = new PartialRequests(Runtime.getRuntime().maxMemory(), counts);
     NettyServerBuilder builder =
@@ -69,7 +78,7 @@ public final class NettyTransport implements Transport {
             .addStreamTracerFactory(new InputWait.Tracers())
             .bossEventLoopGroup(loops.group())
             .workerEventLoopGroup(loops.group())
-            .channelFactory(listening(security))
+            .channelFactory(ConnectionLimit.of(unlimited, files.clients()))
             .directExecutor()
             .maxInboundMessageSize(config.limits().maxMessageBytes())
             .maxConcurrentCallsPerConnection(config.limits().maxCallsPerConnection())
@@ -85,35 +94,44 @@ public final class NettyTransport implements Transport {
     server = builder.build().start();
   }
 
-  private ChannelFactory<ServerChannel> listening(Security security) {
-    ChannelFactory<ServerChannel> unlimited =
-        InputQueue.on(plain.watch(TlsFiles.listening(security.tlsOrNull(), "client")));
-    FileBudget budget = files;
-    return budget == null ? unlimited : ConnectionLimit.of(unlimited, budget.clients());
-  }
-
-  @Override
+  /** The port on which it listens; 0 if it uses none. */
   public int port() {
     Server started = server;
     return started == null ? 0 : started.getPort();
   }
 
-  @Override
+  /** Asks plain gRPC stubs to make their next calls on a new connection. Ends no call. */
   public void dismissPlainStubs() {
     plain.goAway();
   }
 
-  @Override
+  /**
+   * Refuses new calls, waits for running ones until the timeout, then cuts off the rest. Does
+   * nothing if it was never started.
+   */
   public void stopCalls(long timeoutMillis) {
-    Server started = server;
-    if (started != null) {
-      Servers.stop(started, timeoutMillis);
+    stop(server, timeoutMillis);
+  }
+
+  static void stop(@Nullable Server server, long timeoutMillis) {
+    if (server == null) {
+      return;
+    }
+    try {
+      if (!server.shutdown().awaitTermination(timeoutMillis, TimeUnit.MILLISECONDS)) {
+        server.shutdownNow().awaitTermination(CUT_OFF_SECONDS, TimeUnit.SECONDS);
+      }
+    } catch (InterruptedException interrupted) {
+      server.shutdownNow();
+      Thread.currentThread().interrupt();
     }
   }
 
-  @Override
+  /** Ends the threads. Call it after closing everything that answers on them. */
   public void close() {
-    loops.close();
+    if (loops != null) {
+      loops.close();
+    }
     lanes.close();
   }
 }

@@ -48,7 +48,11 @@ class NoteExchangeTest {
       }
       cluster.startAll();
       cluster.awaitInSync(3);
-      await().until(() -> cluster.node(3).backupStatus().getUnfinishedRestoresCount() == 1);
+      await()
+          .until(
+              () ->
+                  cluster.node(3).cluster().backupNotes().status().getUnfinishedRestoresCount()
+                      == 1);
 
       cluster.stop(3);
       askUntilAnswered(

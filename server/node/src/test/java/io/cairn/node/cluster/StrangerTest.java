@@ -54,7 +54,7 @@ class StrangerTest {
         CairnNode second = cluster.start(2);
         cluster.awaitAlive(3, false);
         cluster.awaitInSync(2);
-        await().until(() -> stranger.misplacedOrNull() != null);
+        await().until(() -> stranger.cluster().misplacedOrNull() != null);
         assertThat(stranger.metadataQuorum().controllerOrNone()).isEqualTo(NodeMetadata.NONE);
         try (DistributedKVStore store =
             DistributedKVStore.connect(

@@ -100,7 +100,7 @@ class ReleasedDirectoriesTest {
         CairnClient client = Recording.client(node)) {
       writeToSeveralShards(client);
       assertThat(node.identity().level()).isEqualTo(1);
-      assertThat(node.millisUntilLevelRises()).isPositive();
+      assertThat(node.cluster().millisUntilLevelRises()).isPositive();
       assertThat(journal).isEmptyDirectory();
 
       node.metadataQuorum().propose(new FeatureLevel.Raise(2, true)).get();

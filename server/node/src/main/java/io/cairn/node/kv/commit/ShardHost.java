@@ -148,22 +148,7 @@ class ShardHost implements CommandHost {
   @Override
   public void whenCommitted(long epoch, long offset, Consumer<WriteResult.@Nullable Refusal> then) {
     PendingRead read =
-        new PendingRead(lane, beganNanos()) {
-          @Override
-          protected void onReadable() {
-            then.accept(null);
-          }
-
-          @Override
-          protected void onRefused(WriteResult.Refusal reason) {
-            then.accept(reason);
-          }
-
-          @Override
-          protected void flush() {
-            ShardHost.this.flush();
-          }
-        };
+        PendingRead.of(lane, beganNanos(), () -> then.accept(null), then::accept, this::flush);
     shard.whenCommitted(epoch, offset, trace.add(read));
   }
 }

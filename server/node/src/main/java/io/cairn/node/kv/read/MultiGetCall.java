@@ -36,6 +36,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -155,8 +156,7 @@ public final class MultiGetCall {
     }
     if (!keys.isEmpty()) {
       locked.incrementAndGet();
-      shard.whenApplied(
-          KeySelection.of(keys), caller.trace().add(new Committed(shard, () -> mayRead(readers))));
+      shard.whenApplied(KeySelection.of(keys), barrier(shard, () -> mayRead(readers)));
     }
   }
 
@@ -361,9 +361,7 @@ public final class MultiGetCall {
         if (!certain) {
           waitingShards.incrementAndGet();
           part.shard.whenCommitted(
-              part.epoch,
-              part.newestSeen,
-              caller.trace().add(new Committed(part.shard, this::countDown)));
+              part.epoch, part.newestSeen, barrier(part.shard, this::countDown));
         }
       }
     }
@@ -379,30 +377,12 @@ public final class MultiGetCall {
     caller.flush();
   }
 
-  private final class Committed extends PendingRead {
-    private final Shard shard;
-    private final Runnable then;
-
-    Committed(Shard shard, Runnable then) {
-      super(lane, System.nanoTime());
-      this.shard = shard;
-      this.then = then;
-    }
-
-    @Override
-    protected void onReadable() {
-      then.run();
-    }
-
-    @Override
-    protected void onRefused(WriteResult.Refusal reason) {
-      refuse(answers.of(reason, shard));
-    }
-
-    @Override
-    protected void flush() {
-      caller.flush();
-    }
+  /** Returns a wait for a shard's replica, whose refusal ends the call. */
+  private PendingRead barrier(Shard shard, Runnable then) {
+    Consumer<WriteResult.Refusal> onRefused = reason -> refuse(answers.of(reason, shard));
+    return caller
+        .trace()
+        .add(PendingRead.of(lane, System.nanoTime(), then, onRefused, caller::flush));
   }
 
   private void countDown() {

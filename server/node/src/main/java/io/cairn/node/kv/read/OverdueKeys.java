@@ -157,16 +157,7 @@ final class OverdueKeys {
     shard.whenCommitted(
         decided.epoch(),
         decided.offset(),
-        new PendingRead(lane, System.nanoTime()) {
-          @Override
-          protected void onReadable() {
-            then.accept(null);
-          }
-
-          @Override
-          protected void onRefused(WriteResult.Refusal reason) {
-            then.accept(answers.of(reason, shard));
-          }
-        });
+        PendingRead.of(
+            lane, () -> then.accept(null), reason -> then.accept(answers.of(reason, shard))));
   }
 }

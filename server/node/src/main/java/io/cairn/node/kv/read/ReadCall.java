@@ -193,7 +193,10 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
     }
     if (mustWait()) {
       waited = true;
-      shard.whenApplied(Lookup.only(key), trace().add(new Unlocked()));
+      // The read restarts when the transaction has ended. Only the leader waits.
+      PendingRead unlocked =
+          PendingRead.of(lane(), beganNanos(), this::look, this::onRefused, this::flush);
+      shard.whenApplied(Lookup.only(key), trace().add(unlocked));
       return;
     }
     try {
@@ -254,28 +257,6 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
         && !waited
         && (session != null || level == Consistency.STRONG)
         && shard.transactions().mayWrite(Key.of(key));
-  }
-
-  /** Restarts the read when the transaction has ended. Only the leader waits. */
-  private final class Unlocked extends PendingRead {
-    Unlocked() {
-      super(ReadCall.this.lane(), caller.arrivedNanos());
-    }
-
-    @Override
-    protected void onReadable() {
-      look();
-    }
-
-    @Override
-    protected void onRefused(WriteResult.Refusal reason) {
-      ReadCall.this.onRefused(reason);
-    }
-
-    @Override
-    protected void flush() {
-      caller.flush();
-    }
   }
 
   /** Reads from the disk. Runs on a reader thread. */

@@ -25,6 +25,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -215,30 +216,23 @@ final class ScanCall {
             : problemOrNull(next.shard(), view);
     mayRead = unreadable != null || view != View.NEWEST;
     if (!mayRead) {
-      next.shard().whenApplied(Ranges.selection(next.range()), new Applied(next.shard()));
+      awaitApplied(next.shard(), next.range());
     }
   }
 
   /** Resumes the scan once everything that was in the shard's log is in the store. */
-  private final class Applied extends PendingRead {
-    private final Shard shard;
-
-    Applied(Shard shard) {
-      super(lane, System.nanoTime());
-      this.shard = shard;
-    }
-
-    @Override
-    protected void onReadable() {
-      mayRead = true;
-      askForTurn();
-    }
-
-    @Override
-    protected void onRefused(WriteResult.Refusal reason) {
-      unreadable = answers.of(reason, shard);
-      onReadable();
-    }
+  private void awaitApplied(Shard shard, ScanRange range) {
+    Runnable resume =
+        () -> {
+          mayRead = true;
+          askForTurn();
+        };
+    Consumer<WriteResult.Refusal> onRefused =
+        reason -> {
+          unreadable = answers.of(reason, shard);
+          resume.run();
+        };
+    shard.whenApplied(Ranges.selection(range), PendingRead.of(lane, resume, onRefused));
   }
 
   private void askForTurn() {

@@ -1,4 +1,4 @@
-package io.cairn.node.admin;
+package io.cairn.node.status;
 
 import java.util.Collection;
 import java.util.List;
