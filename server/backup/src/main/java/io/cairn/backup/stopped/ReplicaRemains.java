@@ -1,6 +1,7 @@
 package io.cairn.backup.stopped;
 
 import io.cairn.node.data.DataDirectory;
+import io.cairn.node.shard.Shard;
 import io.cairn.node.snapshot.ReceivedSnapshot;
 import io.cairn.replication.core.log.ReplicaLog.LogCorruptedException;
 import io.cairn.replication.journal.LogRemains;
@@ -35,7 +36,7 @@ record ReplicaRemains(int nodeId, int shard, LogRemains log, Path store, long co
     Path snapshot = folder.resolve("snapshot");
     if (Files.exists(snapshot.resolve("complete"))) { // it was about to replace log and store
       store = Files.exists(snapshot.resolve("store")) ? snapshot.resolve("store") : store;
-      ReceivedSnapshot.Position at = positionOrNull(snapshot);
+      Shard.Copy at = positionOrNull(snapshot);
       if (at != null) {
         LogRemains empty = LogRemains.endingAt(at.previousEpoch(), at.appliedOffset());
         return new ReplicaRemains(nodeId, shard, empty, store, at.appliedOffset());
@@ -53,8 +54,7 @@ record ReplicaRemains(int nodeId, int shard, LogRemains log, Path store, long co
     return new ReplicaRemains(nodeId, shard, remains, store, committed);
   }
 
-  private static ReceivedSnapshot.@Nullable Position positionOrNull(Path snapshot)
-      throws IOException {
+  private static Shard.@Nullable Copy positionOrNull(Path snapshot) throws IOException {
     try {
       return ReceivedSnapshot.completeOrNull(snapshot);
     } catch (LogCorruptedException damaged) {

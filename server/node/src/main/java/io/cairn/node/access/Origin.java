@@ -43,16 +43,7 @@ public final class Origin {
    * @param header the call's authorization; null for none
    */
   Origin(Access access, Connection connection, @Nullable String header) {
-    this(access, connection, header, Principals.of(connection, header), false);
-  }
-
-  private Origin(
-      Access access,
-      Connection connection,
-      @Nullable String header,
-      String principal,
-      boolean isForwarded) {
-    this(access, connection, header, principal, isForwarded, false);
+    this(access, connection, header, Principals.of(connection, header), false, false);
   }
 
   private Origin(
@@ -89,14 +80,14 @@ public final class Origin {
       // Without an access file a node may ask for no certificate, and so cannot recognise nodes.
       String harmless =
           access.usersOrNull() == null ? Principals.tokenOrNull(claimed) : Principals.INVALID;
-      return harmless == null ? this : new Origin(access, connection, null, harmless, true);
+      return harmless == null ? this : new Origin(access, connection, null, harmless, true, false);
     }
     Origin known = callers.get(claimed);
     if (known == null) {
       if (callers.size() >= MAX_REMEMBERED) {
         callers.clear();
       }
-      known = new Origin(access, connection, null, claimed, true);
+      known = new Origin(access, connection, null, claimed, true, false);
       callers.put(claimed, known);
     }
     return known;

@@ -164,67 +164,29 @@ public record NodeConfig(
   public NodeConfig {
     splitKeys = List.copyOf(splitKeys);
     List<String> problems = new ArrayList<>();
-    atLeast(problems, limits, Settings.MAX_MESSAGE, limits.maxMessageBytes(), requestBytes(limits));
-    atLeast(
-        problems,
-        limits,
-        Settings.MAX_RECORD,
-        log.maxRecordBytes(),
-        operationBytes(limits) + LogRecord.HEADER_BYTES);
-    atLeast(
-        problems,
-        limits,
-        Settings.MAX_IN_FLIGHT,
-        limits.maxInFlightBytes(),
-        2 * requestBytes(limits));
+    Size message = new Size(Settings.MAX_MESSAGE, limits.maxMessageBytes(), problems);
+    Size inFlight = new Size(Settings.MAX_IN_FLIGHT, limits.maxInFlightBytes(), problems);
+    Size chunk = new Size(Settings.SCAN_CHUNK, limits.scanChunkBytes(), problems);
+    Size unapplied = new Size(Settings.MAX_UNAPPLIED, limits.maxUnappliedBytes(), problems);
+    Size record = new Size(Settings.MAX_RECORD, log.maxRecordBytes(), problems);
+    Size segment = new Size(Settings.SEGMENT_SIZE, log.segmentBytes(), problems);
+    Size reserve = new Size(Settings.DISK_RESERVE, log.diskReserveBytes(), problems);
+    message.mustHold(requestBytes(limits), limits);
+    record.mustHold(operationBytes(limits) + LogRecord.HEADER_BYTES, limits);
+    inFlight.mustHold(2 * requestBytes(limits), limits);
     // A scan keeps slightly more than two of its chunks in memory.
-    atLeastTimes(
-        problems,
-        3,
-        Settings.MAX_IN_FLIGHT,
-        limits.maxInFlightBytes(),
-        Settings.SCAN_CHUNK,
-        limits.scanChunkBytes());
-    atLeastTimes(
-        problems,
-        1,
-        Settings.MAX_UNAPPLIED,
-        limits.maxUnappliedBytes(),
-        Settings.MAX_RECORD,
-        log.maxRecordBytes());
-    atLeastTimes(
-        problems,
-        4,
-        Settings.SEGMENT_SIZE,
-        log.segmentBytes(),
-        Settings.MAX_RECORD,
-        log.maxRecordBytes());
+    inFlight.mustBeAtLeast(3, chunk);
+    unapplied.mustBeAtLeast(1, record);
+    segment.mustBeAtLeast(4, record);
     // The log's preallocated next segment must hold the writes that are already accepted when space
     // runs out.
-    atLeastTimes(
-        problems,
-        1,
-        Settings.SEGMENT_SIZE,
-        log.segmentBytes(),
-        Settings.MAX_UNAPPLIED,
-        limits.maxUnappliedBytes());
+    segment.mustBeAtLeast(1, unapplied);
     // A quarter of the reserved disk space must hold the writes that are already accepted when
     // space runs out.
-    atLeastTimes(
-        problems,
-        4,
-        Settings.DISK_RESERVE,
-        log.diskReserveBytes(),
-        Settings.MAX_UNAPPLIED,
-        limits.maxUnappliedBytes());
+    reserve.mustBeAtLeast(4, unapplied);
     if (storage.writeMemoryBytes() != 0) {
-      atLeastTimes(
-          problems,
-          1,
-          Settings.WRITE_MEMORY,
-          storage.writeMemoryBytes(),
-          Settings.WRITE_BUFFER,
-          storage.writeBufferBytes());
+      new Size(Settings.WRITE_MEMORY, storage.writeMemoryBytes(), problems)
+          .mustBeAtLeast(1, new Size(Settings.WRITE_BUFFER, storage.writeBufferBytes(), problems));
     }
     checkOpenToOthers(problems, network);
     checkPeers(problems, network, cluster);
@@ -337,45 +299,31 @@ public record NodeConfig(
     return cluster == null ? null : new Address(cluster.hostOf(nodeId), port);
   }
 
-  private static void atLeast(
-      List<String> problems, Limits limits, Setting setting, long value, long needed) {
-    if (value < needed) {
-      problems.add(
-          setting.key()
-              + " ("
-              + bytes(value)
-              + ") must be at least "
-              + bytes(needed)
-              + " to hold a key of limits.max-key ("
-              + bytes(limits.maxKeyBytes())
-              + ") with a value of limits.max-value ("
-              + bytes(limits.maxValueBytes())
-              + ") or with other keys.");
-    }
-  }
+  /** The value of a setting in bytes, which adds a problem if it is too small for another. */
+  private record Size(Setting setting, long bytes, List<String> problems) {
 
-  private static void atLeastTimes(
-      List<String> problems,
-      int times,
-      Setting large,
-      long largeValue,
-      Setting small,
-      long smallValue) {
-    if (largeValue < times * smallValue) {
-      problems.add(
-          large.key()
-              + " ("
-              + bytes(largeValue)
-              + ") must be at least "
-              + (times == 1 ? "" : times + " times ")
-              + small.key()
-              + " ("
-              + bytes(smallValue)
-              + ").");
+    void mustHold(long neededBytes, Limits limits) {
+      if (bytes < neededBytes) {
+        problems.add(
+            "%s must be at least %s to hold a key of %s with a value of %s or with other keys."
+                .formatted(
+                    this,
+                    Values.format(Setting.Kind.SIZE, neededBytes),
+                    new Size(Settings.MAX_KEY, limits.maxKeyBytes(), problems),
+                    new Size(Settings.MAX_VALUE, limits.maxValueBytes(), problems)));
+      }
     }
-  }
 
-  private static String bytes(long value) {
-    return Values.format(Setting.Kind.SIZE, value);
+    void mustBeAtLeast(int times, Size other) {
+      if (bytes < times * other.bytes) {
+        problems.add(
+            this + " must be at least " + (times == 1 ? "" : times + " times ") + other + ".");
+      }
+    }
+
+    @Override
+    public String toString() {
+      return setting.key() + " (" + Values.format(Setting.Kind.SIZE, bytes) + ")";
+    }
   }
 }

@@ -1,7 +1,7 @@
 package io.cairn.node.config;
 
+import com.google.common.collect.ImmutableMap;
 import io.cairn.node.config.Setting.Kind;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -9,26 +9,11 @@ import java.util.regex.Pattern;
 /** Reads and writes numbers, sizes and durations. */
 public final class Values {
   private static final Pattern WITH_UNIT = Pattern.compile("(\\d{1,18})\\s*([A-Za-z]*)");
-  private static final Map<String, Long> SIZES = new LinkedHashMap<>();
-  private static final Map<String, Long> DURATIONS = new LinkedHashMap<>();
-
-  static {
-    SIZES.put("GiB", 1L << 30);
-    SIZES.put("MiB", 1L << 20);
-    SIZES.put("KiB", 1L << 10);
-    SIZES.put("B", 1L);
-    DURATIONS.put("h", 3_600_000L);
-    DURATIONS.put("m", 60_000L);
-    DURATIONS.put("s", 1_000L);
-    DURATIONS.put("ms", 1L);
-  }
-
-  /** Days are read but not written, because earlier releases and their scripts know only hours. */
-  private static final Map<String, Long> READ_DURATIONS = new LinkedHashMap<>(DURATIONS);
-
-  static {
-    READ_DURATIONS.put("d", 86_400_000L);
-  }
+  // The units, the largest first
+  private static final Map<String, Long> SIZES =
+      ImmutableMap.of("GiB", 1L << 30, "MiB", 1L << 20, "KiB", 1L << 10, "B", 1L);
+  private static final Map<String, Long> DURATIONS =
+      ImmutableMap.of("d", 86_400_000L, "h", 3_600_000L, "m", 60_000L, "s", 1_000L, "ms", 1L);
 
   private Values() {}
 
@@ -39,13 +24,7 @@ public final class Values {
    */
   public static long parse(Kind kind, String text) {
     Matcher matcher = WITH_UNIT.matcher(text.trim());
-    Map<String, Long> units =
-        switch (kind) {
-          case SIZE -> SIZES;
-          case DURATION -> READ_DURATIONS;
-          default -> Map.of("", 1L);
-        };
-    Long unit = matcher.matches() ? units.get(matcher.group(2)) : null;
+    Long unit = matcher.matches() ? units(kind).get(matcher.group(2)) : null;
     if (unit == null) {
       throw new IllegalArgumentException(
           switch (kind) {
@@ -63,19 +42,21 @@ public final class Values {
 
   /** Formats a value in the largest unit in which it is a whole number. */
   public static String format(Kind kind, long value) {
-    Map<String, Long> units =
-        switch (kind) {
-          case SIZE -> SIZES;
-          case DURATION -> DURATIONS;
-          default -> Map.of("", 1L);
-        };
-    String text = Long.toString(value);
-    for (Map.Entry<String, Long> unit : units.entrySet()) {
-      if (value % unit.getValue() == 0 && (value > 0 || unit.getValue() == 1)) {
-        text = value / unit.getValue() + unit.getKey();
-        break;
+    for (Map.Entry<String, Long> unit : units(kind).entrySet()) {
+      // Days are read but not written, because earlier releases and their scripts know only hours.
+      boolean isWritten = !unit.getKey().equals("d");
+      if (isWritten && value % unit.getValue() == 0 && (value > 0 || unit.getValue() == 1)) {
+        return value / unit.getValue() + unit.getKey();
       }
     }
-    return text;
+    return Long.toString(value);
+  }
+
+  private static Map<String, Long> units(Kind kind) {
+    return switch (kind) {
+      case SIZE -> SIZES;
+      case DURATION -> DURATIONS;
+      default -> Map.of("", 1L);
+    };
   }
 }

@@ -52,10 +52,12 @@ public final class DataDirectory implements AutoCloseable {
   private static final long LOCKED_POSITION = 1 << 20;
 
   /**
-   * The directories in use by this process. A second node here must not even open the lock file:
-   * the system releases the lock when the process closes any descriptor of that file.
+   * Begins the system property that marks a directory as used by this process, before its real
+   * path. A second node here must not even open the lock file: the system releases the lock when
+   * the process closes any descriptor of that file. The mark is a property because an application
+   * server may load Cairn several times, and these copies share only the JVM's own objects.
    */
-  private static final HeldDirectories HELD = new HeldDirectories();
+  private static final String HELD = "cairn.held.";
 
   /** The file of {@link #soleMetadata()}. */
   public static final String SOLE_METADATA = "metadata";
@@ -107,13 +109,13 @@ public final class DataDirectory implements AutoCloseable {
     try {
       DurableFiles.createDirectory(path);
       Path realPath = path.toRealPath();
-      if (!HELD.add(realPath)) {
+      if (System.getProperties().putIfAbsent(HELD + realPath, "true") != null) {
         throw inUse(path, Long.toString(ProcessHandle.current().pid()));
       }
       try {
         return lockAndRead(path, realPath, config);
       } catch (IOException | RuntimeException refused) {
-        HELD.remove(realPath);
+        System.clearProperty(HELD + realPath);
         throw refused;
       }
     } catch (IOException failed) {
@@ -455,7 +457,7 @@ public final class DataDirectory implements AutoCloseable {
     } catch (IOException failed) {
       throw new IllegalStateException("The lock of " + path + " cannot be released", failed);
     } finally {
-      HELD.remove(realPath);
+      System.clearProperty(HELD + realPath);
     }
   }
 }

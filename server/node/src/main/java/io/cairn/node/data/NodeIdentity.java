@@ -1,5 +1,6 @@
 package io.cairn.node.data;
 
+import com.google.common.hash.Hashing;
 import io.cairn.node.config.CairnVersion;
 import io.cairn.replication.core.metadata.FeatureLevel;
 import io.cairn.replication.core.metadata.Release;
@@ -7,8 +8,6 @@ import java.io.IOException;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.Properties;
@@ -49,14 +48,9 @@ public record NodeIdentity(
 
   /** Derives a cluster's id from its name, so that every node computes the same id. */
   private static String clusterIdOf(String name) {
-    try {
-      byte[] hash =
-          MessageDigest.getInstance("SHA-256")
-              .digest(("cairn cluster " + name).getBytes(StandardCharsets.UTF_8));
-      return HexFormat.of().formatHex(hash, 0, 16);
-    } catch (NoSuchAlgorithmException impossible) {
-      throw new IllegalStateException("every Java platform has SHA-256", impossible);
-    }
+    byte[] hash =
+        Hashing.sha256().hashString("cairn cluster " + name, StandardCharsets.UTF_8).asBytes();
+    return HexFormat.of().formatHex(hash, 0, 16);
   }
 
   /** The identity of a standalone node after it has become the first node of a cluster. */

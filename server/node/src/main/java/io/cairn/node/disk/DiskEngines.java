@@ -240,8 +240,7 @@ public final class DiskEngines implements Engines {
       if (successor != null) {
         maybeSetAside(shard, successor);
       }
-      ReceivedSnapshot.Position at =
-          ReceivedSnapshot.install(directory, shard, () -> openLog(shard));
+      Shard.Copy at = ReceivedSnapshot.install(directory, shard, () -> openLog(shard));
       if (at != null) {
         saved.remove(shard);
         marks.forget(shard); // the copy may have other records under the same epoch
@@ -255,14 +254,7 @@ public final class DiskEngines implements Engines {
 
   @Override
   public void prepareSnapshot(int shard, Function<Path, Shard.Copy> copy) throws IOException {
-    ReceivedSnapshot.prepare(
-        directory,
-        shard,
-        store -> {
-          Shard.Copy made = copy.apply(store);
-          return new ReceivedSnapshot.Position(
-              made.appliedOffset(), made.previousCrc(), made.previousEpoch());
-        });
+    ReceivedSnapshot.prepare(directory, shard, copy);
   }
 
   @Override

@@ -12,7 +12,6 @@ import io.cairn.node.request.Caller;
 import io.cairn.node.trace.Breakdown;
 import io.cairn.node.trace.Span;
 import io.cairn.node.trace.Stage;
-import io.cairn.node.trace.Trace;
 import io.cairn.v1.ClearRequest;
 import io.cairn.v1.ResponseHeader;
 import io.cairn.v1.WriteId;
@@ -29,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * first, with this object as the caller. Otherwise, or if that fails in a way that a retry may
  * cure, the {@link Relay} takes over.
  */
-final class ForwardedCall<Q, R> implements Caller<R>, Runnable {
+final class ForwardedCall<Q, R> extends FailureFilter<R> implements Runnable {
 
   /** The Java client's default, for a call without a deadline. */
   static final long DEFAULT_NANOS = TimeUnit.SECONDS.toNanos(15);
@@ -44,7 +43,6 @@ final class ForwardedCall<Q, R> implements Caller<R>, Runnable {
   private final Passage<Q, R> passage;
   private final Q request;
   private final long bytes;
-  private final Caller<R> caller;
   private final @Nullable Deadline deadline = Context.current().getDeadline();
 
   /** The id that this node has given to its own attempt. */
@@ -62,12 +60,12 @@ final class ForwardedCall<Q, R> implements Caller<R>, Runnable {
       Q request,
       long bytes,
       Caller<R> caller) {
+    super(caller);
     this.forwarder = forwarder;
     this.routing = routing;
     this.passage = passage;
     this.request = request;
     this.bytes = bytes;
-    this.caller = caller;
   }
 
   void begin(Call.Action<Q, Caller<R>> local) {
@@ -244,40 +242,5 @@ final class ForwardedCall<Q, R> implements Caller<R>, Runnable {
     if (due != null) {
       due.run();
     }
-  }
-
-  @Override
-  public void answer(R response) {
-    caller.answer(response);
-  }
-
-  @Override
-  public Trace trace() {
-    return caller.trace();
-  }
-
-  @Override
-  public String principal() {
-    return caller.principal();
-  }
-
-  @Override
-  public long deadlineNanos() {
-    return caller.deadlineNanos();
-  }
-
-  @Override
-  public long arrivedNanos() {
-    return caller.arrivedNanos();
-  }
-
-  @Override
-  public boolean isGone() {
-    return caller.isGone();
-  }
-
-  @Override
-  public void flush() {
-    caller.flush();
   }
 }

@@ -10,7 +10,6 @@ import io.cairn.node.request.Call;
 import io.cairn.node.request.Caller;
 import io.cairn.node.request.Surroundings;
 import io.cairn.node.shard.Shard;
-import io.cairn.node.trace.Trace;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ShardKeys;
 import io.cairn.replication.core.metadata.ShardMetadata;
@@ -100,12 +99,11 @@ final class HashingClients {
   }
 
   /** A caller whose failures are noted and adapted. */
-  private final class Watched<R> implements Caller<R> {
-    private final Caller<R> caller;
+  private final class Watched<R> extends FailureFilter<R> {
     private final WriteId id;
 
     Watched(Caller<R> caller, WriteId id) {
-      this.caller = caller;
+      super(caller);
       this.id = id;
     }
 
@@ -121,46 +119,6 @@ final class HashingClients {
           status.failure() == Failure.NOT_LEADER
               ? redirection(status, redirections.incrementAndGet())
               : status);
-    }
-
-    @Override
-    public void answer(R response) {
-      caller.answer(response);
-    }
-
-    @Override
-    public Trace trace() {
-      return caller.trace();
-    }
-
-    @Override
-    public String principal() {
-      return caller.principal();
-    }
-
-    @Override
-    public long deadlineNanos() {
-      return caller.deadlineNanos();
-    }
-
-    @Override
-    public long arrivedNanos() {
-      return caller.arrivedNanos();
-    }
-
-    @Override
-    public boolean isGone() {
-      return caller.isGone();
-    }
-
-    @Override
-    public void whenEnded(Runnable task) {
-      caller.whenEnded(task);
-    }
-
-    @Override
-    public void flush() {
-      caller.flush();
     }
   }
 

@@ -3,7 +3,11 @@ package io.cairn.node.snapshot;
 import io.cairn.files.CheckedText;
 import io.cairn.files.DurableFiles;
 import io.cairn.node.data.DataDirectory;
+import io.cairn.node.shard.Shard.Copy;
 import io.cairn.peer.v1.ReceivedFile;
+import io.cairn.peer.v1.SnapshotChunk;
+import io.cairn.peer.v1.SnapshotHeader;
+import io.cairn.peer.v1.SnapshotPart;
 import io.cairn.replication.core.host.History;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.NodeMetadata;
@@ -47,14 +51,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReceivedSnapshot implements AutoCloseable {
 
-  /**
-   * The position at which the log continues after a store.
-   *
-   * @param previousCrc CRC of the record that ends at the applied offset
-   * @param previousEpoch epoch of that record
-   */
-  public record Position(long appliedOffset, int previousCrc, long previousEpoch) {}
-
   /** Opens a copy, and returns its applied offset; see {@link StoreCopies#verifyOpens}. */
   public interface Check {
     long verify(Path store) throws IOException;
@@ -79,7 +75,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
   }
 
   private @Nullable String id;
-  private @Nullable Position position;
+  private @Nullable Copy position;
   private @Nullable String openName;
   private @Nullable FileChannel open;
   private String description = "";
@@ -132,13 +128,42 @@ public final class ReceivedSnapshot implements AutoCloseable {
   }
 
   /**
+   * Writes the next part that has arrived. The last one completes the copy.
+   *
+   * @throws IOException if it is damaged, does not continue the copy, or cannot be written
+   */
+  void write(SnapshotPart part) throws IOException {
+    SnapshotHeader header = part.getHeader();
+    SnapshotChunk chunk = part.getChunk();
+    switch (part.getPartCase()) {
+      case HEADER ->
+          begin(
+              header.getSnapshotId(),
+              new Copy(
+                  header.getAppliedOffset(), header.getPreviousCrc(), header.getPreviousEpoch()),
+              header.getReusedFilesList());
+      case CHUNK ->
+          write(
+              chunk.getFile(),
+              chunk.getFileOffset(),
+              chunk.getData().asReadOnlyByteBuffer(),
+              chunk.getCrc());
+      case END -> complete(part.getEnd().getFiles());
+      case PART_NOT_SET -> {
+        if (part.getSerializedSize() > 0) { // an empty part only says that the source is at work
+          throw new IOException("an unknown part came");
+        }
+      }
+    }
+  }
+
+  /**
    * Starts the copy with this id. A copy that was interrupted continues at {@link #fileOrNull} and
    * {@link #fileOffset}; any other starts from its beginning.
    *
    * @param reused those of the {@link #receivedFiles} that a new copy continues
    */
-  public void begin(String snapshotId, Position known, Collection<String> reused)
-      throws IOException {
+  public void begin(String snapshotId, Copy known, Collection<String> reused) throws IOException {
     if (!snapshotId.equals(id) || open == null) {
       startOver(reused);
       id = snapshotId;
@@ -322,7 +347,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
   }
 
   private void verifyAndComplete(int fileCount) throws IOException {
-    Position known = position;
+    Copy known = position;
     if (known == null || fileCount != files.size()) {
       throw new IOException(files.size() + " files came instead of " + fileCount);
     }
@@ -336,7 +361,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
     complete(directory, known, description);
   }
 
-  private static void complete(Path directory, Position position, String description)
+  private static void complete(Path directory, Copy position, String description)
       throws IOException {
     CheckedText.write(
         directory.resolve(COMPLETE),
@@ -355,7 +380,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
    *
    * @param copy copies the store to a directory that does not exist, and returns its position
    */
-  public static void prepare(DataDirectory directory, int shard, Function<Path, Position> copy)
+  public static void prepare(DataDirectory directory, int shard, Function<Path, Copy> copy)
       throws IOException {
     directory
         .shards()
@@ -375,7 +400,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
   public static @Nullable History successorOrNull(DataDirectory directory, int shard)
       throws IOException {
     Path snapshot = directory.snapshot(shard);
-    Position at = completeOrNull(snapshot);
+    Copy at = completeOrNull(snapshot);
     if (at == null || Files.notExists(snapshot.resolve("store"))) {
       return null;
     }
@@ -387,7 +412,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
     return historyOf(properties, at);
   }
 
-  private static History historyOf(Properties properties, Position at) {
+  private static History historyOf(Properties properties, Copy at) {
     String text = properties.getProperty("history");
     History history =
         text == null
@@ -403,10 +428,10 @@ public final class ReceivedSnapshot implements AutoCloseable {
    *
    * @return the position of the new log; null if there was no snapshot
    */
-  public static @Nullable Position install(
+  public static @Nullable Copy install(
       DataDirectory directory, int shard, Supplier<ReplicaLog> openLog) throws IOException {
     Path snapshot = directory.snapshot(shard);
-    Position position = completeOrNull(snapshot);
+    Copy position = completeOrNull(snapshot);
     if (position == null) {
       return null;
     }
@@ -446,14 +471,14 @@ public final class ReceivedSnapshot implements AutoCloseable {
   }
 
   /** The position of the complete copy in this directory, or null. */
-  public static @Nullable Position completeOrNull(Path directory) throws IOException {
+  public static @Nullable Copy completeOrNull(Path directory) throws IOException {
     Path file = directory.resolve(COMPLETE);
     if (Files.notExists(file)) {
       return null;
     }
     try {
       Properties properties = read(file);
-      return new Position(
+      return new Copy(
           Long.parseLong(properties.getProperty("applied-offset")),
           Integer.parseInt(properties.getProperty("previous-crc")),
           Long.parseLong(properties.getProperty("previous-epoch")));

@@ -7,6 +7,7 @@ import io.cairn.peer.v1.ReceivedFile;
 import io.cairn.peer.v1.SnapshotHeader;
 import io.cairn.replication.core.host.History;
 import io.cairn.replication.core.log.ReplicaLog;
+import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.storage.StoreCopies;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -150,13 +151,23 @@ final class SnapshotCopy implements AutoCloseable {
         .build();
   }
 
-  /** Begins a header. {@link SnapshotWriter#historyOf} reads its history. */
+  /** Begins a header. {@link #historyOf} reads its history. */
   static SnapshotHeader.Builder headerWith(History history) {
     SnapshotHeader.Builder header = SnapshotHeader.newBuilder();
     for (ReplicaLog.EpochStart start : history.starts()) {
       header.addHistoryBuilder().setEpoch(start.epoch()).setStartOffset(start.startOffset());
     }
     return header.putAllEpochStartCrcs(history.startCrcs());
+  }
+
+  static History historyOf(SnapshotHeader header, @Nullable ShardMetadata agreed) {
+    return History.of(
+            header.getHistoryList().stream()
+                .map(start -> new ReplicaLog.EpochStart(start.getEpoch(), start.getStartOffset()))
+                .toList(),
+            header.getPreviousEpoch(),
+            header.getAppliedOffset())
+        .with(header.getEpochStartCrcsMap(), agreed == null ? 0 : agreed.forcedEpoch());
   }
 
   /** Verifies every block of one of its files. */

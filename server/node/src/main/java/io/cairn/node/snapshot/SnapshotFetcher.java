@@ -303,14 +303,14 @@ public final class SnapshotFetcher implements AutoCloseable {
     ShardMetadata agreed = metadata.shards().get(shard);
     if (agreed != null) {
       SnapshotHeader header = headerOrNull(shard, agreed.leader());
-      return header == null ? null : SnapshotWriter.historyOf(header, agreed);
+      return header == null ? null : SnapshotCopy.historyOf(header, agreed);
     }
     History last = History.of(metadata, shard);
     for (NodeMetadata node : metadata.nodes().values()) {
       boolean mayKnow = last.lastEpoch() > 0 && node.alive() && node.nodeId() != hello.getNodeId();
       SnapshotHeader header = mayKnow ? headerOrNull(shard, node.nodeId()) : null;
       if (header != null && header.getPreviousEpoch() == last.lastEpoch()) {
-        return SnapshotWriter.historyOf(header, null).continuedBy(last);
+        return SnapshotCopy.historyOf(header, null).continuedBy(last);
       }
     }
     return last;

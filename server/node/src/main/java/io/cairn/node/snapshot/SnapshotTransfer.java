@@ -139,21 +139,24 @@ final class SnapshotTransfer {
 
   private void receive(Channel channel, int source, Least least)
       throws InterruptedException, StatusException, IOException {
-    SnapshotWriter writer = new SnapshotWriter(snapshot);
+    boolean isWhole = false;
     try (SnapshotCall call = new SnapshotCall(channel, request(source, least), waitMillis)) {
       for (SnapshotPart part = call.nextOrNull(); part != null; part = call.nextOrNull()) {
         if (part.hasHeader()) {
           History history =
-              SnapshotWriter.historyOf(part.getHeader(), quorum.current().shards().get(shard));
+              SnapshotCopy.historyOf(part.getHeader(), quorum.current().shards().get(shard));
           admit(part.getHeader(), history, source, least);
           snapshot.describe(history, least.epoch > 0);
-          writer.write(part);
+          snapshot.write(part);
           snapshot.noteSource(source);
         } else {
-          writer.write(part);
+          snapshot.write(part);
+          isWhole |= part.hasEnd();
         }
       }
-      writer.finish();
+    }
+    if (!isWhole) {
+      throw new IOException("the end is missing");
     }
   }
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.cairn.node.TestNodes;
 import io.cairn.node.data.DataDirectory;
-import io.cairn.node.snapshot.ReceivedSnapshot.Position;
+import io.cairn.node.shard.Shard.Copy;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.journal.ChronicleLog;
 import io.cairn.replication.journal.JournalOptions;
@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ReceivedSnapshotTest {
   private static final JournalOptions OPTIONS =
       new JournalOptions(4 << 20, 1 << 20, 0, 8 << 20, 1 << 20, 0);
-  private static final Position AT = new Position(40, 7, 3);
+  private static final Copy AT = new Copy(40, 7, 3);
 
   @TempDir Path temporary;
 
@@ -64,7 +64,7 @@ class ReceivedSnapshotTest {
   @Test
   void anEmptyLogAtTheSameOffsetOfAnotherHistoryIsReplaced() throws IOException {
     try (DataDirectory directory = directory()) {
-      receive(directory, new Position(AT.appliedOffset(), 99, 2));
+      receive(directory, new Copy(AT.appliedOffset(), 99, 2));
       install(directory);
       receive(directory, AT);
       install(directory);
@@ -92,7 +92,7 @@ class ReceivedSnapshotTest {
     return directory;
   }
 
-  private static void receive(DataDirectory directory, Position position) throws IOException {
+  private static void receive(DataDirectory directory, Copy position) throws IOException {
     try (ReceivedSnapshot snapshot =
         new ReceivedSnapshot(directory.snapshot(0), store -> position.appliedOffset())) {
       snapshot.begin("id", position, List.of());
@@ -117,7 +117,7 @@ class ReceivedSnapshotTest {
     assertThat(directory.store(0).resolve("new")).exists();
     assertThat(directory.snapshot(0)).doesNotExist();
     try (ReplicaLog log = log(directory)) {
-      assertThat(new Position(log.endOffset(), log.lastRecordCrc(), log.lastEpoch())).isEqualTo(AT);
+      assertThat(new Copy(log.endOffset(), log.lastRecordCrc(), log.lastEpoch())).isEqualTo(AT);
     }
   }
 }

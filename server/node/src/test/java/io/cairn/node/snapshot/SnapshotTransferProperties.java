@@ -1,7 +1,6 @@
 package io.cairn.node.snapshot;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.cairn.files.DurableFiles;
 import io.cairn.peer.v1.SnapshotChunk;
@@ -48,7 +47,7 @@ class SnapshotTransferProperties {
           int arrive = random.nextInt(parts.size() + 1);
           whole = arrive == parts.size();
           sent += arrive;
-          receive(snapshot, parts.subList(0, arrive), whole);
+          receive(snapshot, parts.subList(0, arrive));
         }
       }
       assertThat(contents(root.resolve("received/store")))
@@ -69,8 +68,8 @@ class SnapshotTransferProperties {
       List<String> second = write(root.resolve("second"), List.of(3), random);
       try (ReceivedSnapshot snapshot = new ReceivedSnapshot(root.resolve("received"), store -> 0)) {
         List<SnapshotPart> parts = parts(root.resolve("first"), first, snapshot);
-        receive(snapshot, parts.subList(0, 3), false);
-        receive(snapshot, parts("another", root.resolve("second"), second, null), true);
+        receive(snapshot, parts.subList(0, 3));
+        receive(snapshot, parts("another", root.resolve("second"), second, null));
       }
       assertThat(contents(root.resolve("received/store")))
           .containsExactlyEntriesOf(contents(root.resolve("second")));
@@ -104,7 +103,7 @@ class SnapshotTransferProperties {
                   source,
                   now,
                   snapshot.receivedFiles(),
-                  possible -> receive(snapshot, List.of(header(id, possible)), false));
+                  possible -> receive(snapshot, List.of(header(id, possible))));
           List<SnapshotPart> parts =
               parts(id, source, now, new SnapshotChunks(source, now, reused, 0));
           parts.set(0, header(id, reused.keySet()));
@@ -113,7 +112,7 @@ class SnapshotTransferProperties {
             bytes += parts.get(arrive).getChunk().getData().size();
           }
           whole = arrive == parts.size();
-          receive(snapshot, parts.subList(0, arrive), whole);
+          receive(snapshot, parts.subList(0, arrive));
         }
       }
       assertThat(contents(root.resolve("received/store")))
@@ -143,16 +142,10 @@ class SnapshotTransferProperties {
     }
   }
 
-  private static void receive(ReceivedSnapshot snapshot, List<SnapshotPart> parts, boolean whole)
+  private static void receive(ReceivedSnapshot snapshot, List<SnapshotPart> parts)
       throws IOException {
-    SnapshotWriter writer = new SnapshotWriter(snapshot);
     for (SnapshotPart part : parts) {
-      writer.write(part);
-    }
-    if (whole) {
-      writer.finish();
-    } else {
-      assertThatThrownBy(writer::finish).hasMessage("the end is missing");
+      snapshot.write(part);
     }
   }
 

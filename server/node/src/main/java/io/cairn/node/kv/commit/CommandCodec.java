@@ -6,8 +6,8 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.api.FeedCursors;
 import io.cairn.api.Positions;
-import io.cairn.node.kv.read.Ranges;
 import io.cairn.node.kv.write.KeySource;
 import io.cairn.replication.core.command.Command;
 import io.cairn.replication.core.command.Command.Check;
@@ -24,7 +24,6 @@ import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.KeySelection.Range;
 import io.cairn.replication.core.replica.WriteResult.Refusal;
-import io.cairn.storage.ScanRange;
 import io.cairn.v1.Condition;
 import io.cairn.v1.KeyRange;
 import io.cairn.v1.OptionalValue;
@@ -60,7 +59,7 @@ final class CommandCodec {
             .toList(),
         request.getGetsList().stream().map(CommandCodec::key).toList(),
         request.getWritesList().stream().map(CommandCodec::write).toList(),
-        request.getUnchangedList().stream().map(CommandCodec::range).toList(),
+        request.getUnchangedList().stream().map(FeedCursors::range).toList(),
         request.getUnchangedCount() == 0 ? Frontier.EMPTY : read(request, layout));
   }
 
@@ -95,18 +94,13 @@ final class CommandCodec {
       case DELETE -> Write.delete(key(write.getDelete()));
       case INCREMENT ->
           Write.increment(key(increment.getKey()), increment.getDelta(), increment.getTtlMillis());
-      case CLEAR -> Write.clear(range(write.getClear()));
+      case CLEAR -> Write.clear(FeedCursors.range(write.getClear()));
       case WRITE_NOT_SET -> throw new IllegalArgumentException("a write that was not checked");
     };
   }
 
   static Key key(ByteString key) {
     return Key.of(key.toByteArray());
-  }
-
-  private static Range range(KeyRange wire) {
-    ScanRange range = Ranges.of(wire);
-    return new Range(Key.of(range.start()), Key.of(range.end()));
   }
 
   /** Returns the request for one shard's part of a command. */

@@ -1,7 +1,7 @@
 package io.cairn.node.kv.read;
 
 import com.google.protobuf.ByteString;
-import io.cairn.api.KeyRanges;
+import io.cairn.api.FeedCursors;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.storage.ScanRange;
@@ -16,13 +16,8 @@ public final class Ranges {
   private Ranges() {}
 
   public static ScanRange of(KeyRange range) {
-    return range.getPrefix().isEmpty()
-        ? new ScanRange(range.getStart().toByteArray(), range.getEnd().toByteArray(), false, false)
-        : new ScanRange(
-            range.getPrefix().toByteArray(),
-            KeyRanges.endOfPrefix(range.getPrefix().toByteArray()),
-            false,
-            false);
+    KeySelection.Range keys = FeedCursors.range(range);
+    return new ScanRange(keys.start().toByteArray(), keys.end().toByteArray(), false, false);
   }
 
   /** Returns the part of a range after a key; in reverse, the part before it. */

@@ -11,7 +11,6 @@ import io.cairn.node.request.Surroundings;
 import io.cairn.node.shard.PendingWrite;
 import io.cairn.node.shard.ReplyLane;
 import io.cairn.node.shard.ShardTable;
-import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.replica.Consistency;
@@ -70,11 +69,7 @@ public final class ClearCall {
     for (ShardTable.Part part : around.shards().table().parts(whole)) {
       WriteResult.Refusal refusal = part.shard().status().readRefusalOrNull(Consistency.STRONG);
       if (refusal != null && request.getPartial() && !parts.isEmpty()) {
-        rest =
-            KeyRange.newBuilder()
-                .setStart(ByteString.copyFrom(part.range().start()))
-                .setEnd(ByteString.copyFrom(whole.end()))
-                .build();
+        rest = Ranges.toWire(new ScanRange(part.range().start(), whole.end(), false, false));
         break;
       }
       if (refusal != null) {
@@ -177,10 +172,7 @@ public final class ClearCall {
   private void finish() {
     parts.removeAll(refusedParts);
     List<KeySelection.Range> ranges =
-        refusedParts.stream()
-            .map(ShardTable.Part::range)
-            .map(range -> new KeySelection.Range(Key.of(range.start()), Key.of(range.end())))
-            .toList();
+        refusedParts.stream().map(part -> Ranges.keys(part.range())).toList();
     stopFinishing =
         finisher.clear(
             KeySelection.of(ranges),
