@@ -148,7 +148,7 @@ class ShardHost implements CommandHost {
   @Override
   public void whenCommitted(long epoch, long offset, Consumer<WriteResult.@Nullable Refusal> then) {
     PendingRead read =
-        PendingRead.of(lane, beganNanos(), () -> then.accept(null), then::accept, this::flush);
+        PendingRead.of(lane, beganNanos(), () -> then.accept(null), then, this::flush);
     shard.whenCommitted(epoch, offset, trace.add(read));
   }
 }
