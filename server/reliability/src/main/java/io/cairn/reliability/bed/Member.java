@@ -200,7 +200,12 @@ public final class Member {
   /** Stops the node gracefully, and returns its exit code. */
   public int stop() {
     checkAlive();
-    return node.stop();
+    mayEnd = true; // another row may look between the end of the process and that of this call
+    try {
+      return node.stop();
+    } finally {
+      mayEnd = false;
+    }
   }
 
   /** Notes that the run gives the node a reason to end. */

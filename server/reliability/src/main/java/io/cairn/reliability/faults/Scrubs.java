@@ -15,7 +15,7 @@ public final class Scrubs {
   /** Runs {@code cairn cluster verify}, and returns what it has printed. */
   static String verify(Site site) {
     try {
-      return Shell.run(site.cluster().call("cluster", "verify"));
+      return Shell.run(site.cluster().call("cluster", "verify", "--timeout=60s"));
     } catch (IOException failed) {
       return String.valueOf(failed.getMessage());
     }

@@ -217,8 +217,10 @@ final class Round implements Trial.Setting {
           "plain calls that failed without a cause", site.load().trickle().failuresSince(start));
       verdict.failOnAny(
           "calls of the client that failed without a cause", site.pulse().failures().since(start));
-      verdict.failOnAny(
-          "locks that were lost without a cause", site.pulse().lostLocks().since(start));
+      if (options.isTimed()) { // a lock is lost by time alone
+        verdict.failOnAny(
+            "locks that were lost without a cause", site.pulse().lostLocks().since(start));
+      }
     }
     if (harmed.size() <= (site.installation().hasSpareNode() ? 1 : 0)) {
       Series.Stop stop = site.pulse().longestStopSince(start);
