@@ -25,9 +25,10 @@ public final class ScaleOut {
 
   /**
    * A machine that does fewer gets a second without any delay gets disks that are slower in
-   * proportion. Its processors would otherwise limit the six nodes.
+   * proportion. Six nodes would otherwise keep its processors so busy that the cluster splits no
+   * further shard.
    */
-  private static final double LEAST_CONTROL = 40_000;
+  private static final double LEAST_CONTROL = 70_000;
 
   private static final int UNDER_WAY = 256;
   private static final Duration PATIENCE = Duration.ofMinutes(10);
