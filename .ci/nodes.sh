@@ -34,10 +34,13 @@ built() { # COMMIT: prints the folder of its built checkout
   local tree=${RELEASE_BUILDS:-$PWD/target/releases}/$1
   if [ ! -x "$tree/server/cli/target/cairn/bin/cairn" ]; then
     tree=$PWD/target/releases/$1
-    if [ ! -e "$tree/.built" ]; then
-      rm -rf "$tree" && mkdir -p "$tree" && git archive "$1" | tar -x -C "$tree" || return
-      (cd "$tree" && ./mvnw -B -ntp -q -DskipTests package && touch .built) >&2 || return
-    fi
+    mkdir -p "${tree%/*}" || return
+    (
+      flock 9 # .ci/nightly builds them beside its other parts
+      [ ! -e "$tree/.built" ] || exit 0
+      rm -rf "$tree" && mkdir "$tree" && git archive "$1" | tar -x -C "$tree" &&
+        cd -P "$tree" && ./mvnw -B -ntp -q -DskipTests package && touch .built
+    ) 9>"$tree.lock" >&2 || return
   fi
   echo "$tree"
 }
