@@ -11,7 +11,7 @@ final class Backlog {
   /** A store has few write buffers, so each one that waits for a flush counts as many files. */
   private static final int FILES_PER_WAITING_BUFFER = 24;
 
-  /** The work that all levels have left counts as one file for so many bytes. */
+  /** Each GiB that RocksDB still has to compact, in any level, counts as one file of level 0. */
   private static final long PENDING_BYTES_PER_FILE = 1L << 30;
 
   private final RocksHandles handles;
@@ -30,20 +30,16 @@ final class Backlog {
 
   /** Lists the files only if a flush or a compaction has changed them. */
   synchronized int files() throws RocksDBException {
-    long version = property("current-super-version-number");
+    long version = handles.property("current-super-version-number");
     if (version != measuredVersion) {
       LevelMetaData newest = handles.db.getColumnFamilyMetaData(handles.data).levels().get(0);
       // RocksDB joins files within level 0 while it cannot move them down, so bytes count too.
       inLevel0 = Math.max(newest.files().size(), newest.size() / writeBufferBytes);
-      long unflushed = (property("num-immutable-mem-table") - 1) * FILES_PER_WAITING_BUFFER;
-      long pending = property("estimate-pending-compaction-bytes") / PENDING_BYTES_PER_FILE;
+      long unflushed = (handles.property("num-immutable-mem-table") - 1) * FILES_PER_WAITING_BUFFER;
+      long pending = handles.property("estimate-pending-compaction-bytes") / PENDING_BYTES_PER_FILE;
       elsewhere = Math.max(unflushed, pending);
       measuredVersion = version;
     }
     return (int) Math.max(inLevel0 - handles.shape.gatheredFiles(), elsewhere);
-  }
-
-  private long property(String name) throws RocksDBException {
-    return handles.db.getLongProperty(handles.data, "rocksdb." + name);
   }
 }

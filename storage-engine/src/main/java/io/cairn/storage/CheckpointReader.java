@@ -3,7 +3,6 @@ package io.cairn.storage;
 import io.cairn.files.DurableFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -36,7 +35,10 @@ final class CheckpointReader {
     try {
       return read(directory, false);
     } finally {
-      deleteInfoLogs(directory);
+      // Even a read-only open writes an info log, which is not part of the copy.
+      for (Path log : StoreFolder.files(directory, "LOG*")) {
+        DurableFiles.delete(log);
+      }
     }
   }
 
@@ -122,17 +124,5 @@ final class CheckpointReader {
   private static RocksDBException damage(String finding) {
     return new RocksDBException(
         finding, new Status(Status.Code.Corruption, Status.SubCode.None, finding));
-  }
-
-  /**
-   * Deletes RocksDB's info logs, which are not part of the copy. Even a read-only open writes such
-   * a log.
-   */
-  private static void deleteInfoLogs(Path directory) throws IOException {
-    try (DirectoryStream<Path> logs = Files.newDirectoryStream(directory, "LOG*")) {
-      for (Path log : logs) {
-        DurableFiles.delete(log);
-      }
-    }
   }
 }

@@ -107,14 +107,9 @@ final class ChecksumVerifier {
   }
 
   List<String> liveFiles() {
-    handles.enter();
-    try {
-      return handles.db.getLiveFilesMetaData().stream()
-          .map(file -> String.valueOf(Path.of(file.fileName()).getFileName()))
-          .sorted()
-          .toList();
-    } finally {
-      handles.exit();
-    }
+    return handles.call("listing its files", handles.db::getLiveFilesMetaData).stream()
+        .map(file -> String.valueOf(Path.of(file.fileName()).getFileName()))
+        .sorted()
+        .toList();
   }
 }

@@ -1,5 +1,6 @@
 package io.cairn.storage;
 
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -12,6 +13,9 @@ final class CloseGuard {
 
   /** Number of calls inside, plus CLOSED after closing. */
   private final AtomicInteger state = new AtomicInteger();
+
+  /** Gets a permit whenever no call is left inside after closing. */
+  private final Semaphore emptied = new Semaphore(0);
 
   private final String what;
 
@@ -39,9 +43,7 @@ final class CloseGuard {
 
   void exit() {
     if (state.decrementAndGet() == CLOSED) {
-      synchronized (this) {
-        notifyAll();
-      }
+      emptied.release();
     }
   }
 
@@ -51,26 +53,10 @@ final class CloseGuard {
    * @return false if it is already closed or being closed
    */
   boolean closeAndWait() {
-    int before;
-    do {
-      before = state.get();
-      if (before < 0) {
-        return false;
-      }
-    } while (!state.compareAndSet(before, before + CLOSED));
-    boolean interrupted = false;
-    synchronized (this) {
-      while (state.get() != CLOSED) {
-        try {
-          wait();
-        } catch (InterruptedException e) {
-          interrupted = true;
-        }
-      }
+    int inside = state.getAndUpdate(calls -> calls | CLOSED);
+    if (inside > 0) {
+      emptied.acquireUninterruptibly();
     }
-    if (interrupted) {
-      Thread.currentThread().interrupt();
-    }
-    return true;
+    return inside >= 0;
   }
 }

@@ -32,11 +32,6 @@ final class CompactionRoom {
 
   private record Limits(long stepBytes, long fileBytes, boolean isPaused, boolean isHeld) {}
 
-  /** Work that needs the limits to stay as it sets them. */
-  interface Work {
-    void run() throws RocksDBException;
-  }
-
   private final long writeBufferBytes;
   private final StoreResources resources;
   private final ReentrantLock lock = new ReentrantLock();
@@ -101,7 +96,7 @@ final class CompactionRoom {
   }
 
   /** Runs work that calls {@link #limit}, and then returns to the room of the last {@link #fit}. */
-  void exclusively(RocksHandles handles, Work work) throws RocksDBException {
+  void exclusively(RocksHandles handles, RocksHandles.Work work) throws RocksDBException {
     lock.lock();
     try {
       work.run();
@@ -156,7 +151,6 @@ final class CompactionRoom {
   }
 
   private static long storeBytes(RocksHandles handles) throws RocksDBException {
-    return handles.db.getLongProperty(handles.data, "rocksdb.live-sst-files-size")
-        + handles.db.getLongProperty(handles.data, "rocksdb.cur-size-all-mem-tables");
+    return handles.property("live-sst-files-size") + handles.property("cur-size-all-mem-tables");
   }
 }

@@ -47,7 +47,7 @@ final class DeadFiles {
 
   private static boolean isEmpty(RocksHandles handles, Snapshot snapshot, SstFileMetaData file)
       throws RocksDBException {
-    try (Slice end = new Slice(GapList.after(file.largestKey()));
+    try (Slice end = new Slice(StoreFormat.after(file.largestKey()));
         ReadOptions options =
             new ReadOptions()
                 .setSnapshot(snapshot)

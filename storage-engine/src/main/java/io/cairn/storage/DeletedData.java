@@ -19,8 +19,7 @@ import org.rocksdb.SstFileMetaData;
  */
 final class DeletedData implements AutoCloseable {
   private static final long UNKNOWN = -1;
-  private static final Span ALL =
-      new Span(StoreFormat.lowerBound(new byte[0]), StoreFormat.upperBound(new byte[0]), 0);
+  private static final Span ALL = new Span(StoreFormat.FIRST, StoreFormat.END, 0);
 
   private final RocksHandles handles;
   private final RangeCompaction compaction;
@@ -84,7 +83,7 @@ final class DeletedData implements AutoCloseable {
   long bytes() throws RocksDBException {
     List<LiveFileMetaData> files = handles.dataFiles();
     long deletions = inMemory("deletes") + hidingData(files).mapToLong(f -> f.numDeletions()).sum();
-    long bytes = property("cur-size-all-mem-tables");
+    long bytes = handles.property("cur-size-all-mem-tables");
     long entries = inMemory("entries");
     for (LiveFileMetaData file : files) {
       bytes += file.numEntries() == 0 ? 0 : file.size(); // RocksDB has not read all counts yet
@@ -103,12 +102,8 @@ final class DeletedData implements AutoCloseable {
 
   /** Returns the number of "entries" or "deletes" in the write buffers. */
   long inMemory(String what) throws RocksDBException {
-    return property("num-" + what + "-active-mem-table")
-        + property("num-" + what + "-imm-mem-tables");
-  }
-
-  private long property(String name) throws RocksDBException {
-    return handles.db.getLongProperty(handles.data, "rocksdb." + name);
+    return handles.property("num-" + what + "-active-mem-table")
+        + handles.property("num-" + what + "-imm-mem-tables");
   }
 
   /** A deletion in the last level hides only the values that a snapshot has kept. */
@@ -121,7 +116,7 @@ final class DeletedData implements AutoCloseable {
   }
 
   private long oldestSnapshot() throws RocksDBException {
-    return property("oldest-snapshot-sequence");
+    return handles.property("oldest-snapshot-sequence");
   }
 
   /** Deleted ranges come first and alone, because their files go without being written again. */

@@ -119,7 +119,7 @@ final class GapIterator implements AutoCloseable {
       if (reverse) {
         end = key;
       } else {
-        start = GapList.after(key);
+        start = StoreFormat.after(key);
       }
     }
     closeStretch();
@@ -129,7 +129,7 @@ final class GapIterator implements AutoCloseable {
   void continueAt(byte[] key) {
     closeStretch();
     if (reverse) {
-      end = GapList.after(key);
+      end = StoreFormat.after(key);
     } else {
       start = key;
     }

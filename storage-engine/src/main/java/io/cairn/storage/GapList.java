@@ -91,7 +91,7 @@ final class GapList {
     if (gap.splitsLeft == 0) {
       return;
     }
-    byte[] next = after(key);
+    byte[] next = StoreFormat.after(key);
     boolean keepsLow = isBefore(gap.start, key) && isWorthIt.test(gap.start, key);
     boolean keepsHigh = isBefore(next, gap.end) && isWorthIt.test(next, gap.end);
     int splitsLeft = (gap.splitsLeft - 1) / (keepsLow && keepsHigh ? 2 : 1);
@@ -123,10 +123,5 @@ final class GapList {
 
   static boolean isBefore(byte[] key, byte[] other) {
     return Arrays.compareUnsigned(key, other) < 0;
-  }
-
-  /** Returns the smallest key after this one. */
-  static byte[] after(byte[] key) {
-    return Arrays.copyOf(key, key.length + 1);
   }
 }

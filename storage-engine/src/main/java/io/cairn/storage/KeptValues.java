@@ -78,7 +78,7 @@ final class KeptValues {
 
   /** Each part has its own iterators, because only a bound stops one amid deleted values. */
   private void read(byte[] start, byte[] end, long bytes, long usualBytes) throws RocksDBException {
-    try (Slice bound = new Slice(GapList.after(start));
+    try (Slice bound = new Slice(StoreFormat.after(start));
         ReadOptions options = new ReadOptions()) {
       options
           .setFillCache(false)

@@ -1,5 +1,8 @@
 package io.cairn.storage;
 
+import static io.cairn.storage.StoreFormat.END;
+import static io.cairn.storage.StoreFormat.FIRST;
+
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -43,8 +46,6 @@ final class KeyEstimate {
   private static final int GAP_BLOCKS = 4;
 
   private static final int BLOCK_BYTES = 16 << 10;
-  private static final byte[] FIRST = {StoreFormat.KEY_SPACE};
-  private static final byte[] END = {StoreFormat.KEY_SPACE_END};
 
   private final RocksHandles handles;
   private final RangeSize sizes;

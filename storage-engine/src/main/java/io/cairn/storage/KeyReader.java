@@ -64,14 +64,8 @@ final class KeyReader {
   }
 
   void prefetch(byte[] key) {
-    handles.enter();
-    try {
-      handles.db.get(handles.readOptions, StoreFormat.lowerBound(key), new byte[1]);
-    } catch (RocksDBException e) {
-      throw handles.errors.of("get", e);
-    } finally {
-      handles.exit();
-    }
+    handles.run(
+        "get", () -> handles.db.get(handles.readOptions, StoreFormat.lowerBound(key), new byte[1]));
   }
 
   @Nullable StoredRecord getCached(byte[] key) {

@@ -4,6 +4,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDBException;
@@ -30,65 +31,44 @@ final class MetaReader {
     if (Arrays.compareUnsigned(first, end) >= 0) {
       return List.of();
     }
-    handles.enter();
+    return handles.call(
+        "reading the deadlines", () -> read(first, end, limit, MetaReader::deadline));
+  }
+
+  private static Deadline deadline(RocksIterator entry) {
+    byte[] stored = entry.key();
+    byte[] key = Arrays.copyOfRange(stored, StoreFormat.DEADLINE_HEADER_BYTES, stored.length);
+    return new Deadline(ByteBuffer.wrap(stored).getLong(1), key);
+  }
+
+  List<SystemEntry> systemEntries() {
+    byte[] first = {StoreFormat.SYSTEM_SPACE};
+    byte[] end = {StoreFormat.SYSTEM_SPACE + 1};
+    Function<RocksIterator, SystemEntry> parser =
+        entry -> new SystemEntry(StoreFormat.withoutSpace(entry.key()), entry.value());
+    return handles.call(
+        "reading the system entries", () -> read(first, end, Integer.MAX_VALUE, parser));
+  }
+
+  private <T> List<T> read(byte[] first, byte[] end, int limit, Function<RocksIterator, T> parser)
+      throws RocksDBException {
     try (Slice lowerBound = new Slice(first);
         Slice upperBound = new Slice(end);
         ReadOptions options =
             new ReadOptions().setIterateLowerBound(lowerBound).setIterateUpperBound(upperBound);
         RocksIterator iterator = handles.db.newIterator(handles.meta, options)) {
-      List<Deadline> deadlines = new ArrayList<>();
-      for (iterator.seekToFirst();
-          iterator.isValid() && deadlines.size() < limit;
-          iterator.next()) {
-        ByteBuffer key = ByteBuffer.wrap(iterator.key());
-        key.get();
-        long millis = key.getLong();
-        byte[] rest = new byte[key.remaining()];
-        key.get(rest);
-        deadlines.add(new Deadline(millis, rest));
-      }
-      iterator.status();
-      return deadlines;
-    } catch (RocksDBException e) {
-      throw handles.errors.of("reading the deadlines", e);
-    } finally {
-      handles.exit();
-    }
-  }
-
-  List<SystemEntry> systemEntries() {
-    handles.enter();
-    try (Slice lowerBound = new Slice(new byte[] {StoreFormat.SYSTEM_SPACE});
-        Slice upperBound = new Slice(new byte[] {StoreFormat.SYSTEM_SPACE + 1});
-        ReadOptions options =
-            new ReadOptions().setIterateLowerBound(lowerBound).setIterateUpperBound(upperBound);
-        RocksIterator iterator = handles.db.newIterator(handles.meta, options)) {
-      List<SystemEntry> entries = new ArrayList<>();
-      for (iterator.seekToFirst(); iterator.isValid(); iterator.next()) {
-        byte[] key = iterator.key();
-        entries.add(new SystemEntry(Arrays.copyOfRange(key, 1, key.length), iterator.value()));
+      List<T> entries = new ArrayList<>();
+      for (iterator.seekToFirst(); iterator.isValid() && entries.size() < limit; iterator.next()) {
+        entries.add(parser.apply(iterator));
       }
       iterator.status();
       return entries;
-    } catch (RocksDBException e) {
-      throw handles.errors.of("reading the system entries", e);
-    } finally {
-      handles.exit();
     }
   }
 
   @Nullable ClockMark clockMarkOrNull() {
-    handles.enter();
-    try {
-      byte[] mark = handles.db.get(handles.meta, handles.readOptions, StoreFormat.CLOCK_KEY);
-      return mark == null
-          ? null
-          : new ClockMark(
-              (long) StoredValue.LONG.get(mark, 0), (long) StoredValue.LONG.get(mark, Long.BYTES));
-    } catch (RocksDBException e) {
-      throw handles.errors.of("reading the clock", e);
-    } finally {
-      handles.exit();
-    }
+    return StoreFormat.clockMarkOrNull(
+        handles.call(
+            "reading the clock", () -> handles.db.get(handles.meta, StoreFormat.CLOCK_KEY)));
   }
 }

@@ -183,7 +183,7 @@ final class RangeCompaction implements AutoCloseable {
         key = Arrays.compareUnsigned(key, first) < 0 ? first : key;
         boolean mustBeRewritten = level < Tables.LAST_LEVEL || file.numDeletions() > 0;
         while (!options.canceled() && !deleteIfAbsent(key) && mustBeRewritten) {
-          key = GapList.after(key);
+          key = StoreFormat.after(key);
         }
       }
     }

@@ -3,6 +3,7 @@ package io.cairn.storage;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.Range;
 import org.rocksdb.ReadOptions;
@@ -70,8 +71,8 @@ final class RangeSize {
     }
   }
 
-  /** Returns a key with about half of the data before it, or null if there is none. */
-  byte @Nullable [] middleOrNull() throws RocksDBException {
+  /** Returns a key with about half of the data before it, if there is one. */
+  Optional<byte[]> middle() throws RocksDBException {
     try (Slice lowerBound = new Slice(start);
         Slice upperBound = new Slice(end);
         ReadOptions options =
@@ -85,7 +86,7 @@ final class RangeSize {
       iterator.seekToLast();
       byte[] last = keyOrNull(iterator);
       if (first == null || last == null) {
-        return null;
+        return Optional.empty();
       }
       long all = bytes();
       byte[] place = place(start, first, last, all / 2.0, 0);
@@ -93,18 +94,18 @@ final class RangeSize {
       byte[] key = keyOrNull(iterator);
       iterator.seekForPrev(place);
       byte[] before = keyOrNull(iterator);
-      if (before != null && before.length == place.length && Arrays.equals(before, place)) {
+      if (before != null && Arrays.equals(before, place)) {
         iterator.prev();
         before = keyOrNull(iterator);
       }
       if (key == null || before == null) {
-        return null;
+        return Optional.empty();
       }
       byte[] between = Arrays.copyOf(key, Arrays.mismatch(before, key) + 1);
       double share = (double) bytes(start, between) / Math.max(1, all);
       return share < LEAST_SHARE || share > 1 - LEAST_SHARE
-          ? null
-          : Arrays.copyOfRange(between, 1, between.length);
+          ? Optional.empty()
+          : Optional.of(StoreFormat.withoutSpace(between));
     }
   }
 
@@ -124,7 +125,7 @@ final class RangeSize {
    *     search only look for the end of a block.
    */
   byte[] place(byte[] first, byte[] last, double share, long slackBytes) {
-    double wanted = share * bytes(first, Arrays.copyOf(last, last.length + 1));
+    double wanted = share * bytes(first, StoreFormat.after(last));
     return place(first, first, last, wanted, slackBytes);
   }
 

@@ -38,6 +38,8 @@ final class RocksDbBatch implements StoreBatch {
   /** Largest buffer that a cleared batch keeps. */
   private static final int KEPT_BYTES = 4 << 20;
 
+  private static final byte[] SYSTEM_PREFIX = {StoreFormat.SYSTEM_SPACE};
+
   private final byte metaFamily;
   private byte[] buffer = new byte[4096];
   private int position = HEADER_BYTES;
@@ -79,42 +81,25 @@ final class RocksDbBatch implements StoreBatch {
     addBytes(array, valuePosition, valueLength);
     count++;
     if (expiryMillis != 0) {
-      addDeadline(expiryMillis, array, keyPosition, keyLength);
+      beginMeta(TAG_PUT_IN_FAMILY, StoreFormat.deadline(expiryMillis), keyLength, 0);
+      addBytes(array, keyPosition, keyLength);
+      addVarint(0);
     }
-  }
-
-  private void addDeadline(long millis, byte[] array, int keyPosition, int keyLength) {
-    reserve(StoreFormat.DEADLINE_HEADER_BYTES + keyLength, 0);
-    buffer[position++] = TAG_PUT_IN_FAMILY;
-    buffer[position++] = metaFamily;
-    addVarint(StoreFormat.DEADLINE_HEADER_BYTES + keyLength);
-    addBytes(StoreFormat.deadline(millis), 0, StoreFormat.DEADLINE_HEADER_BYTES);
-    addBytes(array, keyPosition, keyLength);
-    addVarint(0);
-    metaRecords++;
   }
 
   @Override
   public void putSystem(
       byte[] array, int keyPosition, int keyLength, int valuePosition, int valueLength) {
-    addSystem(TAG_PUT_IN_FAMILY, array, keyPosition, keyLength, valueLength);
+    beginMeta(TAG_PUT_IN_FAMILY, SYSTEM_PREFIX, keyLength, valueLength);
+    addBytes(array, keyPosition, keyLength);
     addVarint(valueLength);
     addBytes(array, valuePosition, valueLength);
   }
 
   @Override
   public void deleteSystem(byte[] array, int keyPosition, int keyLength) {
-    addSystem(TAG_DELETE_IN_FAMILY, array, keyPosition, keyLength, 0);
-  }
-
-  private void addSystem(byte tag, byte[] array, int keyPosition, int keyLength, int valueLength) {
-    reserve(keyLength + 1, valueLength);
-    buffer[position++] = tag;
-    buffer[position++] = metaFamily;
-    addVarint(keyLength + 1);
-    buffer[position++] = StoreFormat.SYSTEM_SPACE;
+    beginMeta(TAG_DELETE_IN_FAMILY, SYSTEM_PREFIX, keyLength, 0);
     addBytes(array, keyPosition, keyLength);
-    metaRecords++;
   }
 
   @Override
@@ -132,13 +117,19 @@ final class RocksDbBatch implements StoreBatch {
   }
 
   private void addMeta(byte tag, byte[] key, byte[] value) {
-    reserve(key.length, value.length);
+    beginMeta(tag, key, 0, value.length);
+    addWithLength(value);
+  }
+
+  /**
+   * Begins a record of the meta family. The caller adds the rest of its key, and then its value.
+   */
+  private void beginMeta(byte tag, byte[] keyPrefix, int restLength, int valueLength) {
+    reserve(keyPrefix.length + restLength, valueLength);
     buffer[position++] = tag;
     buffer[position++] = metaFamily;
-    addVarint(key.length);
-    addBytes(key, 0, key.length);
-    addVarint(value.length);
-    addBytes(value, 0, value.length);
+    addVarint(keyPrefix.length + restLength);
+    addBytes(keyPrefix, 0, keyPrefix.length);
     metaRecords++;
   }
 
@@ -153,39 +144,24 @@ final class RocksDbBatch implements StoreBatch {
   @Override
   public void deleteRange(
       byte[] array, int startPosition, int startLength, int endPosition, int endLength) {
-    reserve(startLength, endLength + 1);
-    int before = position;
-    deletedRanges.add(
+    ScanRange range =
         new ScanRange(
             Arrays.copyOfRange(array, startPosition, startPosition + startLength),
             Arrays.copyOfRange(array, endPosition, endPosition + endLength),
             false,
-            false));
+            false);
+    byte[] start = StoreFormat.lowerBound(range.start());
+    // RocksDB refuses a range that ends before it starts, but only half-way through the batch.
+    // Such a range contains no key, so an empty range replaces it.
+    byte[] end = range.isEmpty() ? start : StoreFormat.upperBound(range.end());
+    reserve(start.length, end.length);
     buffer[position++] = TAG_DELETE_RANGE;
-    addKey(array, startPosition, startLength);
-    if (endLength == 0) {
-      addVarint(1);
-      buffer[position++] = StoreFormat.KEY_SPACE_END;
-    } else {
-      addKey(array, endPosition, endLength);
-      if (Arrays.compareUnsigned(
-              array,
-              startPosition,
-              startPosition + startLength,
-              array,
-              endPosition,
-              endPosition + endLength)
-          >= 0) {
-        // RocksDB refuses a range that ends before it starts, but only half-way through the batch.
-        // Such a range contains no key, so an empty range replaces it.
-        position = before;
-        deletedRanges.remove(deletedRanges.size() - 1);
-        buffer[position++] = TAG_DELETE_RANGE;
-        addKey(array, startPosition, startLength);
-        addKey(array, startPosition, startLength);
-      }
-    }
+    addWithLength(start);
+    addWithLength(end);
     count++;
+    if (!range.isEmpty()) {
+      deletedRanges.add(range);
+    }
   }
 
   /** The records in the order in which they were added, up to {@link #sizeBytes}. */
@@ -292,6 +268,11 @@ final class RocksDbBatch implements StoreBatch {
     addVarint(keyLength + 1);
     buffer[position++] = StoreFormat.KEY_SPACE;
     addBytes(array, keyPosition, keyLength);
+  }
+
+  private void addWithLength(byte[] bytes) {
+    addVarint(bytes.length);
+    addBytes(bytes, 0, bytes.length);
   }
 
   private void addBytes(byte[] array, int from, int length) {

@@ -108,7 +108,8 @@ final class RocksDbCursor implements StoreCursor, OpenCursor {
       byte[] below = reverse ? reached : left;
       byte[] above = reverse ? left : reached;
       handles.gaps.learn(
-          below == null ? lowerBound : GapList.after(below), above == null ? upperBound : above);
+          below == null ? lowerBound : StoreFormat.after(below),
+          above == null ? upperBound : above);
       keys.recount();
     }
     if (!ended) {

@@ -8,7 +8,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,6 +27,7 @@ public final class RocksDbStore implements KeyValueStore {
   private final KeyReader reader;
   private final MetaReader meta;
   private final Tidying tidying;
+  private final ChecksumVerifier verifier;
   private volatile long appliedOffset;
 
   private RocksDbStore(Path path, RocksHandles handles) {
@@ -36,6 +36,7 @@ public final class RocksDbStore implements KeyValueStore {
     reader = new KeyReader(handles);
     meta = new MetaReader(handles);
     tidying = new Tidying(handles);
+    verifier = new ChecksumVerifier(handles, path);
   }
 
   /**
@@ -125,12 +126,12 @@ public final class RocksDbStore implements KeyValueStore {
 
   @Override
   public StoreCursor scan(ScanRange range) {
-    return scan(range, true);
+    return handles.call("scan", () -> new RocksDbCursor(handles, range, true));
   }
 
   @Override
   public StoreCursor scanUncached(ScanRange range) {
-    return scan(range, false);
+    return handles.call("scan", () -> new RocksDbCursor(handles, range, false));
   }
 
   @Override
@@ -140,18 +141,8 @@ public final class RocksDbStore implements KeyValueStore {
 
   @Override
   public Map<Set<OpenCursor>, Long> keptBytes(List<OpenCursor> cursors, int samples) {
-    return call("measuring its snapshots", () -> new KeptValues(handles, cursors).measure(samples));
-  }
-
-  private StoreCursor scan(ScanRange range, boolean fillsCache) {
-    handles.enter();
-    try {
-      return new RocksDbCursor(handles, range, fillsCache);
-    } catch (RocksDBException e) {
-      throw handles.errors.of("scan", e);
-    } finally {
-      handles.exit();
-    }
+    return handles.call(
+        "measuring its snapshots", () -> new KeptValues(handles, cursors).measure(samples));
   }
 
   @Override
@@ -171,24 +162,14 @@ public final class RocksDbStore implements KeyValueStore {
 
   @Override
   public long bytesIn(ScanRange range) {
-    handles.enter();
-    try {
-      return new RangeSize(handles, range).bytes();
-    } finally {
-      handles.exit();
-    }
+    return measure(() -> new RangeSize(handles, range).bytes());
   }
 
   @Override
   public byte @Nullable [] middleOrNull(ScanRange range) {
-    handles.enter();
-    try {
-      return new RangeSize(handles, range).middleOrNull();
-    } catch (RocksDBException e) {
-      throw handles.errors.of("finding the middle", e);
-    } finally {
-      handles.exit();
-    }
+    return handles
+        .call("finding the middle", () -> new RangeSize(handles, range).middle())
+        .orElse(null);
   }
 
   @Override
@@ -231,26 +212,14 @@ public final class RocksDbStore implements KeyValueStore {
 
   @Override
   public long flushedOffset() {
-    handles.enter();
-    try {
-      return handles.readAppliedOffset(handles.persistedReadOptions);
-    } catch (RocksDBException e) {
-      throw handles.errors.of("reading the flushed offset", e);
-    } finally {
-      handles.exit();
-    }
+    return handles.call(
+        "reading the flushed offset",
+        () -> handles.readAppliedOffset(handles.persistedReadOptions));
   }
 
   @Override
   public void flush() {
-    handles.enter();
-    try {
-      handles.flush();
-    } catch (RocksDBException e) {
-      throw handles.errors.of("flush", e);
-    } finally {
-      handles.exit();
-    }
+    handles.run("flush", handles::flush);
   }
 
   @Override
@@ -281,17 +250,17 @@ public final class RocksDbStore implements KeyValueStore {
 
   @Override
   public List<String> tableFiles() {
-    return new ChecksumVerifier(handles, path).liveFiles();
+    return verifier.liveFiles();
   }
 
   @Override
   public long verifyFile(String name) {
-    return new ChecksumVerifier(handles, path).verify(name);
+    return verifier.verify(name);
   }
 
   @Override
   public void verifyManifest() {
-    new ChecksumVerifier(handles, path).verifyManifest(flushedOffset());
+    verifier.verifyManifest(flushedOffset());
   }
 
   @Override
@@ -304,7 +273,7 @@ public final class RocksDbStore implements KeyValueStore {
     handles.enter();
     try {
       if (handles.errors.takeUnexplained()) {
-        new ChecksumVerifier(handles, path).checkPresent();
+        verifier.checkPresent();
       }
       handles.backgroundErrorOrNull(); // notes it if it is damage
     } catch (StoreException missing) {
@@ -327,26 +296,24 @@ public final class RocksDbStore implements KeyValueStore {
 
   @Override
   public StoreStatistics statistics() {
-    handles.enter();
-    try {
-      RocksDB db = handles.db;
-      return new StoreStatistics(
-          db.getAggregatedLongProperty("rocksdb.total-sst-files-size"),
-          db.getAggregatedLongProperty("rocksdb.size-all-mem-tables"),
-          db.getLongProperty(handles.data, "rocksdb.estimate-num-keys"),
-          db.getLongProperty(handles.data, "rocksdb.num-running-compactions"),
-          db.getLongProperty(handles.data, "rocksdb.is-write-stopped") != 0,
-          db.getLongProperty(handles.data, "rocksdb.background-errors"));
-    } catch (RocksDBException e) {
-      throw handles.errors.of("reading statistics", e);
-    } finally {
-      handles.exit();
-    }
+    return measure(
+        () ->
+            new StoreStatistics(
+                handles.db.getAggregatedLongProperty("rocksdb.total-sst-files-size"),
+                handles.db.getAggregatedLongProperty("rocksdb.size-all-mem-tables"),
+                handles.property("estimate-num-keys"),
+                handles.property("num-running-compactions"),
+                handles.property("is-write-stopped") != 0,
+                handles.property("background-errors")));
+  }
+
+  private <T> T measure(RocksHandles.Call<T> figure) {
+    return handles.call("reading statistics", figure);
   }
 
   @Override
   public int backlog() {
-    return call("reading statistics", handles.backlog::files);
+    return measure(handles.backlog::files);
   }
 
   @Override
@@ -356,38 +323,12 @@ public final class RocksDbStore implements KeyValueStore {
 
   @Override
   public void limitOpenFiles(int tableFiles) {
-    handles.enter();
-    try {
-      handles.limitOpenFiles(tableFiles);
-    } catch (RocksDBException e) {
-      throw handles.errors.of("limiting the open files", e);
-    } finally {
-      handles.exit();
-    }
-  }
-
-  private interface Call<T> {
-    T run() throws RocksDBException;
-  }
-
-  private <T> T call(String action, Call<T> call) {
-    handles.enter();
-    try {
-      return call.run();
-    } catch (RocksDBException e) {
-      throw handles.errors.of(action, e);
-    } finally {
-      handles.exit();
-    }
-  }
-
-  private long measure(Call<Long> figure) {
-    return call("reading statistics", figure);
+    handles.run("limiting the open files", () -> handles.limitOpenFiles(tableFiles));
   }
 
   @Override
   public long estimateKeys() {
-    return call("estimating the keys", () -> new KeyEstimate(handles).estimate());
+    return handles.call("estimating the keys", () -> new KeyEstimate(handles).estimate());
   }
 
   @Override
@@ -402,26 +343,12 @@ public final class RocksDbStore implements KeyValueStore {
 
   @Override
   public void reclaim(long roomBytes) {
-    handles.enter();
-    try {
-      handles.deleted.reclaim(roomBytes);
-    } catch (RocksDBException e) {
-      throw handles.errors.of("removing deleted data", e);
-    } finally {
-      handles.exit();
-    }
+    handles.run("removing deleted data", () -> handles.deleted.reclaim(roomBytes));
   }
 
   @Override
   public void reclaimOutside(ScanRange range, long roomBytes) {
-    handles.enter();
-    try {
-      handles.deleted.reclaimOutside(range, roomBytes);
-    } catch (RocksDBException e) {
-      throw handles.errors.of("removing deleted data", e);
-    } finally {
-      handles.exit();
-    }
+    handles.run("removing deleted data", () -> handles.deleted.reclaimOutside(range, roomBytes));
   }
 
   @Override
@@ -431,12 +358,12 @@ public final class RocksDbStore implements KeyValueStore {
 
   @Override
   public Tidiness tidy(long roomBytes) {
-    return call("removing garbage", () -> tidying.step(appliedOffset, roomBytes));
+    return handles.call("removing garbage", () -> tidying.step(appliedOffset, roomBytes));
   }
 
   @Override
   public boolean fitCompactions(long roomBytes) {
-    return call("limiting the compactions", () -> handles.room.fit(handles, roomBytes));
+    return handles.call("limiting the compactions", () -> handles.room.fit(handles, roomBytes));
   }
 
   @Override
@@ -451,16 +378,14 @@ public final class RocksDbStore implements KeyValueStore {
 
   @Override
   public void adapt(long roomBytes, boolean hasSpareDisk) {
-    handles.enter();
-    try {
-      handles.indexes.adapt(handles);
-      // The filters and indexes of level 0 never leave the cache.
-      handles.shape.adapt(handles, roomBytes, hasSpareDisk && !handles.indexes.areKnownToCrowd());
-    } catch (RocksDBException e) {
-      throw handles.errors.of("adapting the compactions", e);
-    } finally {
-      handles.exit();
-    }
+    handles.run(
+        "adapting the compactions",
+        () -> {
+          handles.indexes.adapt(handles);
+          // The filters and indexes of level 0 never leave the cache.
+          handles.shape.adapt(
+              handles, roomBytes, hasSpareDisk && !handles.indexes.areKnownToCrowd());
+        });
   }
 
   @Override

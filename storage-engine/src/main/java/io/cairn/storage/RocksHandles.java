@@ -69,11 +69,6 @@ final class RocksHandles {
   private final int mostOpenFiles;
   private int openFiles; // guarded by this
 
-  static RocksHandles open(
-      Path path, StoreOptions options, StoreResources resources, int tableFiles) {
-    return open(path, options, resources, tableFiles, true);
-  }
-
   /**
    * @param compacts false if compactions wait for {@link #startCompactions}
    */
@@ -213,6 +208,48 @@ final class RocksHandles {
     guard.exit();
   }
 
+  /** Work with the native objects that has a result. */
+  interface Call<T extends @Nullable Object> {
+    T run() throws RocksDBException;
+  }
+
+  /** Work with the native objects. */
+  interface Work {
+    void run() throws RocksDBException;
+  }
+
+  /**
+   * Runs a call between {@link #enter} and {@link #exit}. Gets, writes and the steps of a cursor do
+   * that by themselves, so that they allocate no lambda.
+   *
+   * @param action names the call in the message of a {@link StoreException}
+   */
+  <T extends @Nullable Object> T call(String action, Call<T> call) {
+    enter();
+    try {
+      return call.run();
+    } catch (RocksDBException e) {
+      throw errors.of(action, e);
+    } finally {
+      exit();
+    }
+  }
+
+  /** Like {@link #call}, for work without a result. */
+  void run(String action, Work work) {
+    call(
+        action,
+        () -> {
+          work.run();
+          return true;
+        });
+  }
+
+  /** Returns a figure that RocksDB keeps about the data. Call it after {@link #enter}. */
+  long property(String name) throws RocksDBException {
+    return db.getLongProperty(data, "rocksdb." + name);
+  }
+
   /** Writes a batch, and keeps cached rows and gaps true. Call it after {@link #enter}. */
   void write(RocksDbBatch batch, long appliedOffset) throws RocksDBException {
     try (WriteBatch nativeBatch = new WriteBatch(batch.seal(appliedOffset))) {
@@ -295,7 +332,7 @@ final class RocksHandles {
   /** Also notes the error in {@link #errors}. Call it after {@link #enter}. */
   @Nullable StoreException backgroundErrorOrNull() {
     try {
-      if (db.getLongProperty(data, "rocksdb.background-errors") > 0) {
+      if (property("background-errors") > 0) {
         refuseAfterBackgroundError();
       }
       return null;

@@ -1,8 +1,8 @@
 package io.cairn.storage;
 
+import io.cairn.files.DurableFiles;
 import io.cairn.storage.StoreException.Category;
 import java.io.IOException;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.rocksdb.RocksDBException;
@@ -19,9 +19,7 @@ public final class StoreCopies {
    */
   public static long verify(Path directory) throws IOException {
     StoreFolder.checkCurrent(directory);
-    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
-      files.forEach(StoreCopies::verifyFile);
-    }
+    DurableFiles.list(directory).forEach(StoreCopies::verifyFile);
     return verifyOpens(directory);
   }
 
@@ -42,7 +40,7 @@ public final class StoreCopies {
    * @throws StoreException if it cannot be opened
    */
   public static long appliedOffset(Path directory) throws IOException {
-    if (Files.notExists(directory) || StoreFolder.files(directory, "*.sst").isEmpty()) {
+    if (Files.notExists(directory) || !StoreFolder.hasTables(directory)) {
       return 0;
     }
     try {
@@ -59,11 +57,8 @@ public final class StoreCopies {
    */
   static boolean confirmsDamage(Path directory) {
     try {
-      try (DirectoryStream<Path> files =
-          Files.newDirectoryStream(directory, "{*.sst,MANIFEST-*}")) {
-        for (Path file : files) {
-          Files.newInputStream(file).close();
-        }
+      for (Path file : StoreFolder.files(directory, "{*.sst,MANIFEST-*}")) {
+        Files.newInputStream(file).close();
       }
       verify(directory);
       return false;

@@ -5,7 +5,6 @@ import io.cairn.storage.StoreException.Category;
 import java.io.IOException;
 import java.nio.channels.ClosedChannelException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.DirectoryStream;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,7 +35,10 @@ final class StoreFolder {
   static void check(Path path) throws IOException, RocksDBException {
     maybeRenewCurrent(path);
     if (Files.notExists(path.resolve("CURRENT"))) {
-      checkHasNoTables(path);
+      if (hasTables(path)) { // RocksDB would create a new store, and delete the table files
+        throw new StoreException(
+            Category.CORRUPTION, "store " + path + ": the file CURRENT is missing");
+      }
       return;
     }
     checkCurrent(path);
@@ -54,6 +56,10 @@ final class StoreFolder {
         .toList();
   }
 
+  static boolean hasTables(Path path) throws IOException {
+    return !files(path, "*.sst").isEmpty();
+  }
+
   /** Returns no text if the file is missing or has a bad sector. */
   static String textOf(Path file) throws IOException {
     try {
@@ -67,7 +73,7 @@ final class StoreFolder {
 
   /** The file CURRENT only names the manifest, and there are two of those only for a moment. */
   static void maybeRenewCurrent(Path path) throws IOException {
-    if (!namesManifest(path) && !files(path, "*.sst").isEmpty()) {
+    if (!namesManifest(path) && hasTables(path)) {
       List<Path> manifests = files(path, "MANIFEST-*[0-9]");
       if (manifests.size() == 1) {
         DurableFiles.write(path.resolve("CURRENT"), manifests.get(0).getFileName() + "\n");
@@ -91,39 +97,16 @@ final class StoreFolder {
   }
 
   /**
-   * Refuses a folder that has table files but no file CURRENT. RocksDB would create a new store and
-   * delete the table files.
-   */
-  private static void checkHasNoTables(Path path) throws IOException {
-    try (DirectoryStream<Path> tables = Files.newDirectoryStream(path, "*.sst")) {
-      if (tables.iterator().hasNext()) {
-        throw new StoreException(
-            Category.CORRUPTION, "store " + path + ": the file CURRENT is missing");
-      }
-    }
-  }
-
-  /**
    * Refuses a store that a newer RocksDB has written. An older one would report its files as
    * damaged, some of them only when they are read. OPTIONS files have no checksum, so their claim
    * counts only if the store is indeed unreadable.
    */
   private static void checkWriter(Path path) throws IOException {
     RocksDB.Version own = RocksDB.rocksdbVersion();
-    try (DirectoryStream<Path> files = Files.newDirectoryStream(path, "OPTIONS-*")) {
-      for (Path file : files) {
-        Matcher writer = WRITER.matcher(textOf(file));
-        if (writer.find()
-            && Arrays.compare(
-                    new int[] {own.getMajor(), own.getMinor()},
-                    new int[] {
-                      Integer.parseInt(writer.group(1)), Integer.parseInt(writer.group(2))
-                    })
-                < 0) {
-          if (isReadable(path)) {
-            DurableFiles.delete(file); // each opening writes a new one
-            continue;
-          }
+    for (Path file : files(path, "OPTIONS-*")) {
+      Matcher writer = WRITER.matcher(textOf(file));
+      if (writer.find() && isNewer(writer, own)) {
+        if (!isReadable(path)) {
           throw new StoreException(
               Category.FAILED,
               "store "
@@ -134,8 +117,14 @@ final class StoreFolder {
                   + writer.group().replaceFirst(".*=", "")
                   + " or a newer one");
         }
+        DurableFiles.delete(file); // each opening writes a new one
       }
     }
+  }
+
+  private static boolean isNewer(Matcher writer, RocksDB.Version own) {
+    int[] version = {Integer.parseInt(writer.group(1)), Integer.parseInt(writer.group(2))};
+    return Arrays.compare(version, new int[] {own.getMajor(), own.getMinor()}) > 0;
   }
 
   private static boolean isReadable(Path path) {

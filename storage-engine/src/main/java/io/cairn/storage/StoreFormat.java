@@ -2,6 +2,8 @@ package io.cairn.storage;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The layout of a store in RocksDB. Part of the format: docs/internals/storage-format.md.
@@ -42,16 +44,24 @@ final class StoreFormat {
   /** End of all stored keys, exclusive. */
   static final byte KEY_SPACE_END = KEY_SPACE + 1;
 
+  /** The bounds of all stored keys. Nobody may change these arrays. */
+  static final byte[] FIRST = {KEY_SPACE};
+
+  static final byte[] END = {KEY_SPACE_END};
+
   private StoreFormat() {}
 
   /** Returns the first stored key of a range. An empty start means the first of all keys. */
   static byte[] lowerBound(byte[] start) {
-    return prefixed(start);
+    byte[] bytes = new byte[start.length + 1];
+    bytes[0] = KEY_SPACE;
+    System.arraycopy(start, 0, bytes, 1, start.length);
+    return bytes;
   }
 
   /** Returns the exclusive end of a range of stored keys. Empty means after the last key. */
   static byte[] upperBound(byte[] end) {
-    return end.length == 0 ? new byte[] {KEY_SPACE_END} : prefixed(end);
+    return end.length == 0 ? new byte[] {KEY_SPACE_END} : lowerBound(end);
   }
 
   /** Returns the stored key at which the deadlines of this time begin. */
@@ -70,10 +80,21 @@ final class StoreFormat {
         .array();
   }
 
-  private static byte[] prefixed(byte[] key) {
-    byte[] bytes = new byte[key.length + 1];
-    bytes[0] = KEY_SPACE;
-    System.arraycopy(key, 0, bytes, 1, key.length);
-    return bytes;
+  /** Returns a stored key without its first byte. */
+  static byte[] withoutSpace(byte[] storedKey) {
+    return Arrays.copyOfRange(storedKey, 1, storedKey.length);
+  }
+
+  /** Returns the smallest key after this one. */
+  static byte[] after(byte[] key) {
+    return Arrays.copyOf(key, key.length + 1);
+  }
+
+  static @Nullable ClockMark clockMarkOrNull(byte @Nullable [] stored) {
+    return stored == null
+        ? null
+        : new ClockMark(
+            (long) StoredValue.LONG.get(stored, 0),
+            (long) StoredValue.LONG.get(stored, Long.BYTES));
   }
 }

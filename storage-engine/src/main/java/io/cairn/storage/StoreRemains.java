@@ -1,5 +1,7 @@
 package io.cairn.storage;
 
+import static io.cairn.storage.StoreFormat.withoutSpace;
+
 import io.cairn.files.DurableFiles;
 import java.io.Closeable;
 import java.io.IOException;
@@ -77,7 +79,6 @@ public final class StoreRemains implements Closeable {
   private static List<Path> files(Path folder, String pattern) throws IOException {
     return DurableFiles.list(folder).stream()
         .filter(file -> file.toFile().getName().matches(pattern))
-        .sorted()
         .toList();
   }
 
@@ -164,13 +165,15 @@ public final class StoreRemains implements Closeable {
       if (table.isMeta() && table.level() == 0 && table.firstSequence() > 0) {
         TableScan.Visitor applied =
             (key, value) -> {
-              if (longAt(value, 0) >= logStartOffset) {
+              if ((long) StoredValue.LONG.get(value, 0) >= logStartOffset) {
                 loggedSequence = Math.min(loggedSequence, table.lastSequence());
               }
             };
         new TableScan(copy, true, applied)
             .scan(
-                List.of(table), StoreFormat.APPLIED_KEY, TableFile.after(StoreFormat.APPLIED_KEY));
+                List.of(table),
+                StoreFormat.APPLIED_KEY,
+                StoreFormat.after(StoreFormat.APPLIED_KEY));
       }
     }
   }
@@ -205,12 +208,11 @@ public final class StoreRemains implements Closeable {
   /** The applied offset. After damage it may be too low. */
   public long appliedOffset() {
     byte[] value = meta.get(StoreFormat.APPLIED_KEY);
-    return value == null ? 0 : longAt(value, 0);
+    return value == null ? 0 : (long) StoredValue.LONG.get(value, 0);
   }
 
   public @Nullable ClockMark clockMarkOrNull() {
-    byte[] mark = meta.get(StoreFormat.CLOCK_KEY);
-    return mark == null ? null : new ClockMark(longAt(mark, 0), longAt(mark, Long.BYTES));
+    return StoreFormat.clockMarkOrNull(meta.get(StoreFormat.CLOCK_KEY));
   }
 
   public List<SystemEntry> systemEntries() {
@@ -236,7 +238,7 @@ public final class StoreRemains implements Closeable {
         (key, value) -> {
           StoredRecord record = StoredValue.parseOrNull(value, value.length, false);
           if (record == null) {
-            lost.add(new ScanRange(key, TableFile.after(key), false, false));
+            lost.add(new ScanRange(key, StoreFormat.after(key), false, false));
           } else {
             visitor.onRecord(withoutSpace(key), record);
           }
@@ -266,14 +268,6 @@ public final class StoreRemains implements Closeable {
         .filter(hole -> hole.table().firstSequence() <= loggedSequence)
         .map(TableScan.Hole::keys)
         .toList();
-  }
-
-  private static byte[] withoutSpace(byte[] storedKey) {
-    return Arrays.copyOfRange(storedKey, 1, storedKey.length);
-  }
-
-  private static long longAt(byte[] bytes, int position) {
-    return (long) StoredValue.LONG.get(bytes, position);
   }
 
   private void closeWhole() {

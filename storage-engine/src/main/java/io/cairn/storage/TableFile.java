@@ -43,7 +43,7 @@ record TableFile(
     return new TableFile(
         Path.of(folder + table.fileName()),
         !Arrays.equals(table.columnFamilyName(), RocksDB.DEFAULT_COLUMN_FAMILY),
-        new ScanRange(table.smallestKey(), after(table.largestKey()), false, false),
+        new ScanRange(table.smallestKey(), StoreFormat.after(table.largestKey()), false, false),
         table.level(),
         table.smallestSeqno(),
         table.largestSeqno());
@@ -76,11 +76,6 @@ record TableFile(
   /** Returns the number in a file's name. Later files have higher ones. */
   static long number(Path file) {
     return Long.parseLong(file.toFile().getName().replaceAll("\\D", ""));
-  }
-
-  /** Returns the smallest key after this one. */
-  static byte[] after(byte[] key) {
-    return Arrays.copyOf(key, key.length + 1);
   }
 
   String name() {

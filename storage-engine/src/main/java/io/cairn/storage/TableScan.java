@@ -77,7 +77,7 @@ final class TableScan {
           for (entries.seek(next); entries.isValid(); entries.next()) {
             byte[] key = entries.key();
             visitor.onEntry(key, entries.value());
-            next = TableFile.after(key);
+            next = StoreFormat.after(key);
           }
           entries.status();
           return;

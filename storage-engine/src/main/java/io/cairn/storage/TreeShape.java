@@ -124,7 +124,7 @@ final class TreeShape {
    */
   synchronized void adapt(RocksHandles handles, long roomBytes, boolean hasSpare)
       throws RocksDBException {
-    long liveBytes = handles.db.getLongProperty(handles.data, "rocksdb.estimate-live-data-size");
+    long liveBytes = handles.property("estimate-live-data-size");
     int newDepth = filesIn(liveBytes, roomBytes, hasSpare ? DEEP : USUAL);
     long bytesPerFile = readBytes.sumThenReset();
     int newTrigger =

@@ -19,7 +19,7 @@ class BacklogTest {
   void aStoreWhoseCompactionsAreFarBehindSaysSoAndStillTakesWrites() throws RocksDBException {
     try (StoreResources resources = StoreResources.open(StoreTesting.SMALL)) {
       RocksHandles handles =
-          RocksHandles.open(directory, StoreTesting.SMALL, resources, Integer.MAX_VALUE);
+          RocksHandles.open(directory, StoreTesting.SMALL, resources, Integer.MAX_VALUE, true);
       try {
         handles.db.setOptions(
             handles.data,

@@ -46,7 +46,8 @@ class StoreCostTest {
         new StoreOptions(
             1 << 20, 1 << 20, 1 << 20, 2, 8192, loading.compressionByLevel(), 10, 100, 2);
     try (StoreResources resources = StoreResources.open(tight)) {
-      RocksHandles handles = RocksHandles.open(directory, tight, resources, Integer.MAX_VALUE);
+      RocksHandles handles =
+          RocksHandles.open(directory, tight, resources, Integer.MAX_VALUE, true);
       try {
         handles.db.compactRange(handles.data);
         Random random = new Random(1);
@@ -114,7 +115,8 @@ class StoreCostTest {
     StoreOptions options = StoreOptions.defaults();
     try (StoreResources resources = StoreResources.open(options);
         FlushOptions flush = new FlushOptions()) {
-      RocksHandles handles = RocksHandles.open(directory, options, resources, Integer.MAX_VALUE);
+      RocksHandles handles =
+          RocksHandles.open(directory, options, resources, Integer.MAX_VALUE, true);
       try {
         for (int file = 0; file < 4; file++) {
           handles.db.put(handles.data, handles.writeOptions, bytes("k" + file), new byte[1000]);
