@@ -66,7 +66,7 @@ final class ActiveSegment implements AutoCloseable {
   private Path file;
 
   private long salt;
-  private ChronicleSetup.@Nullable Failable owner;
+  private @Nullable LogFailure owner;
   private boolean closed;
 
   /** The end of the pages that {@link #refresh} has written, or that hold records. */
@@ -220,7 +220,7 @@ final class ActiveSegment implements AutoCloseable {
   }
 
   /** Gives the segment to a log, and makes its directory name durable. Called on the log thread. */
-  synchronized void activate(long newSalt, ChronicleSetup.Failable newOwner) throws IOException {
+  synchronized void activate(long newSalt, LogFailure newOwner) throws IOException {
     salt = newSalt;
     owner = newOwner;
     disk.forceDirectory(log);

@@ -20,22 +20,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ChronicleSetup {
   /** The logs that are open in this process. */
-  private static final Set<Failable> OPEN = ConcurrentHashMap.newKeySet();
+  private static final Set<LogFailure> OPEN = ConcurrentHashMap.newKeySet();
 
   /** The log on whose behalf this thread is calling Chronicle Queue. */
-  private static final ThreadLocal<@Nullable Failable> CURRENT = new ThreadLocal<>();
+  private static final ThreadLocal<@Nullable LogFailure> CURRENT = new ThreadLocal<>();
 
   private static boolean done;
 
   private ChronicleSetup() {}
-
-  /** A log, which stops working when Chronicle Queue reports an error about it. */
-  interface Failable {
-    /** True if the error text is about this log's files. */
-    boolean isMeantBy(String text);
-
-    void fail(String message, @Nullable Throwable cause);
-  }
 
   /** Must be called before any other use of Chronicle Queue. */
   static synchronized void ensure() {
@@ -99,28 +91,28 @@ public final class ChronicleSetup {
     }
   }
 
-  static void add(Failable log) {
+  static void add(LogFailure log) {
     OPEN.add(log);
   }
 
-  static void remove(Failable log) {
+  static void remove(LogFailure log) {
     OPEN.remove(log);
   }
 
   /** Sets the log that fails if Chronicle Queue reports an error on this thread; null for none. */
-  static void enter(@Nullable Failable log) {
+  static void enter(@Nullable LogFailure log) {
     CURRENT.set(log);
   }
 
   /** Fails the logs that the error is about. Returns false if there are none. */
   private static boolean report(@Nullable String message, @Nullable Throwable thrown) {
     String text = message + " " + thrown;
-    Failable current = CURRENT.get();
+    LogFailure current = CURRENT.get();
     boolean found = current != null;
     if (current != null) {
       current.fail("Chronicle Queue reported: " + text, thrown);
     }
-    for (Failable log : OPEN) {
+    for (LogFailure log : OPEN) {
       if (log != current && log.isMeantBy(text)) {
         log.fail("Chronicle Queue reported: " + text, thrown);
         found = true;

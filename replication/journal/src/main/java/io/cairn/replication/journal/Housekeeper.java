@@ -42,7 +42,7 @@ final class Housekeeper implements AutoCloseable {
   private final LogRoom room;
   private final Shares.Share share;
   private final RecentRecords recent;
-  private final ChronicleSetup.Failable log;
+  private final LogFailure log;
   private final ZerosAhead zeros = new ZerosAhead();
   private final Queue<Chore> chores = new ConcurrentLinkedQueue<>();
 
@@ -89,11 +89,7 @@ final class Housekeeper implements AutoCloseable {
   private volatile long earlierEpochsBytes;
 
   Housekeeper(
-      Path directory,
-      JournalOptions options,
-      Disk disk,
-      Housekeeping shared,
-      ChronicleSetup.Failable log) {
+      Path directory, JournalOptions options, Disk disk, Housekeeping shared, LogFailure log) {
     this.directory = directory;
     this.options = options;
     this.disk = disk;

@@ -72,7 +72,7 @@ final class JournalReader {
     Target(Path log, SegmentInfo segment) throws IOException {
       this.log = log;
       this.segment = segment;
-      file = Segment.cycleFile(Segment.directory(log, segment));
+      file = Segment.file(log, segment);
       channel = DurableFiles.open(file, StandardOpenOption.WRITE);
     }
 
@@ -226,7 +226,7 @@ final class JournalReader {
 
   private static void visitSegment(Path queue, SegmentInfo segment, Visitor visitor)
       throws IOException {
-    Path file = Segment.cycleFile(Segment.directory(queue, segment));
+    Path file = Segment.file(queue, segment);
     if (Files.notExists(file)) {
       visitor.onGap("the journal's file " + file + " is missing");
       return;

@@ -11,7 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The first failure of a log, which is final. Any thread may report a failure or check for one. */
-final class LogFailure implements ChronicleSetup.Failable {
+final class LogFailure {
   private static final Logger LOG = LoggerFactory.getLogger(LogFailure.class);
 
   private final Path directory;
@@ -33,14 +33,13 @@ final class LogFailure implements ChronicleSetup.Failable {
     }
   }
 
-  @Override
-  public boolean isMeantBy(String text) {
+  /** True if the text of an error of Chronicle Queue is about this log's files. */
+  boolean isMeantBy(String text) {
     return text.contains(directory.toString());
   }
 
   /** Records the failure, unless there was one before. */
-  @Override
-  public void fail(String message, @Nullable Throwable cause) {
+  void fail(String message, @Nullable Throwable cause) {
     become(message, cause);
   }
 

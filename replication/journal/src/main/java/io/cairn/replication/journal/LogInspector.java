@@ -129,7 +129,7 @@ public final class LogInspector {
   private SegmentFound found(SegmentInfo segment, @Nullable Seal seal) {
     return new SegmentFound(
         segment.name(),
-        fileOf(segment),
+        Segment.file(directory, segment),
         segment.epoch(),
         segment.baseOffset(),
         seal != null,
@@ -137,14 +137,11 @@ public final class LogInspector {
         seal == null ? -1 : seal.endPosition());
   }
 
-  private Path fileOf(SegmentInfo segment) {
-    return Segment.cycleFile(Segment.directory(directory, segment));
-  }
-
   /** Reports a segment's records and problems. Returns the next segment's expected previous CRC. */
   private int walk(SegmentInfo segment, @Nullable Seal seal, Visitor visitor) throws IOException {
     JournalReader.Patches copies = new JournalReader.Patches(journal, segment);
-    try (FileWindow window = FileWindow.openPastBadPages(fileOf(segment), copies.list)) {
+    try (FileWindow window =
+        FileWindow.openPastBadPages(Segment.file(directory, segment), copies.list)) {
       long limit = seal == null ? window.fileBytes() : seal.endPosition();
       SegmentCursor cursor = new SegmentCursor(window, segment, limit);
       for (LogRecord record = cursor.nextOrNull(); record != null; record = cursor.nextOrNull()) {

@@ -7,6 +7,7 @@ import io.cairn.replication.core.log.ReplicaLog.OffsetOutOfRangeException;
 import io.cairn.replication.core.record.LogRecord;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,9 +26,10 @@ final class LogReader implements ReplicaLog.Reader {
   private int lastCrc;
   private boolean begun;
 
-  private @Nullable FileWindow window;
-  private @Nullable SegmentCursor cursor;
-  private @Nullable Segment segment;
+  /** A place in a segment's file, which is kept with its buffer from one record to the next. */
+  private record Place(Path segment, FileWindow window, SegmentCursor cursor) {}
+
+  private @Nullable Place place;
 
   LogReader(
       ChronicleLog log,
@@ -65,7 +67,7 @@ final class LogReader implements ReplicaLog.Reader {
         begun = true;
         nextOffset = record.endOffset();
         lastCrc = record.crc();
-        if (window != null && nextOffset == contents.endOffset()) {
+        if (nextOffset == contents.endOffset()) {
           close(); // a reader may wait here for long, and each shard may have one
         }
         return record;
@@ -107,14 +109,19 @@ final class LogReader implements ReplicaLog.Reader {
 
   private LogRecord readFile() {
     try {
-      SegmentCursor at = cursorAt(nextOffset);
-      LogRecord record = nextFrom(at);
-      while (record.endOffset() <= nextOffset) {
-        record = nextFrom(at);
+      Segment holder = contents.segments().holderOrNull(nextOffset);
+      if (holder == null) {
+        throw lostPlace("the log was trimmed beyond");
       }
-      if (window != null) {
-        window.release();
-      }
+      Place at = placeIn(holder);
+      LogRecord record;
+      do {
+        record = at.cursor.nextOrNull();
+        if (record == null) {
+          throw holder.unreadable(at.cursor);
+        }
+      } while (record.endOffset() <= nextOffset);
+      at.window.release();
       return record;
     } catch (NoSuchFileException e) {
       throw new LogCorruptedException("a segment's file is gone: " + e.getMessage(), e);
@@ -123,62 +130,34 @@ final class LogReader implements ReplicaLog.Reader {
     }
   }
 
-  private LogRecord nextFrom(SegmentCursor at) throws IOException {
-    LogRecord record = at.nextOrNull();
-    if (record == null) {
-      throw segmentOf().unreadable(at);
-    }
-    return record;
-  }
-
-  /** Returns a cursor at the record that contains the offset, or before it. */
-  private SegmentCursor cursorAt(long offset) throws IOException {
-    Segment wanted = holderOf(offset);
-    SegmentCursor at = cursor;
-    Segment current = segment;
+  /** Returns a place at the record that contains the next offset, or before it. */
+  private Place placeIn(Segment holder) throws IOException {
+    Place at = place;
     if (at == null
-        || current == null
-        || !current.directory().equals(wanted.directory())
-        || at.nextOffset() > offset) {
+        || !at.segment.equals(holder.directory())
+        || at.cursor.nextOffset() > nextOffset) {
       close();
-      FileWindow opened = FileWindow.open(wanted.file());
-      window = opened;
-      at = wanted.index().cursorBefore(offset, opened, wanted.info(), 0);
-      cursor = at;
+      FileWindow window = FileWindow.open(holder.file());
+      at =
+          new Place(
+              holder.directory(),
+              window,
+              holder.index().cursorBefore(nextOffset, window, holder.info(), 0));
+      place = at;
     }
-    segment = wanted;
-    long end = wanted.endPosition();
-    at.limit(end);
-    if (window != null) {
-      window.limit(end);
-    }
+    long end = holder.endPosition();
+    at.cursor.limit(end);
+    at.window.limit(end);
     return at;
-  }
-
-  private Segment holderOf(long offset) {
-    Segment holder = contents.segments().holderOrNull(offset);
-    if (holder == null) {
-      throw lostPlace("the log was trimmed beyond");
-    }
-    return holder;
-  }
-
-  private Segment segmentOf() {
-    if (segment == null) {
-      throw new IllegalStateException("no file is open");
-    }
-    return segment;
   }
 
   @Override
   public void close() {
-    FileWindow open = window;
-    window = null;
-    cursor = null;
-    segment = null;
+    Place open = place;
+    place = null;
     if (open != null) {
       try {
-        open.close();
+        open.window.close();
       } catch (IOException e) {
         throw new LogFailedException("closing a segment's file failed: " + e, e);
       }

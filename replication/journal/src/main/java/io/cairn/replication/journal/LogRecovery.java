@@ -124,7 +124,7 @@ final class LogRecovery {
                 + ": the one before it ends at offset "
                 + offset);
       }
-      Path file = Segment.cycleFile(Segment.directory(directory, segment));
+      Path file = Segment.file(directory, segment);
       if (Files.notExists(file)) {
         throw new LogCorruptedException(
             "the file " + file + " of segment " + segment.name() + " is missing");

@@ -125,7 +125,7 @@ public final class LogRemains {
     List<FileWindow.Patch> patches = copies.list;
     long lastCopy = patches.stream().mapToLong(FileWindow.Patch::position).max().orElse(-1);
     long end = seal == null ? DurableMark.read(directory, segment) : seal.endOffset();
-    try (FileWindow window = FileWindow.openRemains(fileOf(segment), patches)) {
+    try (FileWindow window = FileWindow.openRemains(Segment.file(directory, segment), patches)) {
       SegmentCursor at = new SegmentCursor(window, segment, limit(segment, window, patches));
       boolean isDamaged;
       while (true) {
@@ -186,10 +186,6 @@ public final class LogRemains {
             .reduce(window.fileBytes(), Math::max);
   }
 
-  private Path fileOf(SegmentInfo segment) {
-    return Segment.cycleFile(Segment.directory(directory, segment));
-  }
-
   /** The damage that was found, in words for people. */
   public List<String> findings() {
     return findings;
@@ -241,7 +237,8 @@ public final class LogRemains {
         continue;
       }
       List<FileWindow.Patch> patches = new JournalReader.Patches(journal, chain.segment).list;
-      try (FileWindow window = FileWindow.openRemains(fileOf(chain.segment), patches)) {
+      try (FileWindow window =
+          FileWindow.openRemains(Segment.file(directory, chain.segment), patches)) {
         long limit = limit(chain.segment, window, patches);
         SegmentCursor at =
             new SegmentCursor(
@@ -249,7 +246,8 @@ public final class LogRemains {
         while (at.nextOffset() < end) {
           LogRecord record = at.nextOrNull();
           if (record == null) {
-            throw new IOException(fileOf(chain.segment) + " cannot be read a second time");
+            throw new IOException(
+                Segment.file(directory, chain.segment) + " cannot be read a second time");
           }
           if (record.endOffset() > from) {
             visitor.accept(record);

@@ -169,7 +169,7 @@ public final class LogRepair {
     Seal seal = segment.sealOrNull();
     List<Chain> chains = new ArrayList<>();
     long durable = Long.MAX_VALUE;
-    try (FileWindow window = FileWindow.openPastBadPages(fileOf(segment))) {
+    try (FileWindow window = FileWindow.openPastBadPages(Segment.file(directory, segment))) {
       SegmentCursor first =
           new SegmentCursor(
               window, segment, seal == null ? window.fileBytes() : seal.endPosition());
@@ -207,11 +207,11 @@ public final class LogRepair {
     int crc = chain.start.previousCrc();
     SegmentInfo copy = new SegmentInfo(number, from.epoch(), base, crc, from.salt(), null);
     Path folder = Segment.directory(directory, copy);
-    Path file = fileOf(copy);
+    Path file = Segment.file(directory, copy);
     DurableFiles.delete(folder);
     DurableFiles.createNewDirectory(folder);
     long position = 0;
-    try (FileWindow window = FileWindow.openPastBadPages(fileOf(from));
+    try (FileWindow window = FileWindow.openPastBadPages(Segment.file(directory, from));
         FileChannel target =
             DurableFiles.open(
                 file,
@@ -223,7 +223,7 @@ public final class LogRepair {
       while (cursor.nextOffset() < chain.end.endOffset()) {
         LogRecord record = cursor.nextOrNull();
         if (record == null) {
-          throw new IOException(fileOf(from) + " cannot be read a second time");
+          throw new IOException(Segment.file(directory, from) + " cannot be read a second time");
         }
         int payload = Entry.PREFIX_BYTES + record.lengthBytes();
         ByteBuffer entry =
@@ -237,9 +237,5 @@ public final class LogRepair {
     disk.forceDirectory(folder);
     disk.forceDirectory(directory);
     return copy.sealed(new Seal(chain.end.endOffset(), position, chain.end.lastCrc()));
-  }
-
-  private Path fileOf(SegmentInfo segment) {
-    return Segment.cycleFile(Segment.directory(directory, segment));
   }
 }

@@ -1,5 +1,7 @@
 package io.cairn.replication.journal;
 
+import io.cairn.replication.core.log.ReplicaLog.LogCorruptedException;
+import io.cairn.replication.core.log.ReplicaLog.LogFailedException;
 import io.cairn.replication.journal.SegmentInfo.Seal;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,24 +27,6 @@ record Manifest(long nextNumber, LogStart start, List<SegmentInfo> segments) {
 
   static Manifest empty() {
     return new Manifest(1, LogStart.ORIGIN, List.of());
-  }
-
-  /** The file is damaged. */
-  static final class BadManifestException extends RuntimeException {
-    private static final long serialVersionUID = 1L;
-
-    BadManifestException(String message) {
-      super(message);
-    }
-  }
-
-  /** The file has the format of another version of Cairn. */
-  static final class UnknownFormatException extends RuntimeException {
-    private static final long serialVersionUID = 1L;
-
-    UnknownFormatException(String message) {
-      super(message);
-    }
   }
 
   @Nullable SegmentInfo lastOrNull() {
@@ -76,18 +60,22 @@ record Manifest(long nextNumber, LogStart start, List<SegmentInfo> segments) {
     return text.append(CRC_LINE).append(crc).append('\n').toString();
   }
 
+  /**
+   * @throws LogCorruptedException if the text is damaged
+   * @throws LogFailedException if it has the format of another version of Cairn
+   */
   static Manifest decode(String text) {
     if (!text.startsWith(TITLE)) {
-      throw new BadManifestException("it does not begin with '" + TITLE.trim() + "'");
+      throw new LogCorruptedException("it does not begin with '" + TITLE.trim() + "'");
     }
     int firstEnd = text.indexOf('\n');
     String version = firstEnd < 0 ? "" : text.substring(TITLE.length(), firstEnd);
     if (!version.equals(String.valueOf(FORMAT_VERSION))) {
       if (!version.matches("[0-9]+")
           || isIntact(TITLE + FORMAT_VERSION + text.substring(firstEnd))) {
-        throw new BadManifestException("its first line is damaged");
+        throw new LogCorruptedException("its first line is damaged");
       }
-      throw new UnknownFormatException(
+      throw new LogFailedException(
           "its format is '"
               + version
               + "' and this version of Cairn reads format "
@@ -95,7 +83,7 @@ record Manifest(long nextNumber, LogStart start, List<SegmentInfo> segments) {
               + ": use the version that wrote it, or a newer one");
     }
     if (!isIntact(text)) {
-      throw new BadManifestException("its checksum does not match");
+      throw new LogCorruptedException("its checksum does not match");
     }
     return parse(text.substring(firstEnd + 1, text.lastIndexOf(CRC_LINE)).split("\n", -1));
   }
@@ -118,7 +106,7 @@ record Manifest(long nextNumber, LogStart start, List<SegmentInfo> segments) {
           new LogStart(Long.parseLong(start[1]), parseHex(start[2]), Long.parseLong(start[3]));
       return new Manifest(nextNumber, logStart, segments);
     } catch (IndexOutOfBoundsException | NumberFormatException e) {
-      throw new BadManifestException("a line is not as it should be: " + e.getMessage());
+      throw new LogCorruptedException("a line is not as it should be: " + e.getMessage());
     }
   }
 
@@ -126,7 +114,7 @@ record Manifest(long nextNumber, LogStart start, List<SegmentInfo> segments) {
     boolean sealed = line.contains(" sealed ");
     String[] field = fields(line, "segment", sealed ? 10 : 7);
     if (!field[6].equals(sealed ? "sealed" : "open")) {
-      throw new BadManifestException("a segment is neither open nor sealed");
+      throw new LogCorruptedException("a segment is neither open nor sealed");
     }
     Seal seal =
         sealed
@@ -144,7 +132,7 @@ record Manifest(long nextNumber, LogStart start, List<SegmentInfo> segments) {
   private static String[] fields(String line, String name, int count) {
     String[] fields = line.split(" ", -1);
     if (!fields[0].equals(name) || fields.length != count) {
-      throw new BadManifestException("'" + name + "' with " + count + " fields is missing");
+      throw new LogCorruptedException("'" + name + "' with " + count + " fields is missing");
     }
     return fields;
   }

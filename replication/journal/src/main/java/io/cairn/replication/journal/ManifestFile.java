@@ -88,9 +88,9 @@ final class ManifestFile {
       return Manifest.decode(Files.readString(file, StandardCharsets.ISO_8859_1));
     } catch (FileSystemException | ClosedChannelException notRead) {
       throw notRead;
-    } catch (IOException | Manifest.BadManifestException e) {
+    } catch (IOException | LogCorruptedException e) {
       throw new LogCorruptedException(cannotBeUsed + e.getMessage(), e);
-    } catch (Manifest.UnknownFormatException e) {
+    } catch (LogFailedException e) {
       throw new LogFailedException(cannotBeUsed + e.getMessage(), e);
     }
   }

@@ -1,5 +1,8 @@
 package io.cairn.replication.journal;
 
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -9,19 +12,11 @@ import java.util.concurrent.atomic.AtomicLong;
 final class PositionIndex {
   private static final int STRIDE_BYTES = 1 << 20;
 
-  private final long[] offsets;
-  private final long[] positions;
-  private final int[] previousCrcs;
-  private volatile int count;
+  private record Place(long offset, long position, int previousCrc) {}
+
+  private final NavigableMap<Long, Place> byOffset = new ConcurrentSkipListMap<>();
   private final AtomicLong endPosition = new AtomicLong();
   private long nextPosition = STRIDE_BYTES;
-
-  PositionIndex(long segmentBytes) {
-    int size = (int) (segmentBytes / STRIDE_BYTES) + 1;
-    offsets = new long[size];
-    positions = new long[size];
-    previousCrcs = new int[size];
-  }
 
   /** End of the last record that readers may see. */
   long endPosition() {
@@ -33,24 +28,19 @@ final class PositionIndex {
   }
 
   void maybeAdd(long offset, long position, int previousCrc) {
-    int at = count;
-    if (position >= nextPosition && at < offsets.length) {
-      offsets[at] = offset;
-      positions[at] = position;
-      previousCrcs[at] = previousCrc;
+    if (position >= nextPosition) {
+      byOffset.put(offset, new Place(offset, position, previousCrc));
       nextPosition = position + STRIDE_BYTES;
-      count = at + 1;
     }
   }
 
   /** Returns a cursor at this offset's record or somewhere before it. */
   SegmentCursor cursorBefore(long offset, FileWindow window, SegmentInfo segment, long limit) {
-    int at = count - 1;
-    while (at >= 0 && offsets[at] > offset) {
-      at--;
-    }
-    return at < 0
-        ? new SegmentCursor(window, segment, limit)
-        : new SegmentCursor(window, segment, limit, positions[at], offsets[at], previousCrcs[at]);
+    Map.Entry<Long, Place> before = byOffset.floorEntry(offset);
+    Place at =
+        before == null
+            ? new Place(segment.baseOffset(), 0, segment.previousCrc())
+            : before.getValue();
+    return new SegmentCursor(window, segment, limit, at.position, at.offset, at.previousCrc);
   }
 }

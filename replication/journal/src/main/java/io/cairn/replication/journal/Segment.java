@@ -21,6 +21,10 @@ record Segment(SegmentInfo info, Path directory, PositionIndex index) {
     return directory.resolve(CYCLE_FILE);
   }
 
+  static Path file(Path log, SegmentInfo info) {
+    return cycleFile(directory(log, info));
+  }
+
   Path file() {
     return cycleFile(directory);
   }

@@ -37,7 +37,6 @@ final class SegmentCursor {
   private long limit;
   private int mostZeros = MOST_ZEROS;
 
-  private long position;
   private long nextOffset;
   private int lastCrc;
 
@@ -68,7 +67,7 @@ final class SegmentCursor {
     this.window = window;
     this.segment = segment;
     this.limit = limit;
-    this.position = position;
+
     this.endPosition = position;
     this.nextOffset = nextOffset;
     this.lastCrc = lastCrc;
@@ -167,7 +166,7 @@ final class SegmentCursor {
 
   /** Follows Chronicle Queue's entry headers to the next record. */
   private @Nullable LogRecord followOrNull() throws IOException {
-    long at = position;
+    long at = endPosition;
     while (at + Entry.HEADER_WORD_BYTES <= limit) {
       int headerWord = window.intAt(at);
       int payload = headerWord & Entry.LENGTH_MASK;
@@ -232,8 +231,7 @@ final class SegmentCursor {
     }
     afterGap = null;
     recordPosition = at;
-    position = Entry.end(at, Entry.PREFIX_BYTES + record.lengthBytes());
-    endPosition = position;
+    endPosition = Entry.end(at, Entry.PREFIX_BYTES + record.lengthBytes());
     nextOffset = record.endOffset();
     lastCrc = record.crc();
     return record;

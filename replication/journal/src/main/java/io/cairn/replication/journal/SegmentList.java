@@ -23,7 +23,7 @@ record SegmentList(long nextNumber, LogStart start, List<Segment> segments) {
   static SegmentList of(Path directory, Manifest manifest) {
     List<Segment> sealed = new ArrayList<>();
     for (SegmentInfo info : manifest.segments()) {
-      sealed.add(new Segment(info, Segment.directory(directory, info), new PositionIndex(0)));
+      sealed.add(new Segment(info, Segment.directory(directory, info), new PositionIndex()));
     }
     return new SegmentList(manifest.nextNumber(), manifest.start(), sealed);
   }

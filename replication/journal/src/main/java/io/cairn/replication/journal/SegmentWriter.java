@@ -207,8 +207,8 @@ final class SegmentWriter {
       next.close();
       throw e;
     }
-    PositionIndex index = new PositionIndex(next.segmentBytes());
-    contents.segments(segments.withNext(new Segment(info, next.directory(), index)));
+
+    contents.segments(segments.withNext(new Segment(info, next.directory(), new PositionIndex())));
     active = next;
     housekeeper.active(next);
     writeManifest();

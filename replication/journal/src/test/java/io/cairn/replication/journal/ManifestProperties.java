@@ -3,6 +3,7 @@ package io.cairn.replication.journal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.cairn.replication.core.log.ReplicaLog.LogCorruptedException;
 import io.cairn.replication.journal.SegmentInfo.Seal;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,8 +49,7 @@ final class ManifestProperties {
     int position = at % text.length();
     text.setCharAt(position, (char) (text.charAt(position) ^ 1));
     assertThatThrownBy(() -> Manifest.decode(text.toString()))
-        .isInstanceOfAny(
-            Manifest.BadManifestException.class, Manifest.UnknownFormatException.class);
+        .isInstanceOf(LogCorruptedException.class);
   }
 
   @Property
@@ -57,7 +57,6 @@ final class ManifestProperties {
       @ForAll long seed, @ForAll @IntRange(max = 5) int count, @ForAll @IntRange(min = 0) int at) {
     String text = random(seed, count).encode();
     assertThatThrownBy(() -> Manifest.decode(text.substring(0, at % text.length())))
-        .isInstanceOfAny(
-            Manifest.BadManifestException.class, Manifest.UnknownFormatException.class);
+        .isInstanceOf(LogCorruptedException.class);
   }
 }
