@@ -80,6 +80,9 @@
     <!-- Java processes that share the tests of a module, and those that share its tests *IT. 1C is one a processor. -->
     <tests.forks>1</tests.forks>
     <tests.programs.forks>1</tests.programs.forks>
+    <!-- Makes each @TempDir. A module may choose MemoryFolders, unless its tests expect nodes to report no problem: a
+         node warns of data in memory. -->
+    <tests.folders>org.junit.jupiter.api.io.TempDirFactory$Standard</tests.folders>
     <!-- What tests print goes to target/*-reports/CLASS-output.txt. The console gets results and failures. -->
     <tests.quiet>true</tests.quiet>
     <!-- The tests *IT start what the build has made. -->
@@ -226,6 +229,7 @@ jqwik.database = target/jqwik-database
 jqwik.reporting.onlyfailures = true
 junit.jupiter.execution.timeout.default = ${tests.timeout}
 junit.jupiter.execution.timeout.mode = disabled_on_debug
+junit.jupiter.tempdir.factory.default = ${tests.folders}
 junit.jupiter.execution.parallel.enabled = true
 junit.jupiter.execution.parallel.config.strategy = dynamic
 junit.jupiter.execution.parallel.config.dynamic.factor = ${tests.per.processor}

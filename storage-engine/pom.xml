@@ -12,6 +12,7 @@
 
   <properties>
     <cairn.module>io.cairn.storage</cairn.module>
+    <tests.folders>io.cairn.testdefaults.MemoryFolders</tests.folders>
   </properties>
 
   <dependencies>

@@ -12,6 +12,7 @@
 
   <properties>
     <cairn.module>io.cairn.replication.journal</cairn.module>
+    <tests.folders>io.cairn.testdefaults.MemoryFolders</tests.folders>
   </properties>
 
   <dependencies>

@@ -12,6 +12,7 @@
 
   <properties>
     <cairn.module>io.cairn.backup</cairn.module>
+    <tests.folders>io.cairn.testdefaults.MemoryFolders</tests.folders>
     <cairn.internal>true</cairn.internal>
   </properties>
 

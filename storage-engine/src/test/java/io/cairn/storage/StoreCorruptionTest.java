@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.io.TempDirFactory;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -219,9 +220,11 @@ class StoreCorruptionTest {
     }
   }
 
+  /** On tmpfs, the folder that stands for an unreadable file would look like a truncated one. */
   @Test
-  void verifyFindsDamageThatCachesHide() throws IOException {
-    path = directory.resolve("other");
+  void verifyFindsDamageThatCachesHide(
+      @TempDir(factory = TempDirFactory.Standard.class) Path onDisk) throws IOException {
+    path = onDisk.resolve("other");
     // The open cursor keeps RocksDB from rewriting the file.
     try (KeyValueStore store = open();
         StoreCursor pin = store.scan(ScanRange.all())) {

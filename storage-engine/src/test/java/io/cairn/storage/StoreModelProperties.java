@@ -3,9 +3,9 @@ package io.cairn.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.files.DurableFiles;
+import io.cairn.testdefaults.MemoryFolders;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -42,7 +42,7 @@ class StoreModelProperties {
   @Property(tries = 50)
   void behavesLikeASortedMap(@ForAll long seed, @ForAll @IntRange(min = 1, max = 30) int steps)
       throws IOException {
-    Path directory = Files.createTempDirectory("cairn-store-model");
+    Path directory = MemoryFolders.create("cairn-store-model");
     try (StoreResources resources = StoreResources.open(StoreTesting.SMALL)) {
       new History(directory, resources, new Random(seed)).run(steps);
     } finally {

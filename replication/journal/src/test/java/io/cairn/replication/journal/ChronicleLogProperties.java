@@ -6,8 +6,8 @@ import io.cairn.files.DurableFiles;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
+import io.cairn.testdefaults.MemoryFolders;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -26,7 +26,7 @@ final class ChronicleLogProperties {
   @Property(tries = 60, shrinking = ShrinkingMode.OFF)
   void aLogKeepsWhatItForcedThroughEveryPowerCut(
       @ForAll long seed, @ForAll @IntRange(min = 10, max = 60) int steps) throws IOException {
-    Path directory = Files.createTempDirectory("cairn-log-properties");
+    Path directory = MemoryFolders.create("cairn-log-properties");
     try (Life life = new Life(directory, new Random(seed))) {
       for (int i = 0; i < steps; i++) {
         life.step();
