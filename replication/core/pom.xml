@@ -12,6 +12,8 @@
 
   <properties>
     <cairn.module>io.cairn.replication.core</cairn.module>
+    <!-- Nearly all other modules wait for this one. -->
+    <tests.forks>2</tests.forks>
   </properties>
 
   <dependencies>

@@ -12,6 +12,8 @@
 
   <properties>
     <cairn.module>io.cairn.client</cairn.module>
+    <!-- The classes that run at the same time only wait for the client's timeouts. -->
+    <tests.per.processor>2</tests.per.processor>
   </properties>
 
   <dependencies>

@@ -12,7 +12,8 @@
 
   <properties>
     <cairn.module>io.cairn.node</cairn.module>
-    <tests.forks>2</tests.forks>
+    <!-- The tests of single nodes wait for timers for more than half of their time. -->
+    <tests.forks>4</tests.forks>
     <tests.per.processor>0.5</tests.per.processor>
     <!-- In this order short tests come last. Otherwise a long test of a cluster may run alone at the end. -->
     <surefire.runOrder>alphabetical</surefire.runOrder>
