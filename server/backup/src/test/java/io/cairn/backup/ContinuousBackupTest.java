@@ -17,6 +17,7 @@ import io.cairn.client.CairnClientBuilder;
 import io.cairn.node.CairnNode;
 import io.cairn.node.TestNodes;
 import io.cairn.node.releases.Recording;
+import io.cairn.replication.core.AtOnce;
 import io.cairn.replication.core.TestFolders;
 import io.cairn.replication.core.TestPorts;
 import io.cairn.v1.BackupsRequest;
@@ -33,6 +34,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -179,6 +181,8 @@ class ContinuousBackupTest {
   }
 
   @Test
+  @Tag("cluster")
+  @Tag("drawn")
   void itContinuesWhenTheNodeGrowsIntoACluster() throws Exception {
     // Calls must time out while there is no quorum. Any other timeout only costs another step.
     followInsteadWith(CairnClient.builder().deadline(Duration.ofSeconds(1)));
@@ -193,9 +197,10 @@ class ContinuousBackupTest {
 
     CairnNode second = startMember(2, "second", 0, members);
     CairnNode third = startMember(3, "third", 0, members);
-    try (second;
-        third) {
+    try {
       assertThat(nextCut().name()).isNotEqualTo(alone);
+    } finally {
+      AtOnce.forEach(List.of(node, second, third), CairnNode::close);
     }
   }
 

@@ -9,9 +9,11 @@ import io.cairn.replication.simulator.world.Trait;
 import io.cairn.replication.simulator.world.Transcript;
 import java.util.EnumMap;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Takes cuts in simulated runs. It has the properties of {@link SimulationTest}. */
+@Tag("slow")
 class CutSimulationTest {
   private static final int SEEDS = Math.max(20, Integer.getInteger("cairn.seeds", 2_000) / 25);
   private static final long FIRST_SEED = Long.getLong("cairn.first.seed", 1);

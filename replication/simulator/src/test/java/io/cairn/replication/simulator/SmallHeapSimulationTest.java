@@ -8,9 +8,11 @@ import io.cairn.replication.simulator.world.Trait;
 import io.cairn.replication.simulator.world.Transcript;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs in which the replicas of a node compete for memory, and start from commit marks. */
+@Tag("slow")
 class SmallHeapSimulationTest {
   private static final int SEEDS = Integer.getInteger("cairn.seeds", 2_000) / 20;
   private static final long FIRST_SEED = Long.getLong("cairn.first.seed", 1);

@@ -9,6 +9,7 @@ import net.jqwik.api.Data;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.FromData;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import net.jqwik.api.Tuple.Tuple1;
 
 /**
@@ -17,6 +18,8 @@ import net.jqwik.api.Tuple.Tuple1;
  * {@link Commands} the checks. The seed repeats the draws, but not the race between an old run's
  * last cut and a new run's first.
  */
+@Tag("slow")
+@Tag("drawn")
 class OperatorYearProperties {
 
   @Data
