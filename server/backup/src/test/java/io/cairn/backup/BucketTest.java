@@ -36,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Backups in a bucket of a real S3 server, behind a network that fails. */
 @Tag("slow")
+@Tag("drawn")
 class BucketTest {
 
   private static final String RUN = Run.newName(0);

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Starts a program whose class path begins with another jar of a library. */
 @Tag("slow")
+@Tag("drawn")
 class LibraryVersionsTest {
   private static final String RATIS = "org/apache/ratis/server/impl/RaftServerImpl.class";
   private static final String RATIS_POM = "org.apache.ratis/ratis-server";

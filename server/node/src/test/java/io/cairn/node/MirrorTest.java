@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A mirror of a prefix, at one node that is stopped and whose data is replaced. */
 @Tag("slow")
+@Tag("drawn")
 @Timeout(300)
 class MirrorTest {
 

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A program that is packed into one jar, and loaded and unloaded as an application server does. */
 @Tag("slow")
+@Tag("drawn")
 class PackedProgramTest {
 
   @Test

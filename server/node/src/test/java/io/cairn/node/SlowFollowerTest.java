@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("cluster")
+@Tag("drawn")
 @Timeout(180)
 class SlowFollowerTest {
   private static final int PAUSE_TICKS = 10;

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** No replica of a cluster stays in place with a log or a store that has stopped. */
 @Timeout(180)
 @Tag("cluster")
+@Tag("drawn")
 class StoppedReplicaTest {
   private static final byte[] KEY = "k".getBytes(UTF_8);
 

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A packaged node on a disk that hangs. The fault run has such disks in a cluster. */
 @Tag("system")
+@Tag("drawn")
 @EnabledOnOs(OS.LINUX)
 class SickDiskIT {
   private static final int LIMIT_SECONDS = 120;

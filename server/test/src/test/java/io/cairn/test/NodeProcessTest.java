@@ -19,6 +19,7 @@ import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 
 @Tag("slow")
+@Tag("drawn")
 class NodeProcessTest {
 
   /** Starts two nodes, pauses one of them, and waits to be killed. */

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A member alone either keeps every agreed change, or does not start and changes nothing. */
 @Tag("cluster")
+@Tag("drawn")
 class DamagedFilesTest {
   private final Path root;
   @AutoClose private final RatisCluster cluster;

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The metadata holds the first key of each shard, so long keys make it larger than a message. */
 @Tag("cluster")
+@Tag("drawn")
 class LargeMetadataTest {
   private static final int KEY_BYTES = 64 << 10;
 

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Members whose addresses differ from those in the quorum's configuration. */
 @Tag("cluster")
+@Tag("drawn")
 @Execution(ExecutionMode.CONCURRENT)
 class RatisAddressesTest {
   @TempDir Path directory;

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A quorum with TLS whose connections die without any error. */
 @Tag("cluster")
+@Tag("drawn")
 class RatisConnectionsTest {
   @TempDir Path directory;
 

@@ -43,6 +43,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Members that stop, return, join and leave. */
 @Tag("cluster")
+@Tag("drawn")
 @Execution(ExecutionMode.CONCURRENT)
 class RatisFaultsTest {
   private static final Duration LIMIT = RatisCluster.LIMIT;

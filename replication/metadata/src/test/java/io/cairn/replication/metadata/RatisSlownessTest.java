@@ -14,6 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A quorum whose members answer late, as they do on starved machines. */
 @Tag("cluster")
+@Tag("drawn")
 class RatisSlownessTest {
   private static final Duration DELAY = Duration.ofMillis(600);
 

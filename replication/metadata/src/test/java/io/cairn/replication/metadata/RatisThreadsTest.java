@@ -18,6 +18,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 
 /** Runs in isolation, because it would otherwise see the threads of other tests. */
 @Tag("cluster")
+@Tag("drawn")
 @Isolated
 class RatisThreadsTest {
   private static final Duration LIMIT = RatisCluster.LIMIT;

@@ -32,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  * new ones have the names of the old ones.
  */
 @Tag("cluster")
+@Tag("drawn")
 @Timeout(400)
 @SuppressWarnings("NullAway.Init")
 class NewAuthorityTest {

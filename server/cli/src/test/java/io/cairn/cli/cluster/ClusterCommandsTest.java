@@ -32,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** {@code cairn cluster} on three durable nodes in this process, and a fourth that joins. */
 @Tag("cluster")
+@Tag("drawn")
 @Timeout(180)
 class ClusterCommandsTest {
 

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("cluster")
 @Timeout(600)
 @Tag("system")
+@Tag("drawn")
 class PageIT {
   private static final String KEY = "<img src=x><b>key</b>";
   private static final String VALUE = "</code><script>document.body.remove()</script>&amp;";

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("cluster")
+@Tag("drawn")
 @Timeout(180)
 class ClearDuringMoveTest {
 

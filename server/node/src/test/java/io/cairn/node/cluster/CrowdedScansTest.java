@@ -31,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** More scans of large values than fit into a node's memory, from plain stubs that never resume. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Tag("cluster")
+@Tag("drawn")
 @Timeout(240)
 class CrowdedScansTest {
   private static final List<String> KEYS = IntStream.range(10, 26).mapToObj(i -> "a" + i).toList();

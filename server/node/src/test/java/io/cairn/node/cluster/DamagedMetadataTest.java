@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Nodes whose files of the cluster metadata are damaged or lost. */
 @Tag("cluster")
+@Tag("drawn")
 @Timeout(180)
 class DamagedMetadataTest {
 

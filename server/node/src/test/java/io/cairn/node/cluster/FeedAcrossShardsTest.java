@@ -37,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A watch has every change once, or fails, while shards split, move and merge. */
 @Tag("cluster")
+@Tag("drawn")
 @Timeout(180)
 class FeedAcrossShardsTest {
 

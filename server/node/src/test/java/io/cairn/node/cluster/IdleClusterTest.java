@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("cluster")
+@Tag("drawn")
 class IdleClusterTest {
   /** For the timers and workers of three nodes. They need about 105 at rest, and otherwise 375. */
   private static final int WAKE_UPS_A_SECOND = 140;

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("cluster")
+@Tag("drawn")
 @Timeout(180)
 class IdleConnectionsTest {
   /** Netty may accept a batch before the connections that it replaces are closed. */

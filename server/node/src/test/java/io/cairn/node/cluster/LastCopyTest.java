@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The files of a replica are deleted only if another replica has all that they held. */
 @Tag("cluster")
+@Tag("drawn")
 @Timeout(180)
 class LastCopyTest {
   private static final String LATE = "confirmed by two nodes";

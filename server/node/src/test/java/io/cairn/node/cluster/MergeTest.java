@@ -50,6 +50,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Small shards are merged with their neighbours, and programs notice nothing. */
 @Tag("cluster")
+@Tag("drawn")
 @Execution(ExecutionMode.CONCURRENT)
 @Timeout(180)
 class MergeTest {

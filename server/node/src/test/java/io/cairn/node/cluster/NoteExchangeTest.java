@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("cluster")
+@Tag("drawn")
 @Timeout(300)
 class NoteExchangeTest {
   private static final BackupsRequest READ = BackupsRequest.getDefaultInstance();

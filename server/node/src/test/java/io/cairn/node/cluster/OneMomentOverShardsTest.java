@@ -43,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Readers sum accounts during transfers, while the shards split, move and merge. */
 @Tag("cluster")
+@Tag("drawn")
 @Timeout(240)
 class OneMomentOverShardsTest {
   private static final ScanOptions ALL = ScanOptions.all().atOneMoment();

@@ -33,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Reads while the sweep is late. The keys get no deadlines, so that the sweep never finds them. */
 @Tag("cluster")
+@Tag("drawn")
 @Timeout(120)
 class OverdueKeysTest {
   private static final int KEYS = 4_000;

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Replicas move between real nodes, and leave nothing behind. */
 @Tag("cluster")
+@Tag("drawn")
 @Execution(ExecutionMode.CONCURRENT)
 @Timeout(180)
 class PlacementTest {

@@ -46,6 +46,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Which callers a node asks to reconnect, and when. A proxy for each counts its connections. */
 @Tag("cluster")
+@Tag("drawn")
 @Timeout(300)
 class PlainStubsTest {
   private static final GetRequest EVENTUAL_GET =

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Stops and starts nodes one after the other, as operators and orchestrators do. */
 @Tag("cluster")
+@Tag("drawn")
 @Execution(ExecutionMode.CONCURRENT)
 @Timeout(300)
 class RestartTest {

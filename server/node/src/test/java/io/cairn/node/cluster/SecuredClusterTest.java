@@ -42,6 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Follows docs/run/security.md on three running nodes, while a client counts. */
 @Tag("cluster")
+@Tag("drawn")
 @Timeout(400)
 @SuppressWarnings("NullAway.Init")
 class SecuredClusterTest {

@@ -32,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Reads that any replica answers, and that never go back in time. */
 @Tag("cluster")
+@Tag("drawn")
 @Timeout(180)
 class SessionReadTest {
 

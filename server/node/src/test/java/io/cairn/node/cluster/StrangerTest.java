@@ -23,6 +23,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Two clusters have the same name and the same addresses. */
 @Tag("cluster")
+@Tag("drawn")
 @Execution(ExecutionMode.CONCURRENT)
 @Timeout(300)
 class StrangerTest {

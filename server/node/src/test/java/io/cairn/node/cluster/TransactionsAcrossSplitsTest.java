@@ -41,6 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A shard is split while a transaction runs, or between two attempts of one. */
 @Tag("cluster")
+@Tag("drawn")
 @Timeout(180)
 class TransactionsAcrossSplitsTest {
 

@@ -44,6 +44,7 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 @Tag("cluster")
+@Tag("drawn")
 @Execution(ExecutionMode.CONCURRENT)
 class QuorumFoundingTest {
   private static final Duration LIMIT = Duration.ofSeconds(30);

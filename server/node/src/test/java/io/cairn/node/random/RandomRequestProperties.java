@@ -17,6 +17,7 @@ import net.jqwik.api.Tuple.Tuple1;
  * serves afterwards. The seed repeats the requests, apart from the real cursors in them.
  */
 @Tag("cluster")
+@Tag("drawn")
 class RandomRequestProperties {
   private static final Map<String, String> SHARDS = Map.of("split-keys", "h,n");
   private static final int SMALL_BYTES = 2 << 10;

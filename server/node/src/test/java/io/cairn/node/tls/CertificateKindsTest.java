@@ -34,6 +34,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Each kind of certificate at the three ports: at a start, at a renewal, and as a caller's. */
 @Tag("cluster")
+@Tag("drawn")
 @Timeout(200)
 @SuppressWarnings("NullAway.Init")
 class CertificateKindsTest {

@@ -50,6 +50,7 @@ import org.jspecify.annotations.Nullable;
  * disk is real, and everything is a thirty-second of its default size.
  */
 @Tag("system")
+@Tag("drawn")
 class FullDiskProperties {
   private static final int BUFFER_BYTES = 1 << 20;
   private static final long RESERVE_BYTES = 8L * BUFFER_BYTES;

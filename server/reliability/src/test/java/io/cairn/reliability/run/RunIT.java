@@ -43,7 +43,7 @@ class RunIT {
           "bursts,rolling-restart seed=62 disk=machine small=false level=3 each=1");
 
   static Stream<String> ofThisCommit() {
-    return CommitSeed.oneIn(4, SAMPLES);
+    return CommitSeed.oneIn(SAMPLES.size(), SAMPLES);
   }
 
   @ParameterizedTest
