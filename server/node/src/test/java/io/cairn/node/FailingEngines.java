@@ -4,7 +4,7 @@ import com.google.common.reflect.Reflection;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.disk.DiskEngines;
-import io.cairn.node.shard.Engines;
+import io.cairn.node.shard.PlainEngines;
 import io.cairn.node.shard.Shard;
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.log.ReplicaLog;
@@ -28,7 +28,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The real log and store, which a test can make fail or stall. */
-final class FailingEngines implements Engines {
+final class FailingEngines implements PlainEngines {
   private final DiskEngines real;
   private volatile boolean forceFails;
   private volatile boolean logFailed;

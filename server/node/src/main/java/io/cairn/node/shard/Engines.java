@@ -10,7 +10,6 @@ import io.cairn.replication.core.replica.CommitMark;
 import io.cairn.replication.core.replica.Effect;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.RowCacheStatistics;
-import io.cairn.storage.StoreException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;
@@ -29,7 +28,7 @@ public interface Engines extends AutoCloseable {
    * @throws io.cairn.node.data.NodeStartException if it is missing or empty, or belongs to another
    *     node
    */
-  default void checkFolder(int shard) {}
+  void checkFolder(int shard);
 
   /**
    * Checks that the log is not an old copy.
@@ -37,59 +36,49 @@ public interface Engines extends AutoCloseable {
    * @throws io.cairn.node.data.NodeStartException if the log ends below the offset of the last
    *     {@link #noteCommitted}
    */
-  default void checkLog(int shard, long logEndOffset) {}
+  void checkLog(int shard, long logEndOffset);
 
   /**
    * Notes, outside the shard's folder, that everything below this offset is committed and in the
    * folder.
    */
-  default void noteCommitted(int shard, long endOffset) throws IOException {}
+  void noteCommitted(int shard, long endOffset) throws IOException;
 
   /** See {@link CommitMarks#onApplied}. */
-  default void onApplied(int shard, CommitMark mark, long memoryBytes) {}
+  void onApplied(int shard, CommitMark mark, long memoryBytes);
 
   /** Returns a recent mark of {@link #onApplied}, also of an earlier process. */
-  default CommitMark commitMark(int shard) {
-    return CommitMark.NONE;
-  }
+  CommitMark commitMark(int shard);
 
   /** Saves the {@link CommitMarks} of these shards. Called several times a second. */
-  default void saveMarks(Collection<Shard> shards) {}
+  void saveMarks(Collection<Shard> shards);
 
   /** Returns the history of a shard's open log, with the epochs that {@link #saveHistory} saved. */
-  default History history(int shard, ReplicaLog log) {
-    return History.of(log);
-  }
+  History history(int shard, ReplicaLog log);
 
   /** Saves the {@link #history} before the log is trimmed. Returns true if it is on disk. */
-  default boolean saveHistory(int shard, ReplicaLog log) {
-    return true;
-  }
+  boolean saveHistory(int shard, ReplicaLog log);
 
   /** Keeps the {@link #history} of a shard that was merged, before its log is deleted. */
-  default void saveMergedHistory(int shard, ReplicaLog log, FormerShards former) {}
+  void saveMergedHistory(int shard, ReplicaLog log, FormerShards former);
 
   /** Returns what {@link #saveMergedHistory} has kept, or {@link History#NONE}. */
-  default History mergedHistory(int shard) {
-    return History.NONE;
-  }
+  History mergedHistory(int shard);
 
   /** See {@link io.cairn.node.data.DamagedReplica#maybeSetAside}. */
-  default void maybeSetAside(int shard, History successor) throws IOException {}
+  void maybeSetAside(int shard, History successor) throws IOException;
 
   /** True if {@link #maybeSetAside} would not set the files aside. */
-  default boolean isPartOf(int shard, History successor) {
-    return false;
-  }
+  boolean isPartOf(int shard, History successor);
 
   /** Deletes the store of a closed shard. Its log stays, and so prevents an empty replica. */
-  default void deleteStore(int shard) throws IOException {}
+  void deleteStore(int shard) throws IOException;
 
   /**
    * Replaces the shard's log and store by a snapshot, if one was received completely. Called before
    * either is opened.
    */
-  default void installSnapshot(int shard) {}
+  void installSnapshot(int shard);
 
   /**
    * Makes a snapshot for a shard that this node does not have yet, from the store of another one.
@@ -97,28 +86,22 @@ public interface Engines extends AutoCloseable {
    *
    * @param copy makes the copy of that store, in a directory that does not exist
    */
-  default void prepareSnapshot(int shard, Function<Path, Shard.Copy> copy) throws IOException {
-    throw new IOException("these engines keep no snapshots");
-  }
+  void prepareSnapshot(int shard, Function<Path, Shard.Copy> copy) throws IOException;
 
   /**
    * Deletes log and store of a shard that is closed. After this the folder counts as new. Its files
    * may go later, with {@link #deleteMore}.
    */
-  default void delete(int shard) throws IOException {}
+  void delete(int shard) throws IOException;
 
   /** Returns the last {@link #noteDamage}, also of an earlier process. A snapshot clears it. */
-  default @Nullable String damageOrNull(int shard) throws IOException {
-    return null;
-  }
+  @Nullable String damageOrNull(int shard) throws IOException;
 
   /** Notes the damage of a shard in its folder, or with null that it has none. */
-  default void noteDamage(int shard, @Nullable String damage) throws IOException {}
+  void noteDamage(int shard, @Nullable String damage) throws IOException;
 
   /** Deletes a few files of deleted shards. Called regularly. Returns true if more are left. */
-  default boolean deleteMore() {
-    return false;
-  }
+  boolean deleteMore();
 
   /**
    * Keeps records that are about to be cut off from a shard's log. Some of them may have been
@@ -126,30 +109,22 @@ public interface Engines extends AutoCloseable {
    *
    * @return the location at which an operator finds them
    */
-  default String keepCutOff(int shard, List<LogRecord> records) throws IOException {
-    return "nowhere";
-  }
+  String keepCutOff(int shard, List<LogRecord> records) throws IOException;
 
   /**
    * Records which of the operations saved by {@link #keepCutOff} the new leader wrote again, and
    * which were superseded.
    */
-  default void settleCutOff(int shard, Effect.OfferSettled settled) throws IOException {}
+  void settleCutOff(int shard, Effect.OfferSettled settled) throws IOException;
 
   /** Returns the size and the free space of the disk that has the logs and the stores. */
-  default Placement.Disk disk() throws IOException {
-    return new Placement.Disk(0, 0);
-  }
+  Placement.Disk disk() throws IOException;
 
   /** See {@link io.cairn.node.data.DiskRoom#isWantOfSpace}. */
-  default boolean isWantOfSpace(int shard, Throwable failed) {
-    return false;
-  }
+  boolean isWantOfSpace(int shard, Throwable failed);
 
   /** See {@link io.cairn.node.data.DiskRoom#lacksInodes}. */
-  default boolean lacksInodes(boolean isSuspected) {
-    return false;
-  }
+  boolean lacksInodes(boolean isSuspected);
 
   /**
    * Drops the damaged part of a closed log, if the store has all its operations.
@@ -157,28 +132,21 @@ public interface Engines extends AutoCloseable {
    * @param refused the failure to open the shard; thrown, with its cure, if that is impossible
    * @return a sentence that says what was dropped
    */
-  default String repairLog(int shard, NodeStartException refused) {
-    throw refused;
-  }
+  String repairLog(int shard, NodeStartException refused);
 
   KeyValueStore openStore(int shard);
 
   /** See {@link io.cairn.storage.StoreResources#holdCompactions}. */
-  default void holdCompactions(boolean holds) {}
+  void holdCompactions(boolean holds);
 
   /**
    * Opens a store again while its log stays open. See {@link io.cairn.storage.RocksDbStore#reopen}.
    *
    * @param logStartOffset a store that ends before it is refused, and its files stay as they are
    */
-  default KeyValueStore reopenStore(
-      int shard, long logStartOffset, Consumer<KeyValueStore> replay) {
-    throw new StoreException(StoreException.Category.FAILED, "these engines reopen no store");
-  }
+  KeyValueStore reopenStore(int shard, long logStartOffset, Consumer<KeyValueStore> replay);
 
-  default RowCacheStatistics rowCacheStatistics() {
-    return new RowCacheStatistics(0, 0, 0);
-  }
+  RowCacheStatistics rowCacheStatistics();
 
   ReplicaLog openLog(int shard);
 
@@ -188,7 +156,7 @@ public interface Engines extends AutoCloseable {
    *
    * @param logs the calling thread is the only one that appends to them
    */
-  default void force(List<ReplicaLog> logs) {}
+  void force(List<ReplicaLog> logs);
 
   /** Releases the resources that the stores share. Called after all stores are closed. */
   @Override

@@ -3,6 +3,7 @@ package io.cairn.node.shard;
 import io.cairn.node.trace.Breakdown;
 import io.cairn.node.trace.Stage;
 import io.cairn.node.trace.Wait;
+import io.cairn.replication.core.replica.WriteResult;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,6 +57,21 @@ public abstract sealed class PendingCall extends Wait permits PendingWrite, Pend
    * calls of the same batch. Must not throw.
    */
   protected void flush() {}
+
+  /**
+   * Called once the answer is known, by the thread that steps the replica, so it must be quick.
+   *
+   * @return false if nobody waits for the answer, which saves the lane a wake-up
+   */
+  protected boolean takesAnswer() {
+    return true;
+  }
+
+  /**
+   * Stores why the call is refused. Called by the thread that steps the replica. Handing this call
+   * to its {@link ReplyLane} makes the reason visible to that lane's thread.
+   */
+  abstract void refuse(WriteResult.Refusal reason);
 
   final void onTaken(ReplicaStalls ofReplica, long offset, long nowNanos) {
     neededOffset = offset;

@@ -51,19 +51,7 @@ public abstract non-sealed class PendingRead extends PendingCall {
 
   protected abstract void onRefused(WriteResult.Refusal reason);
 
-  /**
-   * Called once the answer is known, by the thread that steps the replica, so it must be quick.
-   *
-   * @return false if nobody waits for the answer, which saves the lane a wake-up
-   */
-  protected boolean takesAnswer() {
-    return true;
-  }
-
-  /**
-   * Stores why the read is refused. Called by the thread that steps the replica. Handing this call
-   * to its {@link ReplyLane} makes the reason visible to that lane's thread.
-   */
+  @Override
   final void refuse(WriteResult.Refusal reason) {
     refusal = reason;
   }

@@ -33,6 +33,11 @@ public abstract non-sealed class PendingWrite extends PendingCall implements Wri
     result = settled;
   }
 
+  @Override
+  final void refuse(WriteResult.Refusal reason) {
+    result = new WriteResult.Refused(reason);
+  }
+
   final boolean isConfirmed() {
     return result instanceof WriteResult.Confirmed;
   }

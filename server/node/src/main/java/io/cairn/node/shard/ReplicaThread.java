@@ -191,7 +191,7 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler, Writ
       proposals.add(proposal);
     } else {
       metrics.limits().onRefusal(limit);
-      write.settle(new WriteResult.Refused(WriteResult.Refusal.OVERLOADED));
+      write.refuse(WriteResult.Refusal.OVERLOADED);
       answerUnpaced(write);
     }
   }
@@ -483,7 +483,7 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler, Writ
 
   private void answerLater(PendingCall call) {
     call.onReleased(turnNanos);
-    if (call instanceof PendingRead read && !read.takesAnswer()) {
+    if (!call.takesAnswer()) {
       return;
     }
     int at = 0;

@@ -68,64 +68,52 @@ public final class ReplyLane {
     return isCurrent.getAsBoolean();
   }
 
-  /** Hands a proposal or a read barrier to a shard's replica. */
-  void submit(Shard shard, Object item) {
-    if (!isCurrent()) {
-      ReplicaThread replica = putOrRefuse(shard, item);
-      if (replica != null) {
-        Round.atEnd(replica.wakeUp);
-      }
-      return;
-    }
-    if (item instanceof Proposal proposal) {
+  /** Hands a write to a shard's replica. On the lane's own thread, it may wait for others. */
+  void submit(Shard shard, Proposal proposal) {
+    if (isCurrent()) {
       held.add(proposal);
       heldFor.add(shard);
       rule.onHeld(proposal.recordBytes(), ((PendingCall) proposal.context()).beganNanos());
+      plan();
     } else {
-      putForStep(shard, item);
+      handOver(shard, proposal, (PendingCall) proposal.context());
     }
-    plan();
   }
 
-  private void putForStep(Shard shard, Object item) {
-    ReplicaThread replica = putOrRefuse(shard, item);
+  void submit(Shard shard, ReadBarrier barrier) {
+    handOver(shard, barrier, (PendingCall) barrier.context());
+    if (isCurrent()) {
+      plan();
+    }
+  }
+
+  /** Queues the call's input for the replica, or refuses it if other nodes hold the shard. */
+  private void handOver(Shard shard, Object input, PendingCall call) {
+    ReplicaThread replica = shard.replicaThreadOrNull();
     if (replica == null) {
-      rule.onStall();
+      if (isCurrent()) {
+        rule.onStall();
+      }
+      refuse(call);
+      return;
+    }
+    replica.put(input);
+    if (!isCurrent()) {
+      Round.atEnd(replica.wakeUp);
     } else if (!toStep.contains(replica)) {
       toStep.add(replica);
     }
   }
 
-  /** Returns the replica that must be woken, or null if other nodes hold the shard. */
-  private @Nullable ReplicaThread putOrRefuse(Shard shard, Object item) {
-    ReplicaThread replica = shard.replicaThreadOrNull();
-    if (replica == null) {
-      refuse(item);
-    } else {
-      replica.put(item);
+  private void refuse(PendingCall call) {
+    call.refuse(WriteResult.Refusal.NOT_LEADER);
+    if (call.takesAnswer()) {
+      executor.execute(
+          () -> {
+            call.answer(false);
+            call.flush();
+          });
     }
-    return replica;
-  }
-
-  private void refuse(Object item) {
-    PendingCall call;
-    if (item instanceof Proposal proposal) {
-      PendingWrite write = (PendingWrite) proposal.context();
-      write.settle(new WriteResult.Refused(WriteResult.Refusal.NOT_LEADER));
-      call = write;
-    } else {
-      PendingRead read = (PendingRead) ((ReadBarrier) item).context();
-      read.refuse(WriteResult.Refusal.NOT_LEADER);
-      if (!read.takesAnswer()) {
-        return;
-      }
-      call = read;
-    }
-    executor.execute(
-        () -> {
-          call.answer(false);
-          call.flush();
-        });
   }
 
   /** Answers the calls, together with those that other shards settle in this round. Any thread. */
@@ -202,8 +190,9 @@ public final class ReplyLane {
     if (releases) {
       long era = rule.onReleased();
       for (int i = 0; i < held.size(); i++) {
-        ((PendingCall) held.get(i).context()).era = era;
-        putForStep(heldFor.get(i), held.get(i));
+        PendingCall write = (PendingCall) held.get(i).context();
+        write.era = era;
+        handOver(heldFor.get(i), held.get(i), write);
       }
       held.clear();
       heldFor.clear();

@@ -193,7 +193,7 @@ class ReplyLaneTest {
   }
 
   private Engines enginesIn(Path folder) {
-    return new Engines() {
+    return new PlainEngines() {
       @Override
       public KeyValueStore openStore(int shard) {
         return stores.open();

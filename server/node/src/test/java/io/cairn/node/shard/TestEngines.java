@@ -9,7 +9,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.nio.file.Path;
 
 /** One shard with a real log, and a store that the test provides. */
-public class TestEngines implements Engines {
+public class TestEngines implements PlainEngines {
   private final Path logDirectory;
   private final KeyValueStore store;
 
