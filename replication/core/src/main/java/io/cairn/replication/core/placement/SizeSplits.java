@@ -37,10 +37,6 @@ public final class SizeSplits {
   /** The nodes that run and stay. A dead node and its replacement count as one. */
   private final long nodes;
 
-  public SizeSplits(ClusterMetadata metadata, int nodeId, Disk disk) {
-    this(metadata, nodeId, disk, Map.of());
-  }
-
   /**
    * @param gatheredBytes by shard, the overwritten values that its store on this node keeps
    */

@@ -39,6 +39,7 @@ final class Service extends Environment {
   private static final long DISK_BYTES = 8L << 40;
   private static final double FIRST_SHARD_BYTES = 5.9 * (1L << 30);
   private static final double GROWTH_A_DAY = 0.04;
+  private static final long REWRITE_BYTES_A_SECOND = 20L << 20;
 
   /** Keys are numbered evenly: a letter of the {@link Keys#REGISTERS}, and three digits. */
   private static final int PER_LETTER = 1_000;
@@ -59,6 +60,10 @@ final class Service extends Environment {
 
   private ClusterMetadata metadata = ClusterMetadata.empty();
   private final Map<Integer, Share> shares = new TreeMap<>();
+
+  /** By shard, the second at which a part of a split no longer shares files with the other. */
+  private final Map<Integer, Long> rewrittenAt = new TreeMap<>();
+
   private long skippedSeconds;
 
   /** A shard's fractions of the data and of the load, and the key that halves its data. */
@@ -124,8 +129,11 @@ final class Service extends Environment {
         int start = number(shard.start(), 0);
         int end = number(newer.endOf(shard), KEYS);
         double load = heatBetween(start, end) / heatBetween(0, KEYS);
-        shares.put(
-            shard.shard(), new Share((end - start) / (double) KEYS, load, key((start + end) / 2)));
+        Share now = new Share((end - start) / (double) KEYS, load, key((start + end) / 2));
+        Share before = shares.put(shard.shard(), now);
+        if (before == null ? shard.keys().origin() != null : now.data < before.data) {
+          rewrittenAt.put(shard.shard(), seconds() + bytes(shard) / REWRITE_BYTES_A_SECOND);
+        }
       }
     }
     metadata = newer;
@@ -159,12 +167,25 @@ final class Service extends Environment {
   SplitChange.@Nullable PlanSplit splitOrNull() {
     for (int nodeId : metadata.nodes().keySet()) {
       ShardMetadata large =
-          new SizeSplits(metadata, nodeId, disk(nodeId)).nextOrNull(this::bytes, 0);
+          new SizeSplits(metadata, nodeId, disk(nodeId), Map.of())
+              .nextOrNull(this::bytes, owedBytes(nodeId));
       if (large != null) {
         return new SplitChange.PlanSplit(large.shard(), share(large).middle);
       }
     }
     return null;
+  }
+
+  /**
+   * Returns the space that the node's parts of recent splits have yet to take for their own files.
+   */
+  private long owedBytes(int nodeId) {
+    return metadata.shards().values().stream()
+        .filter(
+            shard ->
+                shard.involves(nodeId) && seconds() < rewrittenAt.getOrDefault(shard.shard(), 0L))
+        .mapToLong(this::bytes)
+        .sum();
   }
 
   private Placement.Disk disk(int nodeId) {
