@@ -424,21 +424,20 @@ final class ChangeMessages {
   }
 
   private static NodeChange.Ready ready(ProcessChange message) {
-    Process process = message.getProcess();
-    return new NodeChange.Ready(
-        process.getNodeId(),
-        MetadataMessages.storeId(process.getStoreId()),
-        process.getIncarnation(),
-        knownEnds(message.getKnownEndsList()));
+    ProcessId id = processId(message.getProcess());
+    List<LogEnd> ends = knownEnds(message.getKnownEndsList());
+    return new NodeChange.Ready(id.nodeId(), id.storeId(), id.incarnation(), ends);
   }
 
   private static NodeChange.Failed failed(ProcessChange message) {
-    Process process = message.getProcess();
-    return new NodeChange.Failed(
-        process.getNodeId(),
-        MetadataMessages.storeId(process.getStoreId()),
-        process.getIncarnation(),
-        knownEnds(message.getKnownEndsList()));
+    ProcessId id = processId(message.getProcess());
+    List<LogEnd> ends = knownEnds(message.getKnownEndsList());
+    return new NodeChange.Failed(id.nodeId(), id.storeId(), id.incarnation(), ends);
+  }
+
+  private static ProcessId processId(Process message) {
+    UUID storeId = MetadataMessages.storeId(message.getStoreId());
+    return new ProcessId(message.getNodeId(), storeId, message.getIncarnation());
   }
 
   private static List<LogEnd> knownEnds(List<io.cairn.replication.metadata.v1.LogEnd> messages) {
@@ -456,15 +455,7 @@ final class ChangeMessages {
   }
 
   private static IsrChange.AlterIsr alterIsr(AlterIsr message) {
-    List<ProcessId> isr =
-        message.getIsrList().stream()
-            .map(
-                process ->
-                    new ProcessId(
-                        process.getNodeId(),
-                        MetadataMessages.storeId(process.getStoreId()),
-                        process.getIncarnation()))
-            .toList();
+    List<ProcessId> isr = message.getIsrList().stream().map(ChangeMessages::processId).toList();
     return new IsrChange.AlterIsr(
         message.getShard(),
         message.getLeader(),

@@ -106,10 +106,6 @@ public final class LearnedMetadata implements MetadataQuorum {
     return memberIds;
   }
 
-  /** Does nothing, because this node never leads. */
-  @Override
-  public void campaign() {}
-
   @Override
   public void close() {
     pending.close();

@@ -25,13 +25,7 @@ final class QuorumWatch implements AutoCloseable {
   private final int self;
   private final Map<Peer, MemberWatch> watches = new HashMap<>(); // guarded by this
   private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(
-          task -> {
-            Thread made = new Thread(task, "cairn-metadata-watch");
-            made.setDaemon(true);
-            return made;
-          });
-
+      Executors.newSingleThreadScheduledExecutor(RatisSupervisor.daemon("cairn-metadata-watch"));
   private long ticksAsMember; // guarded by this
   private volatile boolean voting;
   private volatile boolean cutOff;

@@ -66,12 +66,7 @@ final class RatisMember implements AutoCloseable {
 
   /** Runs tasks that wait for the network or the disk. One thread per task; usually none runs. */
   private final ExecutorService aside =
-      Executors.newCachedThreadPool(
-          task -> {
-            Thread thread = new Thread(task, "cairn-metadata-aside");
-            thread.setDaemon(true);
-            return thread;
-          });
+      Executors.newCachedThreadPool(RatisSupervisor.daemon("cairn-metadata-aside"));
 
   private @Nullable ScheduledFuture<?> ticking;
   private volatile boolean closing;

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -43,7 +44,8 @@ final class RatisSupervisor implements AutoCloseable {
   private final MetadataStateMachine.Owner owner;
   private final Promises promises;
   private final ClientId clientId = ClientId.randomId();
-  private final ScheduledThreadPoolExecutor timer = timerThread();
+  private final ScheduledThreadPoolExecutor timer =
+      new ScheduledThreadPoolExecutor(1, daemon("cairn-metadata-timer"));
 
   /**
    * The members' addresses as this node knows them. Those in Raft's configuration may be out of
@@ -83,14 +85,12 @@ final class RatisSupervisor implements AutoCloseable {
     options.founders().forEach(founder -> places.put(founder.nodeId(), founder));
   }
 
-  private static ScheduledThreadPoolExecutor timerThread() {
-    return new ScheduledThreadPoolExecutor(
-        1,
-        task -> {
-          Thread thread = new Thread(task, "cairn-metadata-timer");
-          thread.setDaemon(true);
-          return thread;
-        });
+  static ThreadFactory daemon(String name) {
+    return task -> {
+      Thread thread = new Thread(task, name);
+      thread.setDaemon(true);
+      return thread;
+    };
   }
 
   /** See {@link RatisMetadata#whenDamaged}. */

@@ -151,10 +151,6 @@ public final class SoleMetadata implements MetadataQuorum {
     return List.of(nodeId);
   }
 
-  /** Does nothing, because this node always leads. */
-  @Override
-  public void campaign() {}
-
   /** Persists the changes already proposed, then closes. */
   @Override
   public void close() {

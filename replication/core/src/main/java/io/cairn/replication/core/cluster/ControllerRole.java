@@ -118,14 +118,8 @@ public final class ControllerRole {
   /** Handles what a process, which may be this one, reports about itself. */
   public void onReport(ProcessId from, Heartbeat heartbeat) {
     List<LogEnd> ends = heartbeat.logEnds();
-    detector.onHeartbeat(
-        from.nodeId(),
-        from.storeId(),
-        from.incarnation(),
-        heartbeat.ready(),
-        ends,
-        heartbeat.knownVersion());
-    detector.onDiskFull(from.nodeId(), from.storeId(), from.incarnation(), heartbeat.diskFull());
+    detector.onHeartbeat(from, heartbeat.ready(), ends, heartbeat.knownVersion());
+    detector.onDiskFull(from, heartbeat.diskFull());
     if (metadata.shards().isEmpty()) {
       Map<Integer, LogEnd> byShard = logEnds.computeIfAbsent(from.nodeId(), id -> new TreeMap<>());
       ends.forEach(end -> byShard.put(end.shard(), end));
@@ -150,12 +144,12 @@ public final class ControllerRole {
   }
 
   public void onLeaving(ProcessId process) {
-    detector.onLeaving(process.nodeId(), process.storeId(), process.incarnation());
+    detector.onLeaving(process);
   }
 
   /** Handles a node's report that another process may have failed. */
   public void onHint(int from, ProcessId suspect) {
-    detector.onHint(from, suspect.nodeId(), suspect.storeId(), suspect.incarnation());
+    detector.onHint(from, suspect);
   }
 
   /**

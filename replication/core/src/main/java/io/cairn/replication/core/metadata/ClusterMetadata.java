@@ -171,17 +171,6 @@ public record ClusterMetadata(
     return first >= 0 && second >= 0 && Math.abs(first - second) == 1;
   }
 
-  /** Returns the shards that were divided from this one. */
-  public List<ShardMetadata> dividedFrom(int shard) {
-    return shards.values().stream()
-        .filter(
-            other -> {
-              ShardKeys.Origin origin = other.keys().origin();
-              return origin != null && origin.shard() == shard;
-            })
-        .toList();
-  }
-
   /**
    * Returns the factor for the timeouts of a failover: 1, and 1 more for each 50 replicas on a
    * node, up to 8. Moving hundreds of leaders keeps all nodes so busy that one falsely detected
@@ -391,6 +380,14 @@ public record ClusterMetadata(
   static Refused unknownNode(int nodeId) {
     return refused(
         Refusal.UNKNOWN_NODE, "node " + nodeId + " has never joined this cluster: start it first");
+  }
+
+  static Refused notAlive(int nodeId) {
+    return refused(Refusal.NOT_ALIVE, "node " + nodeId + " is not running: start it first");
+  }
+
+  static Refused notAReplica(int nodeId, int shard) {
+    return refused(Refusal.NOT_A_REPLICA, "node " + nodeId + " holds no replica of shard " + shard);
   }
 
   static Refused unknownShard(int shard) {

@@ -10,7 +10,6 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
@@ -57,11 +56,6 @@ public final class FailureDetector {
    *     the network's fault, but hardly all at once.
    */
   public FailureDetector(int timeoutTicks, int hintTicks) {
-    Invariant.check(
-        0 < hintTicks && hintTicks <= timeoutTicks,
-        "hint ticks are at least 1, and at most timeout ticks; hint, timeout",
-        hintTicks,
-        timeoutTicks);
     this.timeoutTicks = timeoutTicks;
     this.hintTicks = hintTicks;
     standAside = new StandAside(timeoutTicks);
@@ -87,7 +81,7 @@ public final class FailureDetector {
     processes.keySet().retainAll(newer.nodes().keySet());
     for (NodeMetadata node : newer.nodes().values()) {
       WatchedProcess known = processes.get(node.nodeId());
-      if (known == null || !known.is(node.storeId(), node.incarnation())) {
+      if (known == null || !known.is(node.process())) {
         processes.put(node.nodeId(), new WatchedProcess(node));
       } else {
         known.onRegistered(node);
@@ -104,15 +98,9 @@ public final class FailureDetector {
    * @param ends the ends of its logs
    * @param knownVersion the version of the metadata that it had before it read the ends
    */
-  public void onHeartbeat(
-      int nodeId,
-      UUID storeId,
-      long incarnation,
-      boolean ready,
-      List<LogEnd> ends,
-      long knownVersion) {
-    WatchedProcess process = processes.get(nodeId);
-    if (process != null && process.is(storeId, incarnation)) {
+  public void onHeartbeat(ProcessId from, boolean ready, List<LogEnd> ends, long knownVersion) {
+    WatchedProcess process = processes.get(from.nodeId());
+    if (process != null && process.is(from)) {
       process.onHeard(ready, ends, knownVersion);
     } else if (process != null) {
       process.successorHeardAt = now;
@@ -130,7 +118,7 @@ public final class FailureDetector {
   public boolean onSignOfLife(ProcessId from) {
     WatchedProcess process = processes.get(from.nodeId());
     if (process == null
-        || !process.is(from.storeId(), from.incarnation())
+        || !process.is(from)
         || process.signsOfLife >= SIGN_TIMEOUTS * timeoutTicks) {
       return false;
     }
@@ -143,9 +131,9 @@ public final class FailureDetector {
    * @param full true if the process refuses puts because its disk is full. It reports that with its
    *     heartbeats.
    */
-  public void onDiskFull(int nodeId, UUID storeId, long incarnation, boolean full) {
-    WatchedProcess process = processes.get(nodeId);
-    if (process != null && process.is(storeId, incarnation)) {
+  public void onDiskFull(ProcessId id, boolean full) {
+    WatchedProcess process = processes.get(id.nodeId());
+    if (process != null && process.is(id)) {
       process.diskFull = full;
     }
   }
@@ -165,18 +153,18 @@ public final class FailureDetector {
    * @param reporter the node at the other end of the connection. It is not believed while it is cut
    *     off itself.
    */
-  public void onHint(int reporter, int nodeId, UUID storeId, long incarnation) {
-    WatchedProcess process = processes.get(nodeId);
-    if (process != null && process.is(storeId, incarnation) && !standAside.isCutOff(reporter)) {
+  public void onHint(int reporter, ProcessId id) {
+    WatchedProcess process = processes.get(id.nodeId());
+    if (process != null && process.is(id) && !standAside.isCutOff(reporter)) {
       process.onHint(reporter);
-      standAside.view().onConnectionLost(nodeId);
+      standAside.view().onConnectionLost(id.nodeId());
     }
   }
 
   /** The process has announced its shutdown. Only a new process can bring the node back. */
-  public void onLeaving(int nodeId, UUID storeId, long incarnation) {
-    WatchedProcess process = processes.get(nodeId);
-    if (process != null && process.is(storeId, incarnation)) {
+  public void onLeaving(ProcessId id) {
+    WatchedProcess process = processes.get(id.nodeId());
+    if (process != null && process.is(id)) {
       process.onLeaving();
     }
   }
@@ -201,11 +189,6 @@ public final class FailureDetector {
         .filter(members::contains)
         .findFirst()
         .orElse(NodeMetadata.NONE);
-  }
-
-  /** One tick has passed. */
-  public List<MetadataChange> tick() {
-    return tick(1);
   }
 
   /**
@@ -371,8 +354,8 @@ public final class FailureDetector {
       heardAt = now;
     }
 
-    boolean is(UUID storeId, long incarnation) {
-      return node.storeId().equals(storeId) && node.incarnation() == incarnation;
+    boolean is(ProcessId id) {
+      return node.process().equals(id);
     }
 
     void onRegistered(NodeMetadata registered) {

@@ -25,8 +25,9 @@ public record IsrBatch(List<IsrChange.AlterIsr> changes, List<IsrChange.Elect> e
   public ChangeResult applyTo(ClusterMetadata before) {
     Map<Integer, ShardMetadata> accepted = new TreeMap<>();
     for (IsrChange.AlterIsr change : changes) {
-      if (change.refusalOrNull(before) == null) {
-        accepted.putIfAbsent(change.shard(), change.shardAfter(before));
+      ShardMetadata shard = before.shards().get(change.shard());
+      if (shard != null && change.refusalOrNull(before, shard) == null) {
+        accepted.putIfAbsent(change.shard(), change.shardAfter(before, shard));
       }
     }
     for (IsrChange.Elect election : elections) {

@@ -1,10 +1,10 @@
 package io.cairn.replication.core.metadata;
 
+import static io.cairn.replication.core.metadata.ClusterMetadata.notAReplica;
+import static io.cairn.replication.core.metadata.ClusterMetadata.notAlive;
 import static io.cairn.replication.core.metadata.ClusterMetadata.refused;
 import static io.cairn.replication.core.metadata.ClusterMetadata.unknownNode;
-import static io.cairn.replication.core.metadata.ClusterMetadata.unknownShard;
 
-import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.metadata.ChangeResult.Applied;
 import io.cairn.replication.core.metadata.ChangeResult.Refusal;
 import java.util.ArrayList;
@@ -13,25 +13,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** A change of the in-sync replicas of a shard (its ISR), or of its leader. */
-public sealed interface IsrChange extends MetadataChange {
-
-  /** The part of {@link MetadataChange.Visitor} for these changes. */
-  interface Cases<R> {
-    R alterIsr(AlterIsr change);
-
-    R isrBatch(IsrBatch batch);
-
-    R elect(Elect change);
-
-    R resign(Resign change);
-
-    R transfer(Transfer change);
-
-    R forceLeader(ForceLeader change);
-  }
-
-  /** The number of the shard. */
-  int shard();
+public sealed interface IsrChange extends ShardChange {
 
   /**
    * The leader sets the list of its in-sync replicas. This is a compare-and-set on epoch and
@@ -70,9 +52,9 @@ public sealed interface IsrChange extends MetadataChange {
     }
 
     @Override
-    public ChangeResult applyTo(ClusterMetadata before) {
-      ChangeResult refusal = refusalOrNull(before);
-      return refusal == null ? new Applied(before.withShard(shardAfter(before))) : refusal;
+    public ChangeResult applyTo(ClusterMetadata before, ShardMetadata old) {
+      ChangeResult refusal = refusalOrNull(before, old);
+      return refusal == null ? new Applied(before.withShard(shardAfter(before, old))) : refusal;
     }
 
     /**
@@ -99,20 +81,10 @@ public sealed interface IsrChange extends MetadataChange {
           : new AlterIsr(shard, leader, epoch, expectedVersion, kept);
     }
 
-    @Nullable ChangeResult refusalOrNull(ClusterMetadata before) {
-      ShardMetadata old = before.shards().get(shard);
-      if (old == null) {
-        return unknownShard(shard);
-      }
-      if (old.epoch() != epoch || old.leader() != leader) {
-        return refused(
-            Refusal.STALE_EPOCH,
-            "node " + leader + " does not lead shard " + shard + " in epoch " + epoch);
-      }
-      if (old.version() != expectedVersion) {
-        return refused(
-            Refusal.STALE_VERSION,
-            "shard " + shard + " is at version " + old.version() + ", not " + expectedVersion);
+    @Nullable ChangeResult refusalOrNull(ClusterMetadata before, ShardMetadata old) {
+      ChangeResult stale = old.staleOrNull(leader, epoch, expectedVersion);
+      if (stale != null) {
+        return stale;
       }
       if (isr.stream().noneMatch(candidate -> candidate.nodeId() == leader)
           || isr.stream().map(ProcessId::nodeId).distinct().count() < isr.size()) {
@@ -150,9 +122,8 @@ public sealed interface IsrChange extends MetadataChange {
     }
 
     /** Returns the shard with this change applied. The change must have been checked. */
-    ShardMetadata shardAfter(ClusterMetadata before) {
-      ShardMetadata after =
-          after(before, Invariant.checkPresent(before.shards().get(shard), "the shard exists"));
+    ShardMetadata shardAfter(ClusterMetadata before, ShardMetadata old) {
+      ShardMetadata after = after(before, old);
       boolean allSeen =
           isr.stream().allMatch(named -> named.equals(before.processOrNull(named.nodeId())));
       return allSeen ? after.checkedAt(before.version() + 1) : after;
@@ -207,11 +178,7 @@ public sealed interface IsrChange extends MetadataChange {
     }
 
     @Override
-    public ChangeResult applyTo(ClusterMetadata before) {
-      ShardMetadata old = before.shards().get(shard);
-      if (old == null) {
-        return unknownShard(shard);
-      }
+    public ChangeResult applyTo(ClusterMetadata before, ShardMetadata old) {
       if (!isDue(old)) {
         return otherEpoch(old, epoch);
       }
@@ -238,11 +205,7 @@ public sealed interface IsrChange extends MetadataChange {
     }
 
     @Override
-    public ChangeResult applyTo(ClusterMetadata before) {
-      ShardMetadata old = before.shards().get(shard);
-      if (old == null) {
-        return unknownShard(shard);
-      }
+    public ChangeResult applyTo(ClusterMetadata before, ShardMetadata old) {
       if (old.epoch() != epoch || old.leader() != leader) {
         return otherEpoch(old, epoch);
       }
@@ -274,11 +237,7 @@ public sealed interface IsrChange extends MetadataChange {
     }
 
     @Override
-    public ChangeResult applyTo(ClusterMetadata before) {
-      ShardMetadata old = before.shards().get(shard);
-      if (old == null) {
-        return unknownShard(shard);
-      }
+    public ChangeResult applyTo(ClusterMetadata before, ShardMetadata old) {
       if (old.epoch() != epoch) {
         return otherEpoch(old, epoch);
       }
@@ -320,11 +279,7 @@ public sealed interface IsrChange extends MetadataChange {
     }
 
     @Override
-    public ChangeResult applyTo(ClusterMetadata before) {
-      ShardMetadata old = before.shards().get(shard);
-      if (old == null) {
-        return unknownShard(shard);
-      }
+    public ChangeResult applyTo(ClusterMetadata before, ShardMetadata old) {
       if (old.epoch() != epoch) {
         return otherEpoch(old, epoch);
       }
@@ -357,13 +312,5 @@ public sealed interface IsrChange extends MetadataChange {
             + shard.leader()
             + ", not in epoch "
             + epoch);
-  }
-
-  private static ChangeResult notAReplica(int nodeId, int shard) {
-    return refused(Refusal.NOT_A_REPLICA, "node " + nodeId + " holds no replica of shard " + shard);
-  }
-
-  private static ChangeResult notAlive(int nodeId) {
-    return refused(Refusal.NOT_ALIVE, "node " + nodeId + " is not running: start it first");
   }
 }

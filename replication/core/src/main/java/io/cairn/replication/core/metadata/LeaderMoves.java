@@ -11,7 +11,8 @@ public final class LeaderMoves {
   public static List<ShardMetadata> of(MetadataChange change, ClusterMetadata before) {
     List<ShardMetadata> moved = new ArrayList<>();
     for (MetadataChange part : partsOf(change)) {
-      ShardMetadata shard = before.shards().get(shardOf(part));
+      ShardMetadata shard =
+          part instanceof ShardChange one ? before.shards().get(one.shard()) : null;
       if (shard != null && shard.hasLeader() && movesLeader(part, shard)) {
         moved.add(shard);
       }
@@ -24,14 +25,6 @@ public final class LeaderMoves {
       return batch.parts();
     }
     return change instanceof IsrBatch batch ? batch.changes() : List.of(change);
-  }
-
-  /** Returns -1 for a change that moves no leader of any shard. */
-  private static int shardOf(MetadataChange part) {
-    if (part instanceof ReplicaChange.RemoveReplica removal) {
-      return removal.shard();
-    }
-    return part instanceof IsrChange change ? change.shard() : -1;
   }
 
   private static boolean movesLeader(MetadataChange part, ShardMetadata shard) {

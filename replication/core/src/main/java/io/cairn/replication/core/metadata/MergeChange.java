@@ -1,7 +1,6 @@
 package io.cairn.replication.core.metadata;
 
 import static io.cairn.replication.core.metadata.ClusterMetadata.refused;
-import static io.cairn.replication.core.metadata.ClusterMetadata.unknownShard;
 
 import io.cairn.replication.core.metadata.ChangeResult.Applied;
 import io.cairn.replication.core.metadata.ChangeResult.Refusal;
@@ -14,14 +13,7 @@ import org.jspecify.annotations.Nullable;
  * answering, and {@linkplain Merge ends} the shard. docs/internals/cluster-protocol.md has the
  * rules.
  */
-public sealed interface MergeChange extends MetadataChange {
-
-  /** The part of {@link MetadataChange.Visitor} for these changes. */
-  interface Cases<R> {
-    R planMerge(PlanMerge change);
-
-    R merge(Merge change);
-  }
+public sealed interface MergeChange extends ShardChange {
 
   /**
    * Asks the leader of a shard to copy its keys to a neighbour, and then to propose {@link Merge}.
@@ -35,11 +27,7 @@ public sealed interface MergeChange extends MetadataChange {
     }
 
     @Override
-    public ChangeResult applyTo(ClusterMetadata before) {
-      ShardMetadata old = before.shards().get(shard);
-      if (old == null) {
-        return unknownShard(shard);
-      }
+    public ChangeResult applyTo(ClusterMetadata before, ShardMetadata old) {
       if (plan == null) {
         return new Applied(old.keys().mergePlan() == null ? before : takenBack(before, old));
       }
@@ -89,19 +77,14 @@ public sealed interface MergeChange extends MetadataChange {
 
     @Override
     public ChangeResult applyTo(ClusterMetadata before) {
-      ShardMetadata old = before.shards().get(shard);
-      if (old == null) {
-        return before.isMerged(shard) ? new Applied(before) : unknownShard(shard);
-      }
-      if (old.epoch() != epoch || old.leader() != leader) {
-        return refused(
-            Refusal.STALE_EPOCH,
-            "node " + leader + " does not lead shard " + shard + " in epoch " + epoch);
-      }
-      if (old.version() != expectedVersion) {
-        return refused(
-            Refusal.STALE_VERSION,
-            "shard " + shard + " is at version " + old.version() + ", not " + expectedVersion);
+      return before.isMerged(shard) ? new Applied(before) : MergeChange.super.applyTo(before);
+    }
+
+    @Override
+    public ChangeResult applyTo(ClusterMetadata before, ShardMetadata old) {
+      ChangeResult stale = old.staleOrNull(leader, epoch, expectedVersion);
+      if (stale != null) {
+        return stale;
       }
       MergePlan plan = old.keys().mergePlan();
       if (plan == null || old.pending() != null) {

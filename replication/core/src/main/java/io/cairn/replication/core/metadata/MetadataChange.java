@@ -6,13 +6,10 @@ package io.cairn.replication.core.metadata;
  */
 public sealed interface MetadataChange
     permits NodeChange,
-        IsrChange,
+        ShardChange,
         IsrBatch,
         ShardBatch,
-        ShardBatch.Part,
         ReplicaChange,
-        SplitChange,
-        MergeChange,
         ChangeSetting,
         AssignId,
         FeatureLevel.Raise {
@@ -25,14 +22,49 @@ public sealed interface MetadataChange
 
   /**
    * Returns a result for each kind of change. An implementation does not compile until it handles
-   * every kind. Each family of changes declares its methods in its own {@code Cases} interface.
+   * every kind.
    */
-  interface Visitor<R>
-      extends NodeChange.Cases<R>,
-          IsrChange.Cases<R>,
-          ReplicaChange.Cases<R>,
-          SplitChange.Cases<R>,
-          MergeChange.Cases<R> {
+  interface Visitor<R> {
+    R register(NodeChange.Register change);
+
+    R ready(NodeChange.Ready change);
+
+    R failed(NodeChange.Failed change);
+
+    R removeNode(NodeChange.Remove change);
+
+    R leave(NodeChange.Leave change);
+
+    R alterIsr(IsrChange.AlterIsr change);
+
+    R isrBatch(IsrBatch batch);
+
+    R elect(IsrChange.Elect change);
+
+    R resign(IsrChange.Resign change);
+
+    R transfer(IsrChange.Transfer change);
+
+    R forceLeader(IsrChange.ForceLeader change);
+
+    R createShard(ReplicaChange.CreateShard change);
+
+    R createShards(ReplicaChange.CreateShards change);
+
+    R addReplica(ReplicaChange.AddReplica change);
+
+    R cancelAdd(ReplicaChange.CancelAdd change);
+
+    R removeReplica(ReplicaChange.RemoveReplica change);
+
+    R planSplit(SplitChange.PlanSplit change);
+
+    R split(SplitChange.Split change);
+
+    R planMerge(MergeChange.PlanMerge change);
+
+    R merge(MergeChange.Merge change);
+
     R shardBatch(ShardBatch batch);
 
     R changeSetting(ChangeSetting change);

@@ -12,19 +12,6 @@ import java.util.function.Function;
 /** A change of a node: it joins, is ready, fails, or is forgotten. */
 public sealed interface NodeChange extends MetadataChange {
 
-  /** The part of {@link MetadataChange.Visitor} for these changes. */
-  interface Cases<R> {
-    R register(Register change);
-
-    R ready(Ready change);
-
-    R failed(Failed change);
-
-    R removeNode(Remove change);
-
-    R leave(Leave change);
-  }
-
   /**
    * Registers a process that has started on a data directory. This ends every leadership of the
    * node's previous process, even if nobody has noticed that it ended. Records that the previous

@@ -25,7 +25,7 @@ public interface QuorumView {
    * controller has certainly failed. Does nothing on a node that is no member or leads already. If
    * the controller still runs, the election costs time, but does no harm.
    */
-  void campaign();
+  default void campaign() {}
 
   /**
    * Makes a member that {@linkplain StandAside stands aside} leave the controller's role to the

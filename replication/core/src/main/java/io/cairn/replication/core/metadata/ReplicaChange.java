@@ -1,8 +1,9 @@
 package io.cairn.replication.core.metadata;
 
+import static io.cairn.replication.core.metadata.ClusterMetadata.notAReplica;
+import static io.cairn.replication.core.metadata.ClusterMetadata.notAlive;
 import static io.cairn.replication.core.metadata.ClusterMetadata.refused;
 import static io.cairn.replication.core.metadata.ClusterMetadata.unknownNode;
-import static io.cairn.replication.core.metadata.ClusterMetadata.unknownShard;
 
 import io.cairn.replication.core.metadata.ChangeResult.Applied;
 import io.cairn.replication.core.metadata.ChangeResult.Refusal;
@@ -12,19 +13,6 @@ import java.util.List;
 
 /** Changes which nodes hold a shard. A shard can have only one such change at a time. */
 public sealed interface ReplicaChange extends MetadataChange {
-
-  /** The part of {@link MetadataChange.Visitor} for these changes. */
-  interface Cases<R> {
-    R createShard(CreateShard change);
-
-    R createShards(CreateShards change);
-
-    R addReplica(AddReplica change);
-
-    R cancelAdd(CancelAdd change);
-
-    R removeReplica(RemoveReplica change);
-  }
 
   /**
    * Creates a shard. Its first replica leads it.
@@ -75,7 +63,7 @@ public sealed interface ReplicaChange extends MetadataChange {
           return unknownNode(nodeId);
         }
         if (!node.alive()) {
-          return refused(Refusal.NOT_ALIVE, "node " + nodeId + " is not running: start it first");
+          return notAlive(nodeId);
         }
         if (isr.isEmpty() || lastEpoch == 0) {
           isr.add(new IsrMember(nodeId, node.storeId()));
@@ -146,11 +134,7 @@ public sealed interface ReplicaChange extends MetadataChange {
     }
 
     @Override
-    public ChangeResult applyTo(ClusterMetadata before) {
-      ShardMetadata old = before.shards().get(shard);
-      if (old == null) {
-        return unknownShard(shard);
-      }
+    public ChangeResult applyTo(ClusterMetadata before, ShardMetadata old) {
       if (old.pending() != null) {
         return changePending(shard);
       }
@@ -162,8 +146,7 @@ public sealed interface ReplicaChange extends MetadataChange {
             Refusal.ALREADY_A_REPLICA, "node " + adding + " already holds shard " + shard);
       }
       if (removing != NodeMetadata.NONE && !old.replicas().contains(removing)) {
-        return refused(
-            Refusal.NOT_A_REPLICA, "node " + removing + " holds no replica of shard " + shard);
+        return notAReplica(removing, shard);
       }
       return new Applied(
           before.withShard(
@@ -179,11 +162,7 @@ public sealed interface ReplicaChange extends MetadataChange {
     }
 
     @Override
-    public ChangeResult applyTo(ClusterMetadata before) {
-      ShardMetadata old = before.shards().get(shard);
-      if (old == null) {
-        return unknownShard(shard);
-      }
+    public ChangeResult applyTo(ClusterMetadata before, ShardMetadata old) {
       return old.pending() == null
           ? refused(
               Refusal.NO_CHANGE_PENDING, "the replicas of shard " + shard + " are not changing")
@@ -199,17 +178,12 @@ public sealed interface ReplicaChange extends MetadataChange {
     }
 
     @Override
-    public ChangeResult applyTo(ClusterMetadata before) {
-      ShardMetadata old = before.shards().get(shard);
-      if (old == null) {
-        return unknownShard(shard);
-      }
+    public ChangeResult applyTo(ClusterMetadata before, ShardMetadata old) {
       if (old.pending() != null) {
         return changePending(shard);
       }
       if (!old.replicas().contains(removing)) {
-        return refused(
-            Refusal.NOT_A_REPLICA, "node " + removing + " holds no replica of shard " + shard);
+        return notAReplica(removing, shard);
       }
       List<Integer> replicas = new ArrayList<>(old.replicas());
       replicas.removeIf(nodeId -> nodeId == removing);

@@ -11,13 +11,11 @@ import java.util.List;
 public record ShardBatch(List<Part> parts) implements MetadataChange {
 
   /** A change of one shard that may be in a batch. */
-  public sealed interface Part extends MetadataChange
+  public sealed interface Part extends ShardChange
       permits IsrChange.Transfer,
           ReplicaChange.AddReplica,
           ReplicaChange.CancelAdd,
-          ReplicaChange.RemoveReplica {
-    int shard();
-  }
+          ReplicaChange.RemoveReplica {}
 
   public ShardBatch {
     parts = List.copyOf(parts);

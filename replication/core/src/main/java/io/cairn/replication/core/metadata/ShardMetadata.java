@@ -245,4 +245,18 @@ public record ShardMetadata(
     return new ShardMetadata(
         shard, keys, replicas, pending, leader, epoch, isr, forcedEpoch, metadataVersion, version);
   }
+
+  /** Refuses a leader's compare-and-set unless it names this epoch and version. */
+  @Nullable ChangeResult staleOrNull(int proposer, long itsEpoch, long expectedVersion) {
+    if (epoch != itsEpoch || leader != proposer) {
+      return ClusterMetadata.refused(
+          ChangeResult.Refusal.STALE_EPOCH,
+          "node " + proposer + " does not lead shard " + shard + " in epoch " + itsEpoch);
+    }
+    return version == expectedVersion
+        ? null
+        : ClusterMetadata.refused(
+            ChangeResult.Refusal.STALE_VERSION,
+            "shard " + shard + " is at version " + version + ", not " + expectedVersion);
+  }
 }

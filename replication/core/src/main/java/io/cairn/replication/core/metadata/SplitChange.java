@@ -1,7 +1,6 @@
 package io.cairn.replication.core.metadata;
 
 import static io.cairn.replication.core.metadata.ClusterMetadata.refused;
-import static io.cairn.replication.core.metadata.ClusterMetadata.unknownShard;
 
 import io.cairn.replication.core.metadata.ChangeResult.Applied;
 import io.cairn.replication.core.metadata.ChangeResult.Refusal;
@@ -14,17 +13,10 @@ import org.jspecify.annotations.Nullable;
  * shard's leader pauses writes until the log is fully committed, and {@linkplain Split divides} the
  * shard. docs/internals/cluster-protocol.md has the rules.
  */
-public sealed interface SplitChange extends MetadataChange {
+public sealed interface SplitChange extends ShardChange {
 
   /** The maximum number of shards in a cluster. */
   int MAX_SHARDS = 4_096;
-
-  /** The part of {@link MetadataChange.Visitor} for these changes. */
-  interface Cases<R> {
-    R planSplit(PlanSplit change);
-
-    R split(Split change);
-  }
 
   /**
    * Asks the leader of a shard to divide it, now or as soon as it can.
@@ -38,11 +30,7 @@ public sealed interface SplitChange extends MetadataChange {
     }
 
     @Override
-    public ChangeResult applyTo(ClusterMetadata before) {
-      ShardMetadata old = before.shards().get(shard);
-      if (old == null) {
-        return unknownShard(shard);
-      }
+    public ChangeResult applyTo(ClusterMetadata before, ShardMetadata old) {
       if (at != null && !isInside(before, old, at)) {
         return refused(
             Refusal.INVALID,
@@ -89,20 +77,10 @@ public sealed interface SplitChange extends MetadataChange {
     }
 
     @Override
-    public ChangeResult applyTo(ClusterMetadata before) {
-      ShardMetadata old = before.shards().get(shard);
-      if (old == null) {
-        return unknownShard(shard);
-      }
-      if (old.epoch() != epoch || old.leader() != leader) {
-        return refused(
-            Refusal.STALE_EPOCH,
-            "node " + leader + " does not lead shard " + shard + " in epoch " + epoch);
-      }
-      if (old.version() != expectedVersion) {
-        return refused(
-            Refusal.STALE_VERSION,
-            "shard " + shard + " is at version " + old.version() + ", not " + expectedVersion);
+    public ChangeResult applyTo(ClusterMetadata before, ShardMetadata old) {
+      ChangeResult stale = old.staleOrNull(leader, epoch, expectedVersion);
+      if (stale != null) {
+        return stale;
       }
       Key at = old.keys().splitAt();
       if (at == null || old.pending() != null) {

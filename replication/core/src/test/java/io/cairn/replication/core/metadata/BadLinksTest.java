@@ -443,9 +443,9 @@ class BadLinksTest {
     for (int tick = 0; tick < 20 * seconds; tick++) {
       tick(network);
       for (NodeMetadata node : cluster.metadata.nodes().values()) {
-        detector.onHeartbeat(node.nodeId(), node.storeId(), node.incarnation(), true, List.of(), 0);
+        detector.onHeartbeat(node.process(), true, List.of(), 0);
       }
-      detector.tick().forEach(cluster::apply);
+      detector.tick(1).forEach(cluster::apply);
       detector.onMetadata(cluster.metadata);
     }
     return NODES.stream().filter(node -> BadLinks.isAlive(node, cluster.metadata)).toList();

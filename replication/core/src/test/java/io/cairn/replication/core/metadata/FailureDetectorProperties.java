@@ -28,11 +28,10 @@ class FailureDetectorProperties {
     for (int i = 0; i < 4 * TIMEOUT_TICKS; i++) {
       for (NodeMetadata node : cluster.metadata.nodes().values()) {
         if (isIn(running, node.nodeId())) {
-          detector.onHeartbeat(
-              node.nodeId(), node.storeId(), node.incarnation(), true, List.of(), 0);
+          detector.onHeartbeat(node.process(), true, List.of(), 0);
         }
       }
-      applyAll(cluster, detector, detector.tick());
+      applyAll(cluster, detector, detector.tick(1));
     }
     for (NodeMetadata node : cluster.metadata.nodes().values()) {
       assertThat(node.alive()).as("%s", node).isEqualTo(isIn(running, node.nodeId()));
@@ -47,8 +46,7 @@ class FailureDetectorProperties {
     int nodeId = 1 + random.nextInt(NODES);
     NodeMetadata node = MetadataFixture.node(cluster.metadata, nodeId);
     switch (random.nextInt(8)) {
-      case 0 ->
-          detector.onHint(1 + random.nextInt(NODES), nodeId, node.storeId(), node.incarnation());
+      case 0 -> detector.onHint(1 + random.nextInt(NODES), node.process());
       case 1 -> {
         cluster.apply(cluster.register(nodeId, nodeId, node.incarnation() + 1));
         detector.onMetadata(cluster.metadata);
@@ -66,9 +64,7 @@ class FailureDetectorProperties {
       }
       default ->
           detector.onHeartbeat(
-              nodeId,
-              node.storeId(),
-              node.incarnation() - random.nextInt(2),
+              new ProcessId(nodeId, node.storeId(), node.incarnation() - random.nextInt(2)),
               random.nextBoolean(),
               List.of(),
               0);

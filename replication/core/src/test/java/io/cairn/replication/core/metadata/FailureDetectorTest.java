@@ -53,12 +53,12 @@ class FailureDetectorTest {
 
   @Test
   void aHintShortensTheTimeUnlessTheNodeIsHeardOf() {
-    detector.onHint(1, 2, disk(2), 1);
+    detector.onHint(1, new ProcessId(2, disk(2), 1));
     assertThat(ticks(HINT_TICKS - 1)).isEmpty();
-    detector.onHint(1, 2, disk(2), 1);
+    detector.onHint(1, new ProcessId(2, disk(2), 1));
     assertThat(ticks(1)).containsExactly(failed(2));
 
-    detector.onHint(1, 3, disk(3), 1);
+    detector.onHint(1, new ProcessId(3, disk(3), 1));
     assertThat(ticks(HINT_TICKS - 1)).isEmpty();
     heard(3);
     assertThat(ticks(HINT_TICKS)).isEmpty();
@@ -88,23 +88,23 @@ class FailureDetectorTest {
 
   @Test
   void whatAllOthersSayNeedsNoTime() {
-    detector.onHint(1, 2, disk(2), 1);
-    detector.onHint(3, 2, disk(2), 1);
+    detector.onHint(1, new ProcessId(2, disk(2), 1));
+    detector.onHint(3, new ProcessId(2, disk(2), 1));
     assertThat(ticks(1)).containsExactly(failed(2));
   }
 
   @Test
   void itWasHeardOfAfterWhatOneOfTheOthersSaid() {
-    detector.onHint(1, 2, disk(2), 1);
+    detector.onHint(1, new ProcessId(2, disk(2), 1));
     heard(2);
-    detector.onHint(3, 2, disk(2), 1);
+    detector.onHint(3, new ProcessId(2, disk(2), 1));
     assertThat(ticks(1)).isEmpty();
   }
 
   @Test
   void theOnlyOtherOneIsNotEnough() {
     applyAll(failed(3));
-    detector.onHint(1, 2, disk(2), 1);
+    detector.onHint(1, new ProcessId(2, disk(2), 1));
     assertThat(ticks(HINT_TICKS - 1)).isEmpty();
     assertThat(ticks(1)).contains(failed(2));
   }
@@ -112,9 +112,9 @@ class FailureDetectorTest {
   /** If nodes report each other as failed, one is cut off, but the detector cannot tell which. */
   @Test
   void whoIsInDoubtIsNotNeededAndTwoOthersAre() {
-    detector.onHint(1, 2, disk(2), 1);
-    detector.onHint(1, 3, disk(3), 1);
-    detector.onHint(3, 2, disk(2), 1);
+    detector.onHint(1, new ProcessId(2, disk(2), 1));
+    detector.onHint(1, new ProcessId(3, disk(3), 1));
+    detector.onHint(3, new ProcessId(2, disk(2), 1));
     assertThat(ticks(HINT_TICKS - 1)).isEmpty();
   }
 
@@ -123,18 +123,18 @@ class FailureDetectorTest {
     cluster.start(2, 2, 2);
     detector.onMetadata(cluster.metadata);
     ticksWith(TIMEOUT_TICKS - 1, 1, 3);
-    detector.onHeartbeat(2, disk(2), 1, true, List.of(), 0);
-    detector.onHeartbeat(2, disk(9), 2, true, List.of(), 0);
-    detector.onHeartbeat(9, disk(9), 1, true, List.of(), 0);
-    detector.onHint(1, 3, disk(3), 2);
-    detector.onLeaving(3, disk(9), 1);
+    detector.onHeartbeat(new ProcessId(2, disk(2), 1), true, List.of(), 0);
+    detector.onHeartbeat(new ProcessId(2, disk(9), 2), true, List.of(), 0);
+    detector.onHeartbeat(new ProcessId(9, disk(9), 1), true, List.of(), 0);
+    detector.onHint(1, new ProcessId(3, disk(3), 2));
+    detector.onLeaving(new ProcessId(3, disk(9), 1));
     assertThat(ticks(1)).containsExactly(failed(2));
   }
 
   @Test
   void whoSaysThatItStopsHasFailedAtOnceAndDoesNotComeBack() {
     heard(2);
-    detector.onLeaving(2, disk(2), 1);
+    detector.onLeaving(new ProcessId(2, disk(2), 1));
     assertThat(ticks(1)).containsExactly(failed(2));
     applyAll(failed(2));
     heard(2);
@@ -150,10 +150,10 @@ class FailureDetectorTest {
   void aNodeIsReadyWhenItSaysSoAndNoHintContradicts() {
     cluster.apply(cluster.register(2, 2, 2));
     detector.onMetadata(cluster.metadata);
-    detector.onHeartbeat(2, disk(2), 2, false, List.of(), 0);
+    detector.onHeartbeat(new ProcessId(2, disk(2), 2), false, List.of(), 0);
     assertThat(ticks(1)).isEmpty();
     heard(2);
-    detector.onHint(1, 2, disk(2), 2);
+    detector.onHint(1, new ProcessId(2, disk(2), 2));
     assertThat(ticks(1)).isEmpty();
     heard(2, new LogEnd(SHARD, 2, 1, 5));
     assertThat(ticks(1)).containsExactly(ready(2, new LogEnd(SHARD, 2, 1, 5)));
@@ -169,7 +169,7 @@ class FailureDetectorTest {
 
   @Test
   void aChangeWithoutEffectIsProposedAgainAfterAWhile() {
-    detector.onLeaving(2, disk(2), 1);
+    detector.onLeaving(new ProcessId(2, disk(2), 1));
     assertThat(ticksWith(1, 1, 3)).containsExactly(failed(2));
     assertThat(ticksWith(TIMEOUT_TICKS / 2 - 1, 1, 3)).isEmpty();
     assertThat(ticksWith(1, 1, 3)).containsExactly(failed(2));
@@ -179,7 +179,7 @@ class FailureDetectorTest {
 
   @Test
   void aPauseOfTheControllerIsNobodysFailure() {
-    detector.onHint(1, 2, disk(2), 1);
+    detector.onHint(1, new ProcessId(2, disk(2), 1));
     ticks(1);
     assertThat(detector.tick(5 * TIMEOUT_TICKS)).isEmpty();
     assertThat(ticks(TIMEOUT_TICKS - 1)).isEmpty();
@@ -205,7 +205,7 @@ class FailureDetectorTest {
 
   @Test
   void aHintFromBeforeTheControllerIsOneOfNow() {
-    detector.onHint(1, 3, disk(3), 1);
+    detector.onHint(1, new ProcessId(3, disk(3), 1));
     ticks(HINT_TICKS - 1);
     detector.onController(cluster.metadata);
     assertThat(ticks(HINT_TICKS - 1)).isEmpty();
@@ -214,8 +214,8 @@ class FailureDetectorTest {
 
   @Test
   void whomAllOthersLostBeforeTheControllerHasFailedWithItsFirstTick() {
-    detector.onHint(1, 3, disk(3), 1);
-    detector.onHint(2, 3, disk(3), 1);
+    detector.onHint(1, new ProcessId(3, disk(3), 1));
+    detector.onHint(2, new ProcessId(3, disk(3), 1));
     detector.onController(cluster.metadata);
     assertThat(ticks(1)).containsExactly(failed(3));
   }
@@ -224,9 +224,9 @@ class FailureDetectorTest {
   void theFirstMemberStandsForElectionWhenAllOthersHaveLostTheController() {
     List<Integer> members = List.of(1, 2, 3);
     assertThat(detector.candidateOrNone(1, members)).isEqualTo(NodeMetadata.NONE);
-    detector.onHint(3, 1, disk(1), 1);
+    detector.onHint(3, new ProcessId(1, disk(1), 1));
     assertThat(detector.candidateOrNone(1, members)).isEqualTo(NodeMetadata.NONE);
-    detector.onHint(2, 1, disk(1), 1);
+    detector.onHint(2, new ProcessId(1, disk(1), 1));
     assertThat(detector.candidateOrNone(1, members)).isEqualTo(2);
     assertThat(detector.candidateOrNone(1, List.of(1, 3))).isEqualTo(3);
     assertThat(detector.candidateOrNone(1, List.of(1))).isEqualTo(NodeMetadata.NONE);
@@ -241,7 +241,7 @@ class FailureDetectorTest {
     detector.standAside().tick(1, new StandAside.Quorum(1, List.of(1, 2, 3)));
     assertThat(ticks(TIMEOUT_TICKS)).isEmpty();
     for (int node = 1; node <= 3; node++) {
-      detector.onHeartbeat(node, disk(node), 2, false, List.of(), 0);
+      detector.onHeartbeat(new ProcessId(node, disk(node), 2), false, List.of(), 0);
     }
     assertThat(ticks(1)).containsExactly(failed(1), failed(2), failed(3));
   }
@@ -262,10 +262,10 @@ class FailureDetectorTest {
   @Test
   void aNodeThatStandsAsideIsAWitnessButNoCandidate() {
     applyAll(failed(2));
-    detector.onHint(3, 1, disk(1), 1);
+    detector.onHint(3, new ProcessId(1, disk(1), 1));
     assertThat(detector.candidateOrNone(1, List.of(1, 2, 3))).isEqualTo(NodeMetadata.NONE);
 
-    detector.onHint(2, 1, disk(1), 1);
+    detector.onHint(2, new ProcessId(1, disk(1), 1));
     assertThat(detector.candidateOrNone(1, List.of(1, 2, 3))).isEqualTo(3);
   }
 
@@ -273,16 +273,16 @@ class FailureDetectorTest {
   void whoIsInDoubtDoesNotStandForElection() {
     cluster.start(4, 4, 1);
     detector.onMetadata(cluster.metadata);
-    detector.onHint(4, 2, disk(2), 1);
-    detector.onHint(3, 1, disk(1), 1);
-    detector.onHint(4, 1, disk(1), 1);
+    detector.onHint(4, new ProcessId(2, disk(2), 1));
+    detector.onHint(3, new ProcessId(1, disk(1), 1));
+    detector.onHint(4, new ProcessId(1, disk(1), 1));
     assertThat(detector.candidateOrNone(1, List.of(1, 2, 3))).isEqualTo(3);
   }
 
   @Test
   void whenThereIsNoControllerTheQuorumElectsOneByItself() {
-    detector.onHint(2, 1, disk(1), 1);
-    detector.onHint(3, 1, disk(1), 1);
+    detector.onHint(2, new ProcessId(1, disk(1), 1));
+    detector.onHint(3, new ProcessId(1, disk(1), 1));
     assertThat(detector.candidateOrNone(NodeMetadata.NONE, List.of(1, 2, 3)))
         .isEqualTo(NodeMetadata.NONE);
   }
@@ -343,14 +343,14 @@ class FailureDetectorTest {
     LogEnd inSync = new LogEnd(SHARD, 3, 1, 12);
     heard(2, new LogEnd(SHARD, 2, 0, 0));
     heard(3, inSync);
-    detector.onLeaving(1, disk(1), 1);
+    detector.onLeaving(new ProcessId(1, disk(1), 1));
     assertThat(ticks(1)).containsExactly(failed(1, inSync));
   }
 
   /** The leader fails. Node 3 is an old copy, and node 2 was last heard at an older version. */
   private void assertNode2LeadsOnceItReportsAgain(long olderVersion) {
     LogEnd oldCopy = new LogEnd(SHARD, 3, 1, 12);
-    detector.onLeaving(1, disk(1), 1);
+    detector.onLeaving(new ProcessId(1, disk(1), 1));
     for (int i = 0; i < 3; i++) {
       heardAt(olderVersion, 2, new LogEnd(SHARD, 2, 1, 5));
       heard(3, oldCopy);
@@ -384,7 +384,7 @@ class FailureDetectorTest {
     heard(2);
     full(2, true);
     heard(3);
-    detector.onHint(1, 3, disk(3), 1);
+    detector.onHint(1, new ProcessId(3, disk(3), 1));
     assertThat(ticks(1)).isEmpty();
     full(1, false);
     full(2, false);
@@ -394,7 +394,7 @@ class FailureDetectorTest {
   @Test
   void aFullDiskOfAFollowerIsItsOwnAffair() {
     full(2, true);
-    detector.onDiskFull(1, disk(9), 1, true);
+    detector.onDiskFull(new ProcessId(1, disk(9), 1), true);
     assertThat(ticksWith(TIMEOUT_TICKS, 1, 2, 3)).isEmpty();
   }
 
@@ -404,7 +404,7 @@ class FailureDetectorTest {
     detector.onMetadata(cluster.metadata);
     applyAll(failed(4));
     applyAll(new NodeChange.Remove(4));
-    detector.onLeaving(4, disk(4), 1);
+    detector.onLeaving(new ProcessId(4, disk(4), 1));
     assertThat(ticks(1)).isEmpty();
   }
 
@@ -414,13 +414,12 @@ class FailureDetectorTest {
 
   private void heardAt(long knownVersion, int nodeId, LogEnd... ends) {
     NodeMetadata node = MetadataFixture.node(cluster.metadata, nodeId);
-    detector.onHeartbeat(
-        nodeId, node.storeId(), node.incarnation(), true, List.of(ends), knownVersion);
+    detector.onHeartbeat(node.process(), true, List.of(ends), knownVersion);
   }
 
   private void full(int nodeId, boolean full) {
     NodeMetadata node = MetadataFixture.node(cluster.metadata, nodeId);
-    detector.onDiskFull(nodeId, node.storeId(), node.incarnation(), full);
+    detector.onDiskFull(node.process(), full);
   }
 
   private IsrChange.Transfer handOver(int target) {
@@ -438,7 +437,7 @@ class FailureDetectorTest {
       for (int nodeId : nodeIds) {
         heard(nodeId);
       }
-      changes.addAll(detector.tick());
+      changes.addAll(detector.tick(1));
     }
     return changes;
   }

@@ -116,11 +116,14 @@ class SickDisksTest {
       for (int id = 1; id <= waitMillis.length; id++) {
         disks.get(id - 1).tick(waitMillis[id - 1]);
         detector.onHeartbeat(
-            id, MetadataFixture.disk(id), 1, true, List.of(), cluster.metadata.version());
+            new ProcessId(id, MetadataFixture.disk(id), 1),
+            true,
+            List.of(),
+            cluster.metadata.version());
         detector.sickDisks().onReport(id, disks.get(id - 1).report());
       }
       detector.sickDisks().tick();
-      for (MetadataChange change : detector.tick()) {
+      for (MetadataChange change : detector.tick(1)) {
         changes.add(change.getClass().getSimpleName());
         cluster.apply(change);
       }

@@ -209,7 +209,10 @@ final class ClusterScenario {
     if (shard.keys().splitAt() != null) {
       output.add("    shard 0 is to be divided at " + shard.keys().splitAt());
     }
-    for (ShardMetadata part : metadata.dividedFrom(0)) {
+    for (ShardMetadata part : metadata.shards().values()) {
+      if (part.keys().origin() == null || part.keys().origin().shard() != 0) {
+        continue;
+      }
       output.add(
           "    shard "
               + part.shard()
