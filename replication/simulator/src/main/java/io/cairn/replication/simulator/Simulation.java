@@ -9,6 +9,7 @@ import io.cairn.replication.simulator.workload.LockClient;
 import io.cairn.replication.simulator.workload.Nemesis;
 import io.cairn.replication.simulator.workload.Operator;
 import io.cairn.replication.simulator.workload.OperatorFaults;
+import io.cairn.replication.simulator.workload.Restores;
 import io.cairn.replication.simulator.workload.SimulatedClient;
 import io.cairn.replication.simulator.workload.Subscriber;
 import io.cairn.replication.simulator.world.Bias;
@@ -37,6 +38,7 @@ public final class Simulation {
   private final Cluster cluster;
   private final Nemesis nemesis;
   private final Operator operator;
+  private final Restores restores;
   private final FinalChecks finalChecks;
   private final List<SimulatedClient> clients = new ArrayList<>();
   private final List<Subscriber> subscribers = new ArrayList<>();
@@ -46,6 +48,7 @@ public final class Simulation {
     cluster = new Cluster(world, parts);
     nemesis = new Nemesis(cluster);
     operator = new Operator(cluster);
+    restores = new Restores(cluster, nemesis);
     finalChecks = new FinalChecks(cluster);
   }
 
@@ -71,7 +74,9 @@ public final class Simulation {
     }
     beginFaults();
     long end = world.nowMicros() + world.shape.faultsMicros();
-    while (world.nowMicros() < end && (world.shape.has(Trait.RESHAPING) || !clientsAreDone())) {
+    boolean usesAllTime =
+        world.shape.has(Trait.RESHAPING) || world.shape.has(Trait.OVERLAPPING_RESTORES);
+    while (world.nowMicros() < end && (usesAllTime || !clientsAreDone())) {
       handleOne();
     }
     world.endFaults();
@@ -83,12 +88,14 @@ public final class Simulation {
       new Sickness(cluster, this::handleOne).run(this::addClient);
       world.timeline.runToRest(this::handleOne, this::whatIsMissingOrNull);
     }
-    // A forced leader would hide that a shard has no other.
+    // A forced leader would hide that a shard has no other, and a crash may lose EVENTUAL writes.
     if (world.shape.replicas() > 1
         && !world.shape.has(Trait.FORCED_LEADERS)
+        && !world.shape.has(Trait.PLANNED_MOVES)
         && world.chance.perMille(OUTAGES_PER_MILLE)) {
       runOutage();
     }
+    restores.check();
     finalChecks.check();
   }
 
@@ -122,6 +129,9 @@ public final class Simulation {
     }
     if (shape.has(Trait.BACKUPS) || shape.has(Trait.MOMENTS)) {
       new Backups(cluster).start();
+    }
+    if (shape.has(Trait.OVERLAPPING_RESTORES)) {
+      restores.start();
     }
     nemesis.start();
     new OperatorFaults(cluster, nemesis).start();

@@ -47,7 +47,8 @@ class PlantedBugTest {
           MergeBug.class,
           OperatorBug.class,
           CutBug.class,
-          FeedBug.class);
+          FeedBug.class,
+          ClusterRuleBug.class);
 
   static List<Named<PlantedBug>> all() {
     return FAMILIES.stream().flatMap(PlantedBugTest::bugsOf).toList();

@@ -1,24 +1,20 @@
 package io.cairn.node.cluster;
 
-import com.google.common.util.concurrent.FutureCallback;
-import com.google.common.util.concurrent.Futures;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.node.access.Access;
 import io.cairn.node.data.NodeIdentity;
+import io.cairn.node.peer.PeerCalls;
 import io.cairn.node.peer.PeerNetwork;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.peer.v1.AccessAnswer;
 import io.cairn.peer.v1.AccessQuestion;
-import io.cairn.peer.v1.PeerGrpc;
+import io.cairn.replication.core.cluster.MemberPoll;
 import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.v1.ClusterGrpc;
-import io.grpc.Channel;
-import io.grpc.Status;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -29,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AccessExchange {
   private static final long COMPARE_EVERY_MILLIS = 3_000;
-  private static final long DEADLINE_SECONDS = 5;
+  private static final long TIMEOUT_MILLIS = 5_000;
 
   private static final FailureStatus NO_MAJORITY =
       FailureStatus.ofRead(
@@ -64,8 +60,7 @@ public final class AccessExchange {
       ask(
           nodeId,
           AccessQuestion.getDefaultInstance(),
-          theirs -> differences.onCompared(nodeId, ownFile().build(), theirs),
-          failed -> differences.onCompared(nodeId, ownFile().build(), null));
+          (theirs, status) -> differences.onCompared(nodeId, ownFile().build(), theirs));
     }
   }
 
@@ -94,48 +89,27 @@ public final class AccessExchange {
         ask(
             nodeId,
             question,
-            answer -> {
-              if (answer.hasRefusal()) {
+            (answer, status) -> {
+              if (answer != null && answer.hasRefusal()) {
                 reason.set(FailureStatus.read(answer.getRefusal()));
               }
-              poll.onVote(nodeId, !answer.hasRefusal());
-            },
-            // An older release trusts the node that was called.
-            failed -> poll.onVote(nodeId, failed == Status.Code.UNIMPLEMENTED));
+              // An older release trusts the node that was called.
+              poll.onVote(
+                  nodeId, answer == null ? PeerCalls.isOlder(status) : !answer.hasRefusal());
+            });
       }
     }
   }
 
-  private void ask(
-      int nodeId,
-      AccessQuestion question,
-      Consumer<AccessAnswer> then,
-      Consumer<Status.Code> otherwise) {
-    Channel channel = network == null ? null : network.channelOrNull(nodeId);
-    if (channel == null) {
-      otherwise.accept(Status.Code.UNAVAILABLE);
-      return;
-    }
-    Futures.addCallback(
-        PeerGrpc.newFutureStub(channel)
-            .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
-            .checkAccess(
-                question.toBuilder()
-                    .setClusterId(self.clusterId())
-                    .setFromNodeId(self.nodeId())
-                    .build()),
-        new FutureCallback<AccessAnswer>() {
-          @Override
-          public void onSuccess(@Nullable AccessAnswer answer) {
-            then.accept(Objects.requireNonNull(answer));
-          }
-
-          @Override
-          public void onFailure(Throwable failed) {
-            otherwise.accept(Status.fromThrowable(failed).getCode());
-          }
-        },
-        Runnable::run);
+  private void ask(int nodeId, AccessQuestion question, PeerCalls.Outcome<AccessAnswer> outcome) {
+    AccessQuestion signed =
+        question.toBuilder().setClusterId(self.clusterId()).setFromNodeId(self.nodeId()).build();
+    PeerCalls.call(
+        network,
+        nodeId,
+        TIMEOUT_MILLIS,
+        (stub, answer) -> stub.checkAccess(signed, answer),
+        outcome);
   }
 
   AccessAnswer answer(AccessQuestion question) {

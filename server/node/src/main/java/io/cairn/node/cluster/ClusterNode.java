@@ -70,7 +70,7 @@ public final class ClusterNode implements AutoCloseable {
   private final Hello hello;
   private final PeerRouter router = new PeerRouter();
   private final @Nullable PeerNetwork network;
-  private final PlannedMoves quorum;
+  private final NodeQuorum quorum;
 
   /** Null if this node is not a member of a metadata quorum. */
   private final @Nullable QuorumMember member;
@@ -99,46 +99,49 @@ public final class ClusterNode implements AutoCloseable {
     hello = PeerCodec.hello(directory.identity().clusterId(), directory.process()).build();
     NodeConfig.Cluster cluster = config.cluster();
     try {
-      if (cluster == null) {
-        network = null;
+      MetadataQuorum plain;
+      PeerNetwork peers =
+          cluster == null
+              ? null
+              : new PeerNetwork(
+                  hello,
+                  new StrangerCheck(directory, new Acquaintance()),
+                  tls,
+                  timer,
+                  failStop,
+                  heap.of(HeapAccount.Use.PEER_BACKLOG),
+                  router);
+      network = peers;
+      if (cluster == null || peers == null) {
         member = null;
         client = null;
         SoleMetadata own =
             StandaloneFile.open(directory, NodeThread.factory("cairn-metadata", failStop));
-        quorum = withPlannedMoves(own);
+        plain = own;
         scrub = new MetadataScrub(own::check);
-        notes = new NoteExchange(directory, quorum, null, quorumThread);
-        accessFiles = new AccessExchange(access, directory.identity(), quorum, null);
-        objections = newObjections();
-        return;
-      }
-      PeerNetwork peers =
-          new PeerNetwork(
-              hello,
-              new StrangerCheck(directory, new Acquaintance()),
-              tls,
-              timer,
-              failStop,
-              heap.of(HeapAccount.Use.PEER_BACKLOG),
-              router);
-      network = peers;
-      if (cluster.memberOrNull(directory.identity().nodeId()) != null) {
+      } else if (cluster.memberOrNull(directory.identity().nodeId()) != null) {
         client = null;
         member =
             QuorumMember.open(
                 config, directory, tls, hello, peers::newChannel, quorumThread, failStop);
-        quorum = withPlannedMoves(member.metadata());
+        plain = member.metadata();
         scrub = new MetadataScrub(member::check);
       } else {
         member = null;
         client =
             new MetadataClient(directory, cluster.members(), peers::newChannel, timer, failStop);
-        quorum = withPlannedMoves(client.metadata());
+        plain = client.metadata();
         scrub = new MetadataScrub(client::check);
       }
+      quorum =
+          new NodeQuorum(
+              plain, hello.getNodeId(), hello.getClusterId(), peers, () -> shards, timer);
       notes = new NoteExchange(directory, quorum, peers, quorumThread);
       accessFiles = new AccessExchange(access, directory.identity(), quorum, peers);
-      objections = newObjections();
+      long reserveBytes = config.log().diskReserveBytes();
+      objections =
+          new Objections(
+              directory, reserveBytes, quorum::current, () -> shards, peers, quorumThread);
       router.attach(peers, member);
     } catch (IOException | RuntimeException failed) {
       timer.shutdownNow();
@@ -152,21 +155,6 @@ public final class ClusterNode implements AutoCloseable {
               + Advice.after(failed),
           failed);
     }
-  }
-
-  private Objections newObjections() {
-    return new Objections(
-        directory,
-        config.log().diskReserveBytes(),
-        quorum::current,
-        () -> shards,
-        network,
-        quorumThread);
-  }
-
-  private PlannedMoves withPlannedMoves(MetadataQuorum plain) {
-    return new PlannedMoves(
-        plain, hello.getNodeId(), hello.getClusterId(), network, () -> shards, timer);
   }
 
   /** A node outside the quorum cannot harm it, and learns the id with the metadata. */

@@ -137,7 +137,7 @@ final class IncomingStreams {
     private void end() {
       ended = true;
       if (open.remove(this) && from != null) {
-        inbox.onClosed(from);
+        inbox.onDisconnected(from);
       }
     }
   }

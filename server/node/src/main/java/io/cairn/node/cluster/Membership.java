@@ -14,6 +14,8 @@ import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.node.upkeep.Upkeep;
 import io.cairn.replication.core.Timeouts;
+import io.cairn.replication.core.cluster.ClockExchange;
+import io.cairn.replication.core.cluster.ClusterClock;
 import io.cairn.replication.core.cluster.ClusterMember;
 import io.cairn.replication.core.cluster.Heartbeat;
 import io.cairn.replication.core.cluster.LinkStatus;
@@ -65,7 +67,7 @@ final class Membership {
    * @param network null for a standalone node
    */
   record Surroundings(
-      PlannedMoves quorum,
+      NodeQuorum quorum,
       @Nullable PeerNetwork network,
       Shards shards,
       Upkeep upkeep,
@@ -75,7 +77,7 @@ final class Membership {
 
   private final DataDirectory directory;
   private final ProcessId self;
-  private final PlannedMoves quorum;
+  private final NodeQuorum quorum;
   private final @Nullable PeerNetwork network;
   private final Shards shards;
   private final Upkeep upkeep;
@@ -85,6 +87,9 @@ final class Membership {
   private final boolean isVoter;
   private final ClusterMember member;
   private final MetadataDigests digests = new MetadataDigests();
+  private final ClusterClock clock =
+      new ClusterClock(
+          System::currentTimeMillis, () -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
   private final @Nullable ClockExchange clocks;
   private final Enrolment enrolment;
   private final AddressBook addresses; // used only by the cluster's thread
@@ -138,9 +143,11 @@ final class Membership {
     int timeoutTicks = (int) (config.replication().failureTimeoutMillis() / TICK_MILLIS);
     isVoter = members.contains(self.nodeId());
     clocks =
-        network == null ? null : new ClockExchange(directory.identity(), members, quorum, network);
+        network == null
+            ? null
+            : new ClockExchange(clock, self.nodeId(), members, quorum, network::readClock);
     if (clocks != null) {
-      around.router().attach(clocks.clock());
+      around.router().attach(clock);
     }
     enrolment = new Enrolment(directory, endpoints, zone, timeoutTicks, around, this::register);
     member =
@@ -174,7 +181,7 @@ final class Membership {
 
   /** Returns a sentence if this node's wall clock differs from the others. Any thread. */
   List<String> clockProblems() {
-    return clocks == null ? List.of() : clocks.clock().problems();
+    return clock.problems();
   }
 
   void start() {
@@ -182,7 +189,7 @@ final class Membership {
       quorum.listen(digests::onMetadata);
     }
     if (clocks != null) {
-      clocks.start(thread);
+      thread.every(ClockExchange.ASK_EVERY_MILLIS, clocks::askAll);
     }
     quorum.listen(this::hear);
     thread.execute(this::connect);
@@ -384,7 +391,7 @@ final class Membership {
       return true;
     } catch (IOException failed) {
       LOG.warn("The new feature level cannot be noted in the data directory", failed);
-      thread.after(LEVEL_AGAIN_MILLIS, TimeUnit.MILLISECONDS, () -> onMetadata(newer));
+      thread.after(LEVEL_AGAIN_MILLIS, () -> onMetadata(newer));
       return false;
     }
   }

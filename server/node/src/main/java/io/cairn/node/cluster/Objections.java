@@ -1,16 +1,14 @@
 package io.cairn.node.cluster;
 
-import com.google.common.util.concurrent.FutureCallback;
-import com.google.common.util.concurrent.Futures;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.node.data.DataDirectory;
+import io.cairn.node.peer.PeerCalls;
 import io.cairn.node.peer.PeerNetwork;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
 import io.cairn.peer.v1.AccessAnswer;
 import io.cairn.peer.v1.AccessQuestion;
-import io.cairn.peer.v1.PeerGrpc;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ShardMetadata;
@@ -20,12 +18,9 @@ import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.StoreClosedException;
 import io.cairn.storage.StoreException;
 import io.cairn.v1.ChangeRequest;
-import io.grpc.Channel;
-import io.grpc.Status;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -39,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * to a split that does not fit on its disk. Nodes of older releases never object. Any thread.
  */
 public final class Objections {
-  private static final long DEADLINE_SECONDS = 2;
+  private static final long TIMEOUT_MILLIS = 2_000;
 
   /** The answer of a node that does not object. */
   private static final String NONE = "";
@@ -123,51 +118,36 @@ public final class Objections {
         change.hasForceLeader()
             ? "Node " + nodeId + " does not say whether it has the shard: try again."
             : NONE;
-    return (nodeId == self ? askSelf(change) : askOther(nodeId, change, ifSilent))
-        .completeOnTimeout(ifSilent, DEADLINE_SECONDS, TimeUnit.SECONDS);
-  }
-
-  private CompletableFuture<String> askSelf(ChangeRequest change) {
     CompletableFuture<String> answer = new CompletableFuture<>();
-    diskThread.execute(() -> answer.complete(objection(change)));
-    return answer;
-  }
-
-  private CompletableFuture<String> askOther(int nodeId, ChangeRequest change, String ifSilent) {
-    Channel channel = network == null ? null : network.channelOrNull(nodeId);
-    if (channel == null) {
-      return CompletableFuture.completedFuture(ifSilent);
+    if (nodeId == self) {
+      diskThread.execute(() -> answer.complete(objection(change)));
+    } else {
+      AccessQuestion question =
+          AccessQuestion.newBuilder()
+              .setClusterId(directory.identity().clusterId())
+              .setFromNodeId(self)
+              .setChange(change)
+              .build();
+      PeerCalls.<AccessAnswer>call(
+          network,
+          nodeId,
+          TIMEOUT_MILLIS,
+          (stub, observer) -> stub.checkAccess(question, observer),
+          (theirs, status) ->
+              answer.complete(
+                  theirs != null
+                      ? objectionIn(theirs)
+                      : PeerCalls.isOlder(status) ? NONE : ifSilent));
     }
-    CompletableFuture<String> answer = new CompletableFuture<>();
-    Futures.addCallback(
-        PeerGrpc.newFutureStub(channel)
-            .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
-            .checkAccess(
-                AccessQuestion.newBuilder()
-                    .setClusterId(directory.identity().clusterId())
-                    .setFromNodeId(self)
-                    .setChange(change)
-                    .build()),
-        new FutureCallback<AccessAnswer>() {
-          @Override
-          public void onSuccess(@Nullable AccessAnswer theirs) {
-            FailureStatus refusal =
-                Objects.requireNonNull(theirs).hasRefusal()
-                    ? FailureStatus.read(theirs.getRefusal())
-                    : null;
-            // An older release judges the missing caller instead.
-            boolean objects = refusal != null && refusal.failure() == Failure.CHANGE_REFUSED;
-            answer.complete(objects ? theirs.getRefusal().getMessage() : NONE);
-          }
+    return answer.completeOnTimeout(ifSilent, TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+  }
 
-          @Override
-          public void onFailure(Throwable failed) {
-            boolean isOlder = Status.fromThrowable(failed).getCode() == Status.Code.UNIMPLEMENTED;
-            answer.complete(isOlder ? NONE : ifSilent);
-          }
-        },
-        Runnable::run);
-    return answer;
+  /** Any other refusal is that of an older release, which judges the missing caller instead. */
+  private static String objectionIn(AccessAnswer answer) {
+    return answer.hasRefusal()
+            && FailureStatus.read(answer.getRefusal()).failure() == Failure.CHANGE_REFUSED
+        ? answer.getRefusal().getMessage()
+        : NONE;
   }
 
   // Answering

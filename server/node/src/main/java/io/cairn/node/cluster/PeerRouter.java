@@ -12,6 +12,7 @@ import io.cairn.node.shard.Shards;
 import io.cairn.node.snapshot.SnapshotFetcher;
 import io.cairn.peer.v1.Hello;
 import io.cairn.replication.core.Invariant;
+import io.cairn.replication.core.cluster.ClusterClock;
 import io.cairn.replication.core.host.History;
 import io.cairn.replication.core.host.RepairHost;
 import io.cairn.replication.core.link.LinkMeter;
@@ -57,9 +58,10 @@ final class PeerRouter
   private final Set<Integer> callers = ConcurrentHashMap.newKeySet();
 
   /**
+   * @param peers null for a standalone node
    * @param quorum null if this node is not a member of the metadata quorum
    */
-  void attach(PeerNetwork peers, @Nullable QuorumMember quorum) {
+  void attach(@Nullable PeerNetwork peers, @Nullable QuorumMember quorum) {
     network = peers;
     member = quorum;
   }
@@ -271,7 +273,7 @@ final class PeerRouter
   }
 
   @Override
-  public void onClosed(ProcessId from) {
+  public void onDisconnected(ProcessId from) {
     callers.remove(from.nodeId());
     tellMeter(from, LinkMeter::onInterrupted); // before a leader blames its follower
     eachShard(shard -> shard.onDisconnected(from));
@@ -300,11 +302,6 @@ final class PeerRouter
       quorum.onConnected(peer, address, answer);
     }
     eachShard(shard -> shard.onConnected(peer));
-  }
-
-  @Override
-  public void onDisconnected(ProcessId peer) {
-    onClosed(peer);
   }
 
   @Override

@@ -29,7 +29,6 @@ import io.cairn.replication.core.metadata.Release;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -46,7 +45,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
     void onHeartbeat(ProcessId from, HeartbeatMessage heartbeat);
 
     /** The stream from this process ended. */
-    void onClosed(ProcessId from);
+    void onDisconnected(ProcessId from);
   }
 
   /** The parts that compare what nodes keep outside the metadata. */
@@ -55,7 +54,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
   private final String clusterId;
   private final ProcessId self;
   private final IncomingStreams streams;
-  private final PlannedMoves metadata;
+  private final NodeQuorum metadata;
   private final @Nullable QuorumAnswers quorum;
   private final SnapshotSource snapshots;
   private final NoteExchange notes;
@@ -69,7 +68,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
       DataDirectory directory,
       Supplier<Hello> ownHello,
       Inbox inbox,
-      PlannedMoves metadata,
+      NodeQuorum metadata,
       @Nullable QuorumAnswers quorum,
       SnapshotSource snapshots,
       Exchanges exchanges) {
@@ -216,67 +215,57 @@ final class PeerService extends PeerGrpc.PeerImplBase {
     observer.onError(Status.FAILED_PRECONDITION.withDescription(problem).asRuntimeException());
   }
 
-  @Override
-  public void prepareMove(MoveRequest request, StreamObserver<MoveAnswer> observer) {
-    String problem = clusterProblemOrNull(request.getClusterId());
+  /** Refuses the call of another cluster's node, and returns false then. */
+  private boolean admits(String otherCluster, StreamObserver<?> observer) {
+    String problem = clusterProblemOrNull(otherCluster);
     if (problem != null) {
       refuse(problem, observer);
-      return;
+      return false;
     }
-    ((ServerCallStreamObserver<MoveAnswer>) observer).setOnCancelHandler(() -> {});
-    metadata.prepareHere(
-        request.getShard(),
-        request.getEpoch(),
-        () -> {
-          observer.onNext(MoveAnswer.getDefaultInstance());
-          observer.onCompleted();
-        });
+    // Without a handler, answering a cancelled call would throw.
+    ((ServerCallStreamObserver<?>) observer).setOnCancelHandler(() -> {});
+    return true;
+  }
+
+  private static <T> void answer(T answer, StreamObserver<T> observer) {
+    observer.onNext(answer);
+    observer.onCompleted();
+  }
+
+  @Override
+  public void prepareMove(MoveRequest request, StreamObserver<MoveAnswer> observer) {
+    if (admits(request.getClusterId(), observer)) {
+      Runnable then = () -> answer(MoveAnswer.getDefaultInstance(), observer);
+      metadata.moves().prepareHere(request.getShard(), request.getEpoch(), then);
+    }
   }
 
   @Override
   public void exchangeBackupNotes(BackupNoteList request, StreamObserver<BackupNoteList> observer) {
-    String problem = clusterProblemOrNull(request.getClusterId());
-    if (problem != null) {
-      refuse(problem, observer);
-      return;
+    if (admits(request.getClusterId(), observer)) {
+      notes.onNotes(request, observer);
     }
-    ((ServerCallStreamObserver<BackupNoteList>) observer).setOnCancelHandler(() -> {});
-    notes.onNotes(request, observer);
   }
 
   @Override
   public void checkAccess(AccessQuestion request, StreamObserver<AccessAnswer> observer) {
-    String problem = clusterProblemOrNull(request.getClusterId());
-    if (problem != null) {
-      refuse(problem, observer);
+    if (!admits(request.getClusterId(), observer)) {
       return;
     }
-    ((ServerCallStreamObserver<AccessAnswer>) observer).setOnCancelHandler(() -> {});
-    Consumer<AccessAnswer> send =
-        answer -> {
-          observer.onNext(answer);
-          observer.onCompleted();
-        };
     if (Objections.isFor(request)) {
-      objections.answer(request, send);
+      objections.answer(request, objection -> answer(objection, observer));
     } else {
-      send.accept(access.answer(request));
+      answer(access.answer(request), observer);
     }
   }
 
   @Override
   public void readClock(ClockQuestion request, StreamObserver<ClockAnswer> observer) {
-    String problem = clusterProblemOrNull(request.getClusterId());
-    if (problem != null) {
-      refuse(problem, observer);
-      return;
+    if (admits(request.getClusterId(), observer)) {
+      long now = System.currentTimeMillis();
+      answer(
+          ClockAnswer.newBuilder().setNodeId(self.nodeId()).setWallMillis(now).build(), observer);
     }
-    observer.onNext(
-        ClockAnswer.newBuilder()
-            .setNodeId(self.nodeId())
-            .setWallMillis(System.currentTimeMillis())
-            .build());
-    observer.onCompleted();
   }
 
   // Copies of stores

@@ -35,7 +35,6 @@ final class ControlStream implements ClientResponseObserver<PeerMessage, Hello> 
   private final Listener listener;
   private @Nullable ClientCallStreamObserver<PeerMessage> requests;
   private @Nullable PeerMessage lastHeartbeat;
-  private volatile boolean greeted;
   private long retransmissions; // used only by the event loop
 
   /**
@@ -53,10 +52,6 @@ final class ControlStream implements ClientResponseObserver<PeerMessage, Hello> 
 
   PeerConnection connection() {
     return connection;
-  }
-
-  boolean isGreeted() {
-    return greeted;
   }
 
   boolean isReady() {
@@ -97,7 +92,6 @@ final class ControlStream implements ClientResponseObserver<PeerMessage, Hello> 
       long micros = TimeUnit.NANOSECONDS.toMicros(System.nanoTime() - answer.getEchoNanos());
       listener.onEcho(micros, retransmissions > before);
     } else if (answer.getIncarnation() == peer.getIncarnation()) {
-      greeted = true;
       listener.onControlOpen();
     } else {
       listener.onControlEnded("two processes answer at this address");

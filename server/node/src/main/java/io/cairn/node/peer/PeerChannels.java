@@ -4,6 +4,7 @@ import io.cairn.api.GrpcProviders;
 import io.cairn.node.thread.EventLoops;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.tls.TlsFiles;
+import io.cairn.replication.core.link.Dialer;
 import io.grpc.ChannelCredentials;
 import io.grpc.ClientInterceptor;
 import io.grpc.ManagedChannel;
@@ -22,12 +23,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Opens the channels on which this node calls other nodes. Thread-safe. */
 final class PeerChannels implements AutoCloseable {
-  /**
-   * The connect timeout. It is needed because, if no machine has the address, connecting hangs
-   * instead of being refused.
-   */
-  private static final int CONNECT_MILLIS = 2_000;
-
   private final ChannelCredentials credentials;
   private final FailStop failStop;
 
@@ -73,10 +68,10 @@ final class PeerChannels implements AutoCloseable {
         .disableRetry()
         .intercept(interceptors)
         .maxInboundMessageSize(PeerNetwork.MAX_MESSAGE_BYTES)
-        .keepAliveTime(PeerNetwork.KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
-        .keepAliveTimeout(PeerNetwork.ANSWER_SECONDS, TimeUnit.SECONDS)
+        .keepAliveTime(Dialer.KEEP_ALIVE_MILLIS, TimeUnit.MILLISECONDS)
+        .keepAliveTimeout(Dialer.ANSWER_MILLIS, TimeUnit.MILLISECONDS)
         .keepAliveWithoutCalls(true)
-        .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS);
+        .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, Dialer.CONNECT_MILLIS);
   }
 
   /** Ends the loops. The links must be closed. */

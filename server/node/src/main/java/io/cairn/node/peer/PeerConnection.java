@@ -1,5 +1,6 @@
 package io.cairn.node.peer;
 
+import io.cairn.replication.core.link.Dialer;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelException;
@@ -18,9 +19,6 @@ import org.jspecify.annotations.Nullable;
  * @param socket gives the channel's newest socket, if it has one
  */
 record PeerConnection(ManagedChannel channel, Supplier<@Nullable Channel> socket) {
-
-  /** TCP doubles its timeout each time, so this takes 3 s in a data centre, and longer on a WAN. */
-  private static final int DEAD_AFTER_TIMEOUTS = 4;
 
   /** Linux's {@code struct tcp_info}. Netty's own class for it lacks the count of duplicates. */
   private static final RawUnixChannelOption TCP_INFO =
@@ -51,7 +49,7 @@ record PeerConnection(ManagedChannel channel, Supplier<@Nullable Channel> socket
   /** True if the other machine has stopped acknowledging packets. */
   boolean isDead() {
     ByteBuffer info = infoOrNull();
-    return info != null && info.get(TIMEOUTS) >= DEAD_AFTER_TIMEOUTS;
+    return info != null && info.get(TIMEOUTS) >= Dialer.DEAD_AFTER_TIMEOUTS;
   }
 
   private @Nullable ByteBuffer infoOrNull() {

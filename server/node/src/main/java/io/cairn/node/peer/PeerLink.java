@@ -9,6 +9,8 @@ import io.cairn.peer.v1.PeerGrpc;
 import io.cairn.peer.v1.PeerMessage;
 import io.cairn.peer.v1.Probe;
 import io.cairn.replication.core.Invariant;
+import io.cairn.replication.core.Scheduler;
+import io.cairn.replication.core.link.Dialer;
 import io.cairn.replication.core.link.LinkMeter;
 import io.cairn.replication.core.link.LinkReport;
 import io.cairn.replication.core.metadata.ProcessId;
@@ -19,8 +21,6 @@ import io.grpc.stub.ClientResponseObserver;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -29,8 +29,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The link on which this node sends to another one. It reconnects until it is closed. Messages sent
- * while it is disconnected are dropped, as the protocol allows. Any thread may send.
+ * The link on which this node sends to another one. Its {@link Dialer} reconnects it until it is
+ * closed. Messages sent while it is disconnected are dropped, as the protocol allows. Any thread
+ * may send.
  *
  * <p>A connected link has a {@link PeerSession} with two streams, which end together.
  */
@@ -38,16 +39,7 @@ final class PeerLink implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(PeerLink.class);
 
-  private static final long RECONNECT_MILLIS = 100;
   private static final long LAST_WORDS_MILLIS = 100;
-
-  /**
-   * How long to wait for the answer to the Hello. Another program may accept the connection and
-   * stay silent.
-   */
-  private static final long GREETING_MILLIS = 5_000;
-
-  private static final String NO_GREETING = "nobody has answered for " + GREETING_MILLIS + " ms";
 
   /**
    * Fills a jumbo frame, and fits in TCP's initial window. The greeting has it, and so do two
@@ -64,15 +56,13 @@ final class PeerLink implements AutoCloseable {
   private final Runnable wakeLoop = this::wakeLoop;
   private final Runnable drain = this::drain;
   private final Hello hello;
-  private final ScheduledExecutorService timer;
+  private final Dialer dialer;
   private final PeerNetwork.Listener listener;
 
   // Guarded by this
   private final LinkMeter meter;
-  private @Nullable Attempt attempt;
   private @Nullable PeerSession session;
   private Hello lastAnswer = Hello.getDefaultInstance();
-  private long measuredIncarnation;
   private long attempts;
   private boolean isDrainPlanned;
   private boolean isLoopAwaited;
@@ -91,7 +81,7 @@ final class PeerLink implements AutoCloseable {
       Function<String, PeerConnection> newConnection,
       Executor loop,
       Hello hello,
-      ScheduledExecutorService timer,
+      Scheduler timer,
       Account backlog,
       PeerNetwork.Listener listener) {
     this.nodeId = nodeId;
@@ -100,8 +90,8 @@ final class PeerLink implements AutoCloseable {
     this.loop = loop;
     this.backlog = backlog;
     this.hello = hello.toBuilder().setPadding(PADDING).build();
-    this.timer = timer;
     this.listener = listener;
+    dialer = new Dialer(timer, this::nextAttemptOrNull);
     meter = new LinkMeter(nodeId);
   }
 
@@ -119,31 +109,21 @@ final class PeerLink implements AutoCloseable {
   }
 
   void connect() {
-    Attempt next;
-    synchronized (this) {
-      if (closed) {
-        return;
-      }
-      next = new Attempt(++attempts);
-      attempt = next;
-    }
-    PeerGrpc.newStub(next.on.channel()).stream(next).onNext(next.greeting);
-    later(next::expectGreeting, GREETING_MILLIS);
+    dialer.connect();
+  }
+
+  private synchronized @Nullable Attempt nextAttemptOrNull() {
+    return closed ? null : new Attempt(++attempts);
   }
 
   // Sending
 
-  /** Returns false if there is no open stream to this process. */
-  boolean send(ProcessId to, PeerMessage message) {
-    return queue(to, message);
-  }
-
-  /** Sends to whichever process is connected. Returns false if none is. */
-  boolean send(PeerMessage message) {
-    return queue(null, message);
-  }
-
-  private synchronized boolean queue(@Nullable ProcessId to, PeerMessage message) {
+  /**
+   * Returns false if there is no open stream to the process.
+   *
+   * @param to null for whichever process is connected
+   */
+  synchronized boolean send(@Nullable ProcessId to, PeerMessage message) {
     if (session == null || (to != null && !to.equals(session.peer))) {
       return false;
     }
@@ -181,18 +161,8 @@ final class PeerLink implements AutoCloseable {
 
   /** Advances the time, and replaces the connections if one of them is dead. */
   void tick(int ticks) {
-    Attempt current;
-    PeerSession open;
-    synchronized (this) {
-      meter.tick(ticks);
-      current = attempt;
-      open = session;
-    }
-    if (current != null
-        && open != null
-        && (current.on.isDead() || open.control.connection().isDead())) {
-      current.abandon("its machine acknowledges no packets");
-    }
+    tellMeter(link -> link.tick(ticks));
+    dialer.maybeGiveUp();
   }
 
   synchronized void probe(Probe.Builder probe, boolean withMarker) {
@@ -270,9 +240,10 @@ final class PeerLink implements AutoCloseable {
     channels.forEach(ManagedChannel::shutdownNow);
   }
 
-  /** One attempt to connect, until its session ends. The next begins only after that. */
   private final class Attempt
-      implements ClientResponseObserver<PeerMessage, Hello>, ControlStream.Listener {
+      implements Dialer.Attempt,
+          ClientResponseObserver<PeerMessage, Hello>,
+          ControlStream.Listener {
     private final String at = addresses.address();
     private final PeerConnection on = addresses.connection();
     private final PeerMessage greeting;
@@ -284,10 +255,18 @@ final class PeerLink implements AutoCloseable {
       greeting = PeerMessage.newBuilder().setHello(hello.toBuilder().setAttempt(number)).build();
     }
 
-    void expectGreeting() {
-      if (!greeted) {
-        requests().cancel(NO_GREETING, null);
+    @Override
+    public void begin() {
+      PeerGrpc.newStub(on.channel()).stream(this).onNext(greeting);
+    }
+
+    @Override
+    public boolean isDead() {
+      PeerSession open;
+      synchronized (PeerLink.this) {
+        open = opened;
       }
+      return open != null && (on.isDead() || open.control.connection().isDead());
     }
 
     private ClientCallStreamObserver<PeerMessage> requests() {
@@ -298,10 +277,10 @@ final class PeerLink implements AutoCloseable {
       return opened != null && opened == session;
     }
 
-    /** Ends the session, so that the link reconnects. */
-    void abandon(String reason) {
+    @Override
+    public void abandon(String reason) {
       synchronized (PeerLink.this) {
-        if (!isOpen()) {
+        if (greeted && !isOpen()) {
           return;
         }
         session = null; // a send on a cancelled stream would throw
@@ -337,28 +316,21 @@ final class PeerLink implements AutoCloseable {
         requests().cancel("its greeting is malformed: " + malformed.getMessage(), null);
         return;
       }
-      greeted = true;
-      ControlStream control;
       synchronized (PeerLink.this) {
+        greeted = true;
         if (closed) {
           return;
         }
-        control = new ControlStream(newConnection.apply(at), answer, this);
+        ControlStream control = new ControlStream(newConnection.apply(at), answer, this);
         opened =
             new PeerSession(process, requests(), answer.getTakesBatches(), control, meter, backlog);
         session = opened;
         lastAnswer = answer;
         hasLoggedOutage = false;
         addresses.onConnected();
+        dialer.onGreeted();
         control.open(greeting);
       }
-      later(
-          () -> {
-            if (!control.isGreeted()) {
-              abandon(NO_GREETING);
-            }
-          },
-          GREETING_MILLIS);
       LOG.info("Connected to {} at {}", process, at);
       listener.onConnected(process, at, answer);
     }
@@ -367,9 +339,8 @@ final class PeerLink implements AutoCloseable {
     public void onControlOpen() {
       synchronized (PeerLink.this) {
         if (isOpen()) {
-          meter.onConnected(
-              lastAnswer.getIncarnation() != measuredIncarnation, lastAnswer.getTakesProbes());
-          measuredIncarnation = lastAnswer.getIncarnation();
+          dialer.onGreeted();
+          meter.onConnected(lastAnswer.getIncarnation(), lastAnswer.getTakesProbes());
         }
       }
     }
@@ -403,11 +374,11 @@ final class PeerLink implements AutoCloseable {
      * @param isRefusal true if a node has answered, and the reason tells the operator what to do
      */
     private void ended(String reason, boolean isRefusal) {
-      greeted = true; // no greeting is expected now
       PeerSession lost;
       boolean isNew;
       boolean triedAll = false;
       synchronized (PeerLink.this) {
+        greeted = true; // no greeting is expected now
         lost = opened;
         opened = null;
         session = null;
@@ -445,16 +416,7 @@ final class PeerLink implements AutoCloseable {
       if (triedAll) {
         listener.onUnreachable(nodeId);
       }
-      later(PeerLink.this::connect, RECONNECT_MILLIS);
-    }
-  }
-
-  @SuppressWarnings("FutureReturnValueIgnored") // the attempt handles its own failure
-  private void later(Runnable task, long millis) {
-    try {
-      timer.schedule(task, millis, TimeUnit.MILLISECONDS);
-    } catch (RejectedExecutionException stopping) {
-      LOG.debug("The node is stopping: its links no longer connect");
+      dialer.onEnded();
     }
   }
 }

@@ -1,7 +1,5 @@
 package io.cairn.node.peer;
 
-import com.google.common.util.concurrent.FutureCallback;
-import com.google.common.util.concurrent.Futures;
 import io.cairn.node.config.Address;
 import io.cairn.node.data.AddressAdvice;
 import io.cairn.node.data.NodeStartException;
@@ -13,10 +11,12 @@ import io.cairn.node.tls.TlsFiles;
 import io.cairn.peer.v1.ClockAnswer;
 import io.cairn.peer.v1.ClockQuestion;
 import io.cairn.peer.v1.Hello;
-import io.cairn.peer.v1.PeerGrpc;
 import io.cairn.peer.v1.PeerMessage;
 import io.cairn.peer.v1.Probe;
+import io.cairn.replication.core.Scheduler;
+import io.cairn.replication.core.cluster.ClockExchange;
 import io.cairn.replication.core.cluster.LinkHost;
+import io.cairn.replication.core.link.Dialer;
 import io.cairn.replication.core.link.LinkMeter;
 import io.cairn.replication.core.link.LinkReport;
 import io.cairn.replication.core.metadata.ProcessId;
@@ -26,17 +26,16 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Server;
 import io.grpc.ServerStreamTracer;
-import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.netty.shaded.io.netty.channel.EventLoop;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -68,20 +67,11 @@ public final class PeerNetwork implements LinkHost, AutoCloseable {
 
   static final int MAX_MESSAGE_BYTES = 256 << 20;
 
-  /** The time between pings. It is short, because a node that hangs keeps its connections open. */
-  static final long KEEP_ALIVE_SECONDS = 2;
-
-  /**
-   * The timeout of a ping. It is long, because the answer queues behind all other messages, and a
-   * busy node must keep its connections.
-   */
-  static final long ANSWER_SECONDS = 8;
-
   private final @Nullable TlsFiles tls;
   private final StrangerCheck strangers;
   private final PeerChannels channels;
   private final ClientPorts clientPorts;
-  private final ScheduledExecutorService timer;
+  private final Scheduler timer;
   private final Account backlog;
   private final Listener listener;
   private final Map<Integer, PeerLink> links = new ConcurrentHashMap<>();
@@ -100,7 +90,7 @@ public final class PeerNetwork implements LinkHost, AutoCloseable {
       Hello hello,
       StrangerCheck strangers,
       @Nullable TlsFiles tls,
-      ScheduledExecutorService timer,
+      Scheduler timer,
       FailStop failStop,
       Account backlog,
       Listener listener) {
@@ -130,8 +120,8 @@ public final class PeerNetwork implements LinkHost, AutoCloseable {
                       TlsFiles.listening(tls, "peer"), FileBudget.ofThisProcess().newPeerTable()))
               .directExecutor()
               .maxInboundMessageSize(MAX_MESSAGE_BYTES)
-              .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
-              .keepAliveTimeout(ANSWER_SECONDS, TimeUnit.SECONDS)
+              .keepAliveTime(Dialer.KEEP_ALIVE_MILLIS, TimeUnit.MILLISECONDS)
+              .keepAliveTimeout(Dialer.ANSWER_MILLIS, TimeUnit.MILLISECONDS)
               .permitKeepAliveTime(1, TimeUnit.SECONDS)
               .permitKeepAliveWithoutCalls(true)
               .addService(service)
@@ -222,7 +212,7 @@ public final class PeerNetwork implements LinkHost, AutoCloseable {
   /** Returns false if there is no open stream to the node. */
   public boolean send(int nodeId, PeerMessage message) {
     PeerLink link = links.get(nodeId);
-    return link != null && link.send(message);
+    return link != null && link.send(null, message);
   }
 
   public boolean isCongested(int nodeId) {
@@ -237,39 +227,39 @@ public final class PeerNetwork implements LinkHost, AutoCloseable {
     }
   }
 
-  /**
-   * Runs the task on a network thread if the process answers a call, and otherwise never. Any call
-   * would do, and an earlier release answers that it does not know this one.
-   */
+  /** Runs the task on a network thread if the process answers a call, and otherwise never. */
   public void ifRunning(ProcessId process, Runnable task) {
-    Channel channel = channelOrNull(process.nodeId());
-    if (channel == null) {
-      return;
-    }
-    Futures.addCallback(
-        PeerGrpc.newFutureStub(channel)
-            .withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS)
-            .readClock(ClockQuestion.newBuilder().setClusterId(hello().getClusterId()).build()),
-        new FutureCallback<ClockAnswer>() {
-          @Override
-          public void onSuccess(@Nullable ClockAnswer answer) {
-            if (!isReplaced(process)) {
-              task.run();
-            }
+    Consumer<OptionalLong> onAnswer =
+        unused -> {
+          if (!isReplaced(process)) {
+            task.run();
           }
+        };
+    readClock(process.nodeId(), Dialer.ANSWER_MILLIS, onAnswer, () -> {});
+  }
 
-          @Override
-          public void onFailure(Throwable failed) {
-            if (Status.fromThrowable(failed).getCode() == Status.Code.UNIMPLEMENTED) {
-              onSuccess(null);
-            }
+  /** See {@link ClockExchange.Host}. The callbacks run on a network thread, or at once. */
+  public void readClock(
+      int nodeId, long timeoutMillis, Consumer<OptionalLong> then, Runnable otherwise) {
+    ClockQuestion question = ClockQuestion.newBuilder().setClusterId(hello.getClusterId()).build();
+    PeerCalls.<ClockAnswer>call(
+        this,
+        nodeId,
+        timeoutMillis,
+        (stub, answer) -> stub.readClock(question, answer),
+        (answer, status) -> {
+          if (answer != null && answer.getNodeId() == nodeId) {
+            then.accept(OptionalLong.of(answer.getWallMillis()));
+          } else if (PeerCalls.isOlder(status)) {
+            then.accept(OptionalLong.empty());
+          } else {
+            otherwise.run();
           }
-        },
-        Runnable::run);
+        });
   }
 
   /** The channel to a node, for calls outside the stream of messages; null if there is none. */
-  public @Nullable Channel channelOrNull(int nodeId) {
+  @Nullable Channel channelOrNull(int nodeId) {
     PeerLink link = links.get(nodeId);
     return link == null ? null : link.addresses().connection().channel();
   }

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.peer.AddressBook;
+import io.cairn.node.peer.PeerCalls;
 import io.cairn.node.peer.StrangerCheck;
 import io.cairn.node.thread.FailStop;
 import io.cairn.peer.v1.MetadataVersion;
@@ -11,6 +12,7 @@ import io.cairn.peer.v1.PeerGrpc;
 import io.cairn.peer.v1.ProposeRequest;
 import io.cairn.peer.v1.ProposeResponse;
 import io.cairn.peer.v1.WatchMetadataRequest;
+import io.cairn.replication.core.Scheduler;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.MetadataQuorum;
@@ -25,9 +27,6 @@ import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -42,7 +41,7 @@ import org.slf4j.LoggerFactory;
 public final class MetadataClient implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MetadataClient.class);
   private static final long AGAIN_MILLIS = 200;
-  private static final long PROPOSE_SECONDS = 5;
+  private static final long PROPOSE_MILLIS = 5_000;
 
   /** Waits are counted in checks, so that a pause of this process does not count. */
   private static final long CHECK_MILLIS = 500;
@@ -57,7 +56,7 @@ public final class MetadataClient implements AutoCloseable {
   private final String clusterId;
   private final KnownNodes nodes;
   private final Function<String, ManagedChannel> newChannel;
-  private final ScheduledExecutorService timer;
+  private final Scheduler timer;
   private final FailStop failStop;
   private final LearnedMetadata metadata = new LearnedMetadata(this::forward);
 
@@ -75,7 +74,7 @@ public final class MetadataClient implements AutoCloseable {
       DataDirectory directory,
       List<NodeConfig.Member> members,
       Function<String, ManagedChannel> newChannel,
-      ScheduledExecutorService timer,
+      Scheduler timer,
       FailStop failStop)
       throws IOException {
     this.directory = directory;
@@ -142,7 +141,7 @@ public final class MetadataClient implements AutoCloseable {
       WatchMetadataRequest request =
           WatchMetadataRequest.newBuilder().setClusterId(clusterId).build();
       call.run(() -> PeerGrpc.newStub(asked).watchMetadata(request, this));
-      later(this::check, CHECK_MILLIS);
+      timer.after(CHECK_MILLIS, this::check);
     }
 
     private void check() {
@@ -164,7 +163,7 @@ public final class MetadataClient implements AutoCloseable {
         if (answered && silent == PING_CHECKS) {
           Ping.send(asked, () -> silentChecks.set(0));
         }
-        later(this::check, CHECK_MILLIS);
+        timer.after(CHECK_MILLIS, this::check);
       }
     }
 
@@ -202,53 +201,37 @@ public final class MetadataClient implements AutoCloseable {
     private void watchAnother() {
       call.close();
       leave(asked);
-      later(MetadataClient.this::watch, AGAIN_MILLIS);
-    }
-  }
-
-  @SuppressWarnings("FutureReturnValueIgnored") // the watch handles its own failure
-  private void later(Runnable task, long millis) {
-    try {
-      timer.schedule(task, millis, TimeUnit.MILLISECONDS);
-    } catch (RejectedExecutionException stopping) {
-      LOG.debug("The node is stopping: the metadata is no longer watched");
+      timer.after(AGAIN_MILLIS, MetadataClient.this::watch);
     }
   }
 
   private CompletableFuture<ChangeResult> forward(MetadataChange change) {
     CompletableFuture<ChangeResult> result = new CompletableFuture<>();
     ManagedChannel asked = channel();
-    PeerGrpc.newStub(asked)
-        .withDeadlineAfter(PROPOSE_SECONDS, TimeUnit.SECONDS)
-        .propose(
-            ProposeRequest.newBuilder()
-                .setClusterId(clusterId)
-                .setChange(ByteString.copyFrom(MetadataCodec.encode(change)))
-                .build(),
-            new StreamObserver<>() {
-              @Override
-              public void onNext(ProposeResponse response) {
-                try {
-                  result.complete(MetadataCodec.decodeResult(response.getResult().toByteArray()));
-                } catch (MetadataFormatException unknown) {
-                  result.completeExceptionally(unknown);
-                }
-              }
-
-              @Override
-              public void onError(Throwable failed) {
-                leave(asked); // a member that is cut off from the others learns nothing new either
-                asked.shutdownNow();
-                result.completeExceptionally(
-                    new MetadataUnavailableException(String.valueOf(failed.getMessage()), failed));
-              }
-
-              @Override
-              public void onCompleted() {
-                result.completeExceptionally(
-                    new MetadataUnavailableException("no answer came", null));
-              }
-            });
+    ProposeRequest request =
+        ProposeRequest.newBuilder()
+            .setClusterId(clusterId)
+            .setChange(ByteString.copyFrom(MetadataCodec.encode(change)))
+            .build();
+    PeerCalls.<ProposeResponse>call(
+        asked,
+        PROPOSE_MILLIS,
+        (stub, answer) -> stub.propose(request, answer),
+        (answer, status) -> {
+          if (answer == null) {
+            leave(asked); // a member that is cut off from the others learns nothing new either
+            asked.shutdownNow();
+            Exception failed = status.asRuntimeException();
+            result.completeExceptionally(
+                new MetadataUnavailableException(String.valueOf(failed.getMessage()), failed));
+            return;
+          }
+          try {
+            result.complete(MetadataCodec.decodeResult(answer.getResult().toByteArray()));
+          } catch (MetadataFormatException unknown) {
+            result.completeExceptionally(unknown);
+          }
+        });
     return result;
   }
 

@@ -57,10 +57,7 @@ public final class QuorumAnswers {
           .whenComplete(
               (result, failed) -> {
                 if (failed != null) {
-                  observer.onError(
-                      Status.UNAVAILABLE
-                          .withDescription(String.valueOf(failed.getMessage()))
-                          .asRuntimeException());
+                  fail(Status.UNAVAILABLE, failed, observer);
                 } else {
                   observer.onNext(
                       ProposeResponse.newBuilder()
@@ -70,8 +67,7 @@ public final class QuorumAnswers {
                 }
               });
     } catch (MetadataFormatException unknown) {
-      observer.onError(
-          Status.INVALID_ARGUMENT.withDescription(unknown.getMessage()).asRuntimeException());
+      fail(Status.INVALID_ARGUMENT, unknown, observer);
     }
   }
 
@@ -145,8 +141,7 @@ public final class QuorumAnswers {
     try {
       answer(seats.take(request), observer);
     } catch (IllegalArgumentException malformed) {
-      observer.onError(
-          Status.INVALID_ARGUMENT.withDescription(malformed.getMessage()).asRuntimeException());
+      fail(Status.INVALID_ARGUMENT, malformed, observer);
     }
   }
 
@@ -155,14 +150,15 @@ public final class QuorumAnswers {
     changed.whenComplete(
         (nothing, failed) -> {
           if (failed != null) {
-            observer.onError(
-                Status.FAILED_PRECONDITION
-                    .withDescription(String.valueOf(failed.getMessage()))
-                    .asRuntimeException());
+            fail(Status.FAILED_PRECONDITION, failed, observer);
           } else {
             observer.onNext(SeatAnswer.newBuilder().setRandomId(randomId.get()).build());
             observer.onCompleted();
           }
         });
+  }
+
+  private static void fail(Status status, Throwable why, StreamObserver<?> observer) {
+    observer.onError(status.withDescription(why.getMessage()).asRuntimeException());
   }
 }

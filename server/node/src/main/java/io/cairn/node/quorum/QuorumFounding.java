@@ -7,7 +7,6 @@ import io.cairn.node.peer.PeerCodec;
 import io.cairn.node.thread.FailStop;
 import io.cairn.peer.v1.FoundingAnswer;
 import io.cairn.peer.v1.FoundingAnswer.Founding;
-import io.cairn.peer.v1.FoundingRequest;
 import io.cairn.peer.v1.SeatAnswer;
 import io.cairn.peer.v1.SeatRequest;
 import io.cairn.replication.core.Invariant;
@@ -44,10 +43,10 @@ final class QuorumFounding implements MemberHost {
 
   private static final Logger LOG = LoggerFactory.getLogger(QuorumFounding.class);
 
-  private static final long ANSWER_SECONDS = 5;
+  private static final long ANSWER_MILLIS = 5_000;
 
   /** Long, because adding a member waits until that member has caught up. */
-  private static final long SEAT_SECONDS = 20;
+  private static final long SEAT_MILLIS = 20_000;
 
   private static final String CANNOT_KEEP = "This node can no longer keep the cluster's metadata";
 
@@ -217,11 +216,7 @@ final class QuorumFounding implements MemberHost {
   @Override
   public void ask(int nodeId) {
     NodeConfig.Member other = peers.other(nodeId);
-    peers
-        .stub(other, ANSWER_SECONDS)
-        .askFounding(
-            FoundingRequest.newBuilder().setFrom(peers.helloTo(other)).build(),
-            peers.answer(answer -> onAnswer(other, answer), () -> {}));
+    peers.askFounding(other, ANSWER_MILLIS, answer -> onAnswer(other, answer), () -> {});
   }
 
   private void onAnswer(NodeConfig.Member other, FoundingAnswer answer) {
@@ -255,13 +250,13 @@ final class QuorumFounding implements MemberHost {
   @Override
   public void vacateSeat(int nodeId, long round) {
     NodeConfig.Member other = peers.other(nodeId);
-    peers
-        .stub(other, SEAT_SECONDS)
-        .vacateSeat(
-            SeatRequest.newBuilder().setFrom(peers.helloTo(other)).build(),
-            peers.<SeatAnswer>answer(
-                vacated -> input(() -> life.onVacated(round, vacated.getRandomId())),
-                () -> input(() -> life.onNotVacated(round))));
+    SeatRequest request = SeatRequest.newBuilder().setFrom(peers.helloTo(other)).build();
+    peers.<SeatAnswer>call(
+        other,
+        SEAT_MILLIS,
+        (stub, answer) -> stub.vacateSeat(request, answer),
+        vacated -> input(() -> life.onVacated(round, vacated.getRandomId())),
+        () -> input(() -> life.onNotVacated(round)));
   }
 
   @Override
@@ -273,7 +268,12 @@ final class QuorumFounding implements MemberHost {
             .setHost(peers.self().peer().host())
             .setPort(peers.self().metadataPort())
             .build();
-    peers.stub(other, SEAT_SECONDS).takeSeat(request, peers.answer(taken -> {}, () -> {}));
+    peers.<SeatAnswer>call(
+        other,
+        SEAT_MILLIS,
+        (stub, answer) -> stub.takeSeat(request, answer),
+        taken -> {},
+        () -> {});
   }
 
   // Files and Ratis

@@ -7,9 +7,9 @@ import io.cairn.node.data.AddressAdvice;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.data.NodeStartException;
 import io.cairn.node.thread.FailStop;
+import io.cairn.node.thread.NodeThread;
 import io.cairn.node.tls.TlsFiles;
 import io.cairn.peer.v1.FoundingAnswer;
-import io.cairn.peer.v1.FoundingRequest;
 import io.cairn.peer.v1.Hello;
 import io.cairn.replication.core.metadata.IsrMember;
 import io.cairn.replication.core.metadata.MetadataQuorum;
@@ -24,21 +24,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** This node as a member of the metadata quorum. Any thread may call it. */
 public final class QuorumMember {
   private static final long TICK_MILLIS = 1_000;
-  private static final long ANSWER_SECONDS = 2;
+  private static final long ANSWER_MILLIS = 2_000;
 
   /** A fork can only have happened while this member was away, so it is looked for afterwards. */
   private static final long FORK_TICKS = 10;
 
   private final RatisMetadata metadata;
-  private final ScheduledExecutorService timer;
+  private final NodeThread timer;
   private final FailStop failStop;
   private final QuorumFounding founding;
   private final RandomId randomId;
@@ -60,7 +58,7 @@ public final class QuorumMember {
       RatisMetadata metadata,
       QuorumFounding founding,
       QuorumPeers peers,
-      ScheduledExecutorService timer,
+      NodeThread timer,
       FailStop failStop) {
     this.metadata = metadata;
     this.timer = timer;
@@ -85,7 +83,7 @@ public final class QuorumMember {
       @Nullable TlsFiles tls,
       Hello hello,
       Function<String, ManagedChannel> newChannel,
-      ScheduledExecutorService timer,
+      NodeThread timer,
       FailStop failStop)
       throws IOException {
     NodeConfig.Cluster cluster = Objects.requireNonNull(config.cluster());
@@ -162,10 +160,9 @@ public final class QuorumMember {
   }
 
   /** Starts to take part in the quorum. Call it once the other members can call this node. */
-  @SuppressWarnings("FutureReturnValueIgnored") // the task handles its own failure
   public void start() {
     founding.start();
-    timer.scheduleWithFixedDelay(this::tick, TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
+    timer.every(TICK_MILLIS, this::tick);
   }
 
   public MetadataQuorum metadata() {
@@ -261,11 +258,11 @@ public final class QuorumMember {
 
   private void ask(NodeConfig.Member other) {
     int nodeId = other.nodeId();
-    peers
-        .stub(other, ANSWER_SECONDS)
-        .askFounding(
-            FoundingRequest.newBuilder().setFrom(peers.helloTo(other)).build(),
-            peers.answer(answer -> onAnswer(nodeId, answer), () -> closedPorts.onNoAnswer(nodeId)));
+    peers.askFounding(
+        other,
+        ANSWER_MILLIS,
+        answer -> onAnswer(nodeId, answer),
+        () -> closedPorts.onNoAnswer(nodeId));
   }
 
   private void onAnswer(int nodeId, FoundingAnswer answer) {

@@ -1,16 +1,18 @@
 package io.cairn.node.quorum;
 
 import io.cairn.node.config.NodeConfig;
+import io.cairn.node.peer.PeerCalls;
+import io.cairn.peer.v1.FoundingAnswer;
+import io.cairn.peer.v1.FoundingRequest;
 import io.cairn.peer.v1.Hello;
 import io.cairn.peer.v1.PeerGrpc;
+import io.cairn.replication.core.Scheduler;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -28,7 +30,7 @@ final class QuorumPeers {
   private final NodeConfig.Member self;
   private final List<NodeConfig.Member> others;
   private final Function<String, ManagedChannel> newChannel;
-  private final ScheduledExecutorService timer;
+  private final Scheduler timer;
   private final Map<Integer, ManagedChannel> channels = new TreeMap<>();
 
   QuorumPeers(
@@ -36,7 +38,7 @@ final class QuorumPeers {
       RandomId randomId,
       List<NodeConfig.Member> members,
       Function<String, ManagedChannel> newChannel,
-      ScheduledExecutorService timer,
+      Scheduler timer,
       long failureTimeoutMillis) {
     this.hello = hello;
     this.randomId = randomId;
@@ -73,47 +75,49 @@ final class QuorumPeers {
     return others.stream().filter(member -> member.nodeId() == nodeId).findFirst().orElseThrow();
   }
 
-  PeerGrpc.PeerStub stub(NodeConfig.Member other, long deadlineSeconds) {
+  /**
+   * Calls a member, and runs one of the two callbacks on the timer. A failure is only logged,
+   * because callers ask again.
+   */
+  <T> void call(
+      NodeConfig.Member other,
+      long timeoutMillis,
+      BiConsumer<PeerGrpc.PeerStub, StreamObserver<T>> method,
+      Consumer<T> then,
+      Runnable otherwise) {
     ManagedChannel channel =
         channels.computeIfAbsent(
             other.nodeId(), nodeId -> newChannel.apply(other.peer().toString()));
     channel.resetConnectBackoff(); // it grows to two minutes while a name does not resolve
-    return PeerGrpc.newStub(channel).withDeadlineAfter(deadlineSeconds, TimeUnit.SECONDS);
+    PeerCalls.call(
+        channel,
+        timeoutMillis,
+        method,
+        (answer, status) -> {
+          if (answer == null) {
+            LOG.debug(
+                "A member of the metadata quorum did not answer: {}", status.getDescription());
+          }
+          later(answer == null ? otherwise : () -> then.accept(answer), 0);
+        });
+  }
+
+  void askFounding(
+      NodeConfig.Member other,
+      long timeoutMillis,
+      Consumer<FoundingAnswer> then,
+      Runnable otherwise) {
+    FoundingRequest request = FoundingRequest.newBuilder().setFrom(helloTo(other)).build();
+    call(
+        other, timeoutMillis, (stub, answer) -> stub.askFounding(request, answer), then, otherwise);
   }
 
   Hello helloTo(NodeConfig.Member other) {
     return hello.toBuilder().setToNodeId(other.nodeId()).build();
   }
 
-  /**
-   * Returns an observer that runs one of the two callbacks on the timer. A failure is only logged,
-   * because callers ask again.
-   */
-  <T> StreamObserver<T> answer(Consumer<T> then, Runnable whenFailed) {
-    return new StreamObserver<>() {
-      @Override
-      public void onNext(T answer) {
-        later(() -> then.accept(answer), 0);
-      }
-
-      @Override
-      public void onError(Throwable failed) {
-        LOG.debug("A member of the metadata quorum did not answer: {}", failed.getMessage());
-        later(whenFailed, 0);
-      }
-
-      @Override
-      public void onCompleted() {}
-    };
-  }
-
-  @SuppressWarnings("FutureReturnValueIgnored") // the tasks handle their own failures
   void later(Runnable task, long millis) {
-    try {
-      timer.schedule(task, millis, TimeUnit.MILLISECONDS);
-    } catch (RejectedExecutionException stopping) {
-      LOG.debug("The node is stopping: the other members are no longer asked");
-    }
+    timer.after(millis, task);
   }
 
   void close() {

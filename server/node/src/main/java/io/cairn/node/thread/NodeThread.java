@@ -2,6 +2,7 @@ package io.cairn.node.thread;
 
 import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.cairn.replication.core.Scheduler;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
@@ -18,7 +19,8 @@ import org.slf4j.LoggerFactory;
  * dropped.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // afterExecute looks at each future
-public final class NodeThread extends ScheduledThreadPoolExecutor implements AutoCloseable {
+public final class NodeThread extends ScheduledThreadPoolExecutor
+    implements Scheduler, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(NodeThread.class);
   private static final long CLOSE_SECONDS = 60;
 
@@ -58,6 +60,11 @@ public final class NodeThread extends ScheduledThreadPoolExecutor implements Aut
     if (!Uninterruptibles.awaitTerminationUninterruptibly(threads, seconds, TimeUnit.SECONDS)) {
       LOG.warn("A thread still works {} s after it was told to end", seconds);
     }
+  }
+
+  @Override
+  public void after(long millis, Runnable task) {
+    schedule(task, millis, TimeUnit.MILLISECONDS);
   }
 
   public void after(long delay, TimeUnit unit, Runnable task) {

@@ -309,7 +309,7 @@ public final class TestCluster implements AutoCloseable {
 
   /** The members of the metadata quorum, as this member knows them. */
   List<Integer> quorum(int nodeId) {
-    return ((RatisMetadata) ((PlannedMoves) node(nodeId).metadataQuorum()).plain())
+    return ((RatisMetadata) ((NodeQuorum) node(nodeId).metadataQuorum()).plain())
         .members().stream().map(RatisOptions.Peer::nodeId).sorted().toList();
   }
 

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.cairn.node.flow.Account;
+import io.cairn.node.thread.FailStop;
+import io.cairn.node.thread.NodeThread;
 import io.cairn.peer.v1.Heartbeat;
 import io.cairn.peer.v1.Hello;
 import io.cairn.peer.v1.PeerGrpc;
@@ -21,8 +23,6 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
@@ -40,7 +40,7 @@ class PeerLinkTest {
     String name = InProcessServerBuilder.generateName();
     Server silent =
         InProcessServerBuilder.forName(name).addService(new OtherNode(List.of())).build().start();
-    ScheduledExecutorService timer = new HastyTimer();
+    HastyTimer timer = new HastyTimer();
     try (PeerLink link =
         new PeerLink(
             2,
@@ -70,7 +70,7 @@ class PeerLinkTest {
     String name = InProcessServerBuilder.generateName();
     Server silent =
         InProcessServerBuilder.forName(name).addService(new OtherNode(List.of())).build().start();
-    ScheduledExecutorService timer = new HastyTimer();
+    HastyTimer timer = new HastyTimer();
     AtomicInteger failures = new AtomicInteger();
     Function<String, PeerConnection> channels =
         address -> {
@@ -104,7 +104,7 @@ class PeerLinkTest {
     String name = InProcessServerBuilder.generateName();
     OtherNode malformed = new OtherNode(List.of(Hello.getDefaultInstance()));
     Server server = InProcessServerBuilder.forName(name).addService(malformed).build().start();
-    ScheduledExecutorService timer = new HastyTimer();
+    HastyTimer timer = new HastyTimer();
     try (PeerLink link =
         new PeerLink(
             2,
@@ -131,7 +131,7 @@ class PeerLinkTest {
     String name = InProcessServerBuilder.generateName();
     OtherNode other = new OtherNode(List.of());
     Server server = InProcessServerBuilder.forName(name).addService(other).build().start();
-    ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+    NodeThread timer = new NodeThread("timer", new FailStop(failure -> {}));
     try (PeerLink link =
         new PeerLink(
             2,
@@ -157,7 +157,7 @@ class PeerLinkTest {
     String name = InProcessServerBuilder.generateName();
     BusyNode busy = new BusyNode();
     Server server = InProcessServerBuilder.forName(name).addService(busy).build().start();
-    ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+    NodeThread timer = new NodeThread("timer", new FailStop(failure -> {}));
     PeerMessage heartbeat =
         PeerMessage.newBuilder().setHeartbeat(Heartbeat.getDefaultInstance()).build();
     try (PeerLink link =
@@ -171,7 +171,7 @@ class PeerLinkTest {
             Account.fixed(128 << 20),
             new Listener())) {
       link.connect();
-      await().until(() -> link.send(PeerMessage.newBuilder().setShard(7).build()));
+      await().until(() -> link.send(null, PeerMessage.newBuilder().setShard(7).build()));
       Callable<Boolean> beat =
           () -> {
             link.sendHeartbeat(heartbeat);
@@ -201,7 +201,7 @@ class PeerLinkTest {
     OtherNode other = new OtherNode(List.of(hello));
     Server server =
         InProcessServerBuilder.forName(name).directExecutor().addService(other).build().start();
-    ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+    NodeThread timer = new NodeThread("timer", new FailStop(failure -> {}));
     Heartbeat first = Heartbeat.newBuilder().setKnownVersion(1).build();
     Heartbeat second = Heartbeat.newBuilder().setKnownVersion(2).build();
     Heartbeat mark = Heartbeat.newBuilder().setUnchanged(true).build();

@@ -33,7 +33,7 @@ class PeerSessionTest {
   PeerSessionTest() {
     ControlStream control = new ControlStream(null, Hello.getDefaultInstance(), null);
     control.beforeStart(urgent);
-    meter.onConnected(true, true);
+    meter.onConnected(1, true);
     session =
         new PeerSession(
             new ProcessId(2, new UUID(1, 2), 3),

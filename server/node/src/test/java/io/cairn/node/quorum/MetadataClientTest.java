@@ -22,7 +22,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ScheduledExecutorService;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -70,7 +69,7 @@ class MetadataClientTest {
     Server silent = serve(run + "silent:1", unlessSilent, first);
     Server member =
         serve(run + "member:1", Runnable::run, observer -> observer.onNext(version(CONTROLLER)));
-    ScheduledExecutorService timer = new HastyTimer();
+    HastyTimer timer = new HastyTimer();
     try (DataDirectory directory = TestNodes.openDirectory(temporary.resolve("data"));
         MetadataClient client =
             new MetadataClient(

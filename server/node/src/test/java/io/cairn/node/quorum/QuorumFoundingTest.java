@@ -9,6 +9,7 @@ import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.peer.PeerCodec;
 import io.cairn.node.thread.FailStop;
+import io.cairn.node.thread.NodeThread;
 import io.cairn.peer.v1.FoundingAnswer;
 import io.cairn.peer.v1.FoundingAnswer.Founding;
 import io.cairn.peer.v1.FoundingRequest;
@@ -32,8 +33,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -51,7 +50,7 @@ class QuorumFoundingTest {
   private static final UUID OTHER_STORE = new UUID(5, 6);
 
   @TempDir Path directory;
-  private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+  private final NodeThread timer = new NodeThread("timer", new FailStop(failure -> {}));
   private final String otherName = InProcessServerBuilder.generateName();
   private Server other;
   private DataDirectory data;

@@ -43,6 +43,7 @@ public final class LinkMeter {
   /** The ticks of the recent losses, oldest first. */
   private final Deque<Long> losses = new ArrayDeque<>();
 
+  private long incarnation;
   private boolean connected;
   private boolean takesProbes;
   private long now;
@@ -59,17 +60,18 @@ public final class LinkMeter {
   }
 
   /**
-   * @param isNewProcess true if the peer has restarted, so that the network was not at fault
+   * @param peerIncarnation differs if the peer has restarted, so that the network was not at fault
    * @param peerTakesProbes false for a peer of an earlier release, which is up while it is
    *     connected
    */
-  public void onConnected(boolean isNewProcess, boolean peerTakesProbes) {
+  public void onConnected(long peerIncarnation, boolean peerTakesProbes) {
     connected = true;
     takesProbes = peerTakesProbes;
     probedAt = NONE;
     markedAt = NONE;
     heardAt = now;
-    if (isNewProcess) {
+    if (peerIncarnation != incarnation) {
+      incarnation = peerIncarnation;
       losses.clear();
       sampleCount = 0;
       roundTripMicros = 0;

@@ -13,7 +13,7 @@ class LinkMeterTest {
 
   @BeforeEach
   void connect() {
-    meter.onConnected(true, true);
+    meter.onConnected(1, true);
     echoes(16, 300);
   }
 
@@ -52,7 +52,7 @@ class LinkMeterTest {
 
   @Test
   void aPeerOfAnEarlierReleaseIsUpWhileItIsConnected() {
-    meter.onConnected(true, false);
+    meter.onConnected(2, false);
     assertThat(meter.maybeProbe()).isFalse();
     assertThat(meter.maybeMark()).isFalse();
     meter.tick(1_000);

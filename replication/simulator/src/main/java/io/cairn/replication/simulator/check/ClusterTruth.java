@@ -13,6 +13,7 @@ import io.cairn.replication.simulator.world.Failure;
 import io.cairn.replication.simulator.world.Keys;
 import io.cairn.replication.simulator.world.SimulatedStore;
 import io.cairn.replication.simulator.world.SimulatedStore.Versioned;
+import io.cairn.replication.simulator.world.Trait;
 import io.cairn.replication.simulator.world.World;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -173,6 +174,9 @@ public final class ClusterTruth {
   public void requireNothingIsLost() {
     List<Records> logs = new ArrayList<>(setAside);
     shards.values().forEach(shard -> logs.add(shard.committed()));
+    if (world.shape.has(Trait.PLANNED_MOVES)) {
+      cutOff.requireAllIsCommitted(history.operations(), logs);
+    }
     disks.values().forEach(disk -> disk.values().forEach(folder -> logs.add(folder.told)));
     cutOff.requireNothingIsLost(history.operations(), logs);
   }

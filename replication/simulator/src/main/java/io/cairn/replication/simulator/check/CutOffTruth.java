@@ -107,8 +107,24 @@ final class CutOffTruth {
    * written only once.
    */
   void requireNothingIsLost(Collection<OperationRecord> history, Collection<Records> logs) {
-    Set<String> known = new HashSet<>(values);
+    requireEach(
+        history,
+        new HashSet<>(values),
+        logs,
+        "a confirmed EVENTUAL write is lost without a trace: ");
+  }
 
+  /** Fails unless each confirmed EVENTUAL write is in one of the committed logs. */
+  void requireAllIsCommitted(Collection<OperationRecord> history, Collection<Records> logs) {
+    requireEach(
+        history, new HashSet<>(), logs, "a planned move has lost a confirmed EVENTUAL write: ");
+  }
+
+  private static void requireEach(
+      Collection<OperationRecord> history,
+      Set<String> known,
+      Collection<Records> logs,
+      String failure) {
     logs.forEach(log -> add(log, known));
     for (OperationRecord write : history) {
       @Nullable String value = write.action().valueAfter();
@@ -116,7 +132,7 @@ final class CutOffTruth {
           && write.invocation().level() == Consistency.EVENTUAL
           && value != null
           && !known.contains(value)) {
-        throw new Failure("a confirmed EVENTUAL write is lost without a trace: " + write);
+        throw new Failure(failure + write);
       }
     }
   }

@@ -1,5 +1,6 @@
 package io.cairn.replication.simulator.check;
 
+import io.cairn.replication.core.cluster.ClusterClock;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.OperationCursor;
 import io.cairn.replication.core.replica.Consistency;
@@ -11,6 +12,7 @@ import io.cairn.replication.simulator.world.Event;
 import io.cairn.replication.simulator.world.Failure;
 import io.cairn.replication.simulator.world.Keys;
 import io.cairn.replication.simulator.world.SimulatedStore.Versioned;
+import io.cairn.replication.simulator.world.Trait;
 import io.cairn.replication.simulator.world.World;
 import java.util.HashMap;
 import java.util.Map;
@@ -22,6 +24,9 @@ import java.util.Map;
 public final class ExpiryTruth {
   /** The client id under which expiries are recorded in the history. */
   private static final long NOBODY = -1;
+
+  /** The times at which a shard stopped and started again may each be off by the tolerance. */
+  private static final long AGREEING_MICROS = 2 * 1_000 * ClusterClock.TOLERANCE_MILLIS;
 
   private record Place(int shard, long epoch, long offset) {}
 
@@ -53,10 +58,14 @@ public final class ExpiryTruth {
 
   /**
    * A replica leads that has heard of no leader's clock since its process opened it. Only then may
-   * a wrong wall clock shorten lives.
+   * wrong wall clocks shorten lives. A single one is outvoted, except for a difference so small
+   * that the clocks count as agreeing.
    */
   void onLeadsByWallClock() {
-    long error = highestWallMicros - lowestWallMicros + world.nowMicros() / 30;
+    long spread = highestWallMicros - lowestWallMicros;
+    long wrong =
+        world.shape.has(Trait.ONE_WRONG_CLOCK) ? Math.min(spread, AGREEING_MICROS) : spread;
+    long error = wrong + world.nowMicros() / 30;
     lives.replaceAll((value, life) -> new Life(life.sentMicros, life.ttlMicros - error));
   }
 

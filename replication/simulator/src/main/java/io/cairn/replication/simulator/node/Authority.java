@@ -51,6 +51,9 @@ public final class Authority {
   private static final int RECENT_VERSIONS = 8;
   private static final int ANSWER_MICROS = 1_000_000;
 
+  /** In runs of planned moves, a former leader may hear of its move this much later than others. */
+  private static final int LATEST_METADATA_MICROS = 40_000;
+
   private final Cluster cluster;
 
   private final World world;
@@ -254,8 +257,17 @@ public final class Authority {
 
   private void tell(SimulatedNode node) {
     ClusterMetadata newest = metadata;
-    world.network.deliver(
-        Network.AUTHORITY, node.place(), () -> node.run(process -> process.onMetadata(newest)));
+    Runnable send =
+        () ->
+            world.network.deliver(
+                Network.AUTHORITY,
+                node.place(),
+                () -> node.run(process -> process.onMetadata(newest)));
+    if (world.shape.has(Trait.PLANNED_MOVES)) {
+      world.schedule(world.chance.between(1, LATEST_METADATA_MICROS), send);
+    } else {
+      send.run();
+    }
   }
 
   /** The controller's quorum, which has no elections, and its I/O. */
@@ -279,9 +291,6 @@ public final class Authority {
     public List<Integer> memberIds() {
       return List.of();
     }
-
-    @Override
-    public void campaign() {}
 
     /** The operator creates the shards that the run needs. A move may be late or lost. */
     @Override

@@ -74,7 +74,9 @@ final class CentralWiring implements Wiring {
   public void proposeIsr(int shard, @Nullable AlterIsr change) {
     if (change != null) {
       cluster.truth.shard(shard).onProposal(change);
-      propose(process.chance.coin() ? change : new IsrBatch(List.of(change), List.of()));
+      process.moves.prepare(
+          change,
+          () -> propose(process.chance.coin() ? change : new IsrBatch(List.of(change), List.of())));
     }
   }
 

@@ -71,7 +71,10 @@ final class Commands implements CommitNode {
   }
 
   void run(Request.Run run, Consumer<Response> client) {
-    Command command = run.command();
+    Command command =
+        run.lease() == 0
+            ? run.command()
+            : run.command().fencedBy(() -> process.notes().holds(run.lease()));
     Layout layout = new Layout(process.shards().table());
     Consumer<Reply> caller = reply -> client.accept(respond(command, parts.reply(reply)));
     if (layout.shardOf(command.decidingKey()) != replica.shard()) {

@@ -204,17 +204,16 @@ public final class MemberWiring implements Wiring, ClusterHost {
     }
     idleness.disturb();
     Consumer<ChangeResult> answer = Authority.answerOrNull(process::schedule, then);
-    quorum.propose(
+    Consumer<ChangeResult> onResult =
+        result -> {
+          if (result instanceof ChangeResult.Applied applied) {
+            process.onMetadata(applied.metadata());
+          }
+          answer.accept(result);
+        };
+    process.moves.prepare(
         change,
-        result ->
-            process.schedule(
-                0,
-                () -> {
-                  if (result instanceof ChangeResult.Applied applied) {
-                    process.onMetadata(applied.metadata());
-                  }
-                  answer.accept(result);
-                }));
+        () -> quorum.propose(change, result -> process.schedule(0, () -> onResult.accept(result))));
   }
 
   @Override

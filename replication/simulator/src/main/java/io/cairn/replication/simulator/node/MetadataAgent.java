@@ -11,7 +11,9 @@ import io.cairn.replication.core.metadata.FeatureLevel;
 import io.cairn.replication.core.metadata.IsrChange.AlterIsr;
 import io.cairn.replication.core.metadata.LogEnd;
 import io.cairn.replication.core.metadata.NodeChange.Register;
+import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
+import io.cairn.replication.core.metadata.QuorumView;
 import io.cairn.replication.core.metadata.Registration;
 import io.cairn.replication.core.metadata.Release;
 import io.cairn.replication.core.placement.Placement;
@@ -33,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * Connects a process with the metadata quorum: registers it, receives new versions, and makes its
  * heartbeats.
  */
-final class MetadataAgent {
+final class MetadataAgent implements QuorumView {
   private static final Release RELEASE = new Release("", 1, FeatureLevel.NEWEST);
   private static final long TICK_MILLIS = 50;
 
@@ -78,6 +80,9 @@ final class MetadataAgent {
       process.wiring().askForMetadata();
       return;
     }
+    if (!process.clock.isSettled()) {
+      return;
+    }
     ProcessId self = process.self();
     process
         .wiring()
@@ -111,6 +116,7 @@ final class MetadataAgent {
       boolean first = known == null;
       known = metadata;
       process.wiring().onMetadata(metadata);
+      process.clock.onMetadata();
       standing = registration.onMetadata(metadata);
       if (standing == Registration.Standing.OLD_COPY
           || standing == Registration.Standing.REPLACED) {
@@ -129,6 +135,29 @@ final class MetadataAgent {
   /** Returns the newest known metadata. Call it only after the first has arrived. */
   ClusterMetadata known() {
     return Invariant.checkPresent(known, "metadata");
+  }
+
+  @Override
+  public ClusterMetadata current() {
+    return known == null ? ClusterMetadata.empty() : known;
+  }
+
+  @Override
+  public List<Integer> memberIds() {
+    return cluster.voters();
+  }
+
+  /** The {@link Authority} stands for any member, as long as a real quorum could have one. */
+  @Override
+  public int controllerOrNone() {
+    List<Integer> running =
+        memberIds().stream().filter(id -> cluster.node(id).processOrNull() != null).toList();
+    return 2 * running.size() > memberIds().size() ? running.get(0) : NodeMetadata.NONE;
+  }
+
+  @Override
+  public boolean isController() {
+    return controllerOrNone() == process.nodeId();
   }
 
   void tick() {

@@ -43,6 +43,9 @@ public final class NodeDisk {
   /** True if a process on this disk has registered with the cluster. */
   boolean accepted;
 
+  /** See {@link SimulatedNotes}. */
+  long newestLease;
+
   LogSpace space = LogSpace.AVAILABLE;
 
   private final Cluster cluster;

@@ -2,6 +2,8 @@ package io.cairn.replication.simulator.node;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.cairn.replication.core.cluster.NoteRounds;
+import io.cairn.replication.core.cluster.PlannedMoves;
 import io.cairn.replication.core.command.Command;
 import io.cairn.replication.core.command.Reply;
 import io.cairn.replication.core.command.Stage;
@@ -36,6 +38,7 @@ import io.cairn.replication.simulator.world.SimulatedStore.Versioned;
 import io.cairn.replication.simulator.world.Snapshot;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
@@ -91,6 +94,28 @@ public class Parts {
   /** Returns the measurement of a link to a node whose client port is closed. */
   public LinkReport.Link linkToClosedPort(LinkReport.Link measured) {
     return measured;
+  }
+
+  /** False if the change is proposed without asking {@link PlannedMoves}. */
+  public boolean preparesMoves(MetadataChange change) {
+    return true;
+  }
+
+  /**
+   * Returns the time of day that replicas get, given that of the cluster and that of their node.
+   */
+  public long timeOfDay(long agreedMillis, long ownMillis) {
+    return agreedMillis;
+  }
+
+  /** Decides whether a restore may write. */
+  public boolean holdsLease(NoteRounds rounds, BooleanSupplier isInNotes) {
+    return rounds.isTrusted() && isInNotes.getAsBoolean();
+  }
+
+  /** Returns how long a restore waits before it writes. */
+  public int revocationMillis(int toldMillis) {
+    return toldMillis;
   }
 
   /** Makes a snapshot for another node. */

@@ -1,6 +1,6 @@
 package io.cairn.replication.simulator.node;
 
-import io.cairn.replication.core.Invariant;
+import io.cairn.replication.core.link.Dialer;
 import io.cairn.replication.core.link.LinkMeter;
 import io.cairn.replication.core.link.LinkReport;
 import io.cairn.replication.core.metadata.ProcessId;
@@ -8,85 +8,135 @@ import io.cairn.replication.core.replica.Input;
 import io.cairn.replication.simulator.world.Route;
 import io.cairn.replication.simulator.world.TcpConnection;
 import io.cairn.replication.simulator.world.World;
+import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The two connections that a node opens to the peer port of another in the liveness mode: one for
- * records, and one for heartbeats and probes. They end together, and the link then reconnects.
- * Messages are dropped meanwhile. The timeouts are those of the product's class of this name.
+ * records, and one for heartbeats and probes. Messages are dropped while it is not connected. This
+ * class does the I/O for the product's {@link Dialer}.
  */
 final class PeerLink {
-  private static final int KEEPALIVE_MICROS = 10_000_000;
-
-  /** Four retransmissions take this long in a data centre. */
-  private static final int DEAD_MICROS = 3_000_000;
-
-  private static final int GREETING_MICROS = 5_000_000;
-  private static final int RECONNECT_MICROS = 100_000;
+  private static final long DEAD_MICROS =
+      TcpConnection.microsOfTimeouts(Dialer.DEAD_AFTER_TIMEOUTS);
 
   final int peer;
   final LinkMeter meter;
 
   private final MemberWiring owner;
   private final World world;
-  private TcpConnection records;
-  private TcpConnection heartbeats;
-  private @Nullable TcpConnection attempt;
+  private final Dialer dialer;
+  private @Nullable Attempt attempt;
 
   /** The process that has answered last. */
   private @Nullable MemberWiring other;
-
-  private boolean connected;
-  private long reconnectMicros;
 
   PeerLink(MemberWiring owner, int peer) {
     this.owner = owner;
     this.peer = peer;
     world = owner.process.world;
     meter = new LinkMeter(peer);
-    records = open(DEAD_MICROS);
-    heartbeats = open(DEAD_MICROS);
+    dialer = new Dialer(owner.process::after, Attempt::new);
+    owner.process.schedule(0, dialer::connect);
   }
 
-  private TcpConnection open(int timeoutMicros) {
+  /** Notices what the operating system would report. */
+  void maintain() {
+    if (attempt != null && attempt.hasFailed()) {
+      attempt.abandon("it is refused or closed");
+    }
+    dialer.maybeGiveUp();
+  }
+
+  private TcpConnection open(long timeoutMicros) {
     return new TcpConnection(world, owner.process.nodeId(), peer, Route.Port.PEER, timeoutMicros);
   }
 
-  void maintain() {
-    if (connected && (records.isBroken() || heartbeats.isBroken() || !other().process.isUp())) {
-      disconnect(other());
-    } else if (attempt != null && attempt.isBroken()) {
-      attempt = null;
-      reconnectMicros = world.nowMicros() + RECONNECT_MICROS;
-      owner.member.onUnreachable(peer);
-    } else if (!connected && attempt == null && world.nowMicros() >= reconnectMicros) {
-      TcpConnection greeting = open(GREETING_MICROS);
-      attempt = greeting;
-      greeting.send(
+  private final class Attempt implements Dialer.Attempt {
+    private final TcpConnection connecting = open(1_000L * Dialer.CONNECT_MILLIS);
+    private final TcpConnection records = open(DEAD_MICROS);
+    private final TcpConnection heartbeats = open(DEAD_MICROS);
+
+    /** Null until the first greeting is answered. */
+    private @Nullable MemberWiring receiver;
+
+    @Override
+    public void begin() {
+      attempt = this;
+      connecting.send(
           () -> {
             MemberWiring listener = owner.process.cluster.memberOrNull(peer);
             if (listener == null) {
-              greeting.close();
+              connecting.close();
             } else {
-              greeting.reply(() -> owner.process.run(() -> onGreeted(listener)));
+              answer(listener, connecting, () -> onGreeted(listener));
             }
           });
     }
-  }
 
-  private void disconnect(MemberWiring former) {
-    connected = false;
-    records.close();
-    heartbeats.close();
-    meter.onDisconnected();
-    reconnectMicros = world.nowMicros() + RECONNECT_MICROS;
-    onClosed(owner, former);
-    Route route = world.network.route(owner.process.nodeId(), peer);
-    boolean isSilent = route.firewall(Route.Port.PEER) == Route.Firewall.DROP;
-    former.process.schedule(
-        isSilent ? KEEPALIVE_MICROS - DEAD_MICROS : 0, () -> onClosed(former, owner));
+    private void answer(MemberWiring listener, TcpConnection on, Runnable then) {
+      Runnable unlessEnded =
+          () -> {
+            if (attempt == this) {
+              then.run();
+            }
+          };
+      listener.process.run(() -> on.reply(() -> owner.process.run(unlessEnded)));
+    }
+
+    private void onGreeted(MemberWiring listener) {
+      receiver = listener;
+      other = listener;
+      dialer.onGreeted();
+      heartbeats.send(() -> answer(listener, heartbeats, () -> onOpen(listener.process)));
+      owner.process.hear(new Input.PeerConnected(listener.process.self()));
+    }
+
+    private void onOpen(SimulatedProcess listener) {
+      dialer.onGreeted();
+      meter.onConnected(listener.self().incarnation(), listener.cluster.parts.reportsLinks(peer));
+    }
+
+    boolean hasFailed() {
+      return receiver == null
+          ? connecting.isBroken()
+          : records.isClosed() || heartbeats.isClosed() || !receiver.process.isUp();
+    }
+
+    @Override
+    public boolean isDead() {
+      return records.isBroken() || heartbeats.isBroken();
+    }
+
+    @Override
+    public void abandon(String reason) {
+      attempt = null;
+      List.of(connecting, records, heartbeats).forEach(TcpConnection::close);
+      meter.onDisconnected();
+      MemberWiring lost = receiver;
+      if (lost == null) {
+        owner.member.onUnreachable(peer);
+      } else {
+        onClosed(owner, lost);
+        // If no packet gets through, the other end notices only when its keepalive fails.
+        Route route = world.network.route(owner.process.nodeId(), peer);
+        boolean isSilent = route.firewall(Route.Port.PEER) == Route.Firewall.DROP;
+        long keepaliveMicros = 1_000L * (Dialer.KEEP_ALIVE_MILLIS + Dialer.ANSWER_MILLIS);
+        lost.process.schedule(
+            isSilent ? keepaliveMicros - DEAD_MICROS : 0, () -> onClosed(lost, owner));
+      }
+      dialer.onEnded();
+    }
+
+    /** The message waits while its receiver is paused, and is lost if that has ended. */
+    void send(TcpConnection on, long bytes, Consumer<MemberWiring> arrival) {
+      MemberWiring to = receiver;
+      if (to != null) {
+        on.send(bytes, () -> to.process.run(() -> arrival.accept(to)));
+      }
+    }
   }
 
   private static void onClosed(MemberWiring end, MemberWiring lost) {
@@ -95,50 +145,34 @@ final class PeerLink {
     end.member.onLost(lost.process.self());
   }
 
-  private void onGreeted(MemberWiring listener) {
-    attempt = null;
-    records = open(DEAD_MICROS);
-    heartbeats = open(DEAD_MICROS);
-    meter.onConnected(other != listener, owner.process.cluster.parts.reportsLinks(peer));
-    other = listener;
-    connected = true;
-    owner.process.hear(new Input.PeerConnected(listener.process.self()));
-  }
-
-  private MemberWiring other() {
-    return Invariant.checkPresent(other, "a process has answered");
-  }
-
   boolean isReplaced(ProcessId process) {
     return other != null && !other.process.self().equals(process);
   }
 
   void send(long bytes, Consumer<MemberWiring> arrival) {
-    send(records, bytes, arrival);
-  }
-
-  /** The message waits while its receiver is paused, and is lost if that has ended. */
-  private void send(TcpConnection connection, long bytes, Consumer<MemberWiring> arrival) {
-    if (connected) {
-      MemberWiring receiver = other();
-      connection.send(bytes, () -> receiver.process.run(() -> arrival.accept(receiver)));
+    if (attempt != null) {
+      attempt.send(attempt.records, bytes, arrival);
     }
   }
 
   void call(Consumer<Executor> request) {
-    TcpConnection used = records;
-    send(0, receiver -> request.accept(answer -> used.reply(() -> owner.process.run(answer))));
+    if (attempt != null) {
+      TcpConnection used = attempt.records;
+      send(0, receiver -> request.accept(answer -> used.reply(() -> owner.process.run(answer))));
+    }
   }
 
   void sendHeartbeat(Consumer<MemberWiring> arrival) {
-    send(heartbeats, 0, arrival);
+    if (attempt != null) {
+      attempt.send(attempt.heartbeats, 0, arrival);
+    }
   }
 
   /** Sends a probe, perhaps with this node's report, and perhaps a marker among the records. */
   void probe(@Nullable LinkReport report, boolean withMarker) {
-    if (meter.maybeProbe()) {
+    if (attempt != null && meter.maybeProbe()) {
       long sentMicros = world.nowMicros();
-      TcpConnection used = heartbeats;
+      TcpConnection used = attempt.heartbeats;
       Runnable onEcho =
           () -> meter.onEcho(world.nowMicros() - sentMicros, used.takeRetransmitted());
       sendHeartbeat(

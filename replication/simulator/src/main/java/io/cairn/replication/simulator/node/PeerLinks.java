@@ -41,7 +41,7 @@ final class PeerLinks implements LinkHost {
     return links.computeIfAbsent(nodeId, peer -> new PeerLink(owner, peer));
   }
 
-  /** Notices broken connections, and opens new ones. */
+  /** Notices broken connections. */
   void maintain() {
     List.copyOf(links.values()).forEach(PeerLink::maintain);
   }

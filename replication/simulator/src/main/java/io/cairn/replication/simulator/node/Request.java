@@ -38,9 +38,14 @@ public sealed interface Request {
    * A transaction, or a write that depends on the state of its key.
    *
    * @param scanned the values that the client's scans have found. Only the checks look at them.
+   * @param lease that of the restore which sends it; 0 for none
    */
-  record Run(Command command, WriteId id, Map<String, @Nullable Versioned> scanned)
+  record Run(Command command, WriteId id, Map<String, @Nullable Versioned> scanned, long lease)
       implements Request {
+    public Run(Command command, WriteId id, Map<String, @Nullable Versioned> scanned) {
+      this(command, id, scanned, 0);
+    }
+
     @Override
     public Key firstKey() {
       return command.decidingKey();

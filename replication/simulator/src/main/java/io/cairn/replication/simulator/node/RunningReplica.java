@@ -199,13 +199,15 @@ public final class RunningReplica implements Effect.Handler {
       boolean concerns = !metadata.isSameFor(held.number, told);
       told = metadata;
       if (concerns) {
-        step(new Input.MetadataChanged(metadata, process.node().wallMillis(), process.nanos()));
+        step(
+            new Input.MetadataChanged(
+                metadata, process.clock.millis(), process.clock.earliestMillis(), process.nanos()));
       }
     }
   }
 
   void propose(List<Proposal> proposals) {
-    step(new Input.Propose(proposals, process.node().wallMillis(), process.nanos()));
+    step(new Input.Propose(proposals, process.clock.millis(), process.nanos()));
   }
 
   void step(Input input) {

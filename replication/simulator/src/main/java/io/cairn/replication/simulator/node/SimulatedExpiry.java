@@ -39,7 +39,7 @@ final class SimulatedExpiry implements ExpirySweep.Node {
   }
 
   private void turn() {
-    sweep.onClocks(process.node().wallMillis(), process.nanos());
+    sweep.onClocks(process.clock.millis(), process.nanos());
     sweep.turn();
     step();
     replica.schedule(PERIOD_MICROS, this::turn);

@@ -1,6 +1,7 @@
 package io.cairn.replication.simulator.node;
 
 import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.Registration;
@@ -12,8 +13,13 @@ import io.cairn.replication.simulator.world.Chance;
 import io.cairn.replication.simulator.world.Keys;
 import io.cairn.replication.simulator.world.Trait;
 import io.cairn.replication.simulator.world.World;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Queue;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A process of a node. It registers, runs the replicas of its shards, and ends. All its work runs
@@ -22,9 +28,15 @@ import java.util.function.Supplier;
 public final class SimulatedProcess {
   private static final int TICK_MICROS = 50_000;
 
+  /** A lost message stands for a broken connection, which fails a call within this time. */
+  private static final int BROKEN_MILLIS = 500;
+
   final Cluster cluster;
   final World world;
   final Chance chance;
+  final SimulatedClock clock;
+  final SimulatedMoves moves;
+  private final SimulatedNotes notes;
 
   private final SimulatedNode node;
   private final NodeDisk disk;
@@ -60,6 +72,9 @@ public final class SimulatedProcess {
         world.shape.has(Trait.LASTING_FAULT) ? new MemberWiring(this) : new CentralWiring(this);
     shards = new Shards(this);
     shutdown = new Shutdown(this);
+    clock = new SimulatedClock(this);
+    moves = new SimulatedMoves(this);
+    notes = new SimulatedNotes(this);
   }
 
   private NodeBudget.Limits smallLimits() {
@@ -104,6 +119,10 @@ public final class SimulatedProcess {
     return shards;
   }
 
+  public SimulatedNotes notes() {
+    return notes;
+  }
+
   public Shutdown shutdown() {
     return shutdown;
   }
@@ -133,6 +152,49 @@ public final class SimulatedProcess {
   /** Runs an action later, if the process still runs then. */
   void schedule(long afterMicros, Runnable action) {
     world.schedule(afterMicros, () -> run(action));
+  }
+
+  /** The timer for the product's rules. */
+  void after(long millis, Runnable action) {
+    schedule(1_000 * millis, action);
+  }
+
+  void every(long millis, Runnable action) {
+    after(
+        millis,
+        () -> {
+          every(millis, action);
+          action.run();
+        });
+  }
+
+  /**
+   * Makes a unary call to another node.
+   *
+   * @param method runs in the process of that node
+   * @param then is called once, with the answer or with null
+   */
+  <T> void call(
+      int nodeId,
+      long timeoutMillis,
+      BiConsumer<SimulatedProcess, Consumer<T>> method,
+      Consumer<@Nullable T> then) {
+    Queue<Consumer<@Nullable T>> waiting = new ArrayDeque<>(List.of(then));
+    Consumer<@Nullable T> once =
+        answer -> {
+          if (!waiting.isEmpty()) {
+            waiting.remove().accept(answer);
+          }
+        };
+    after(Math.min(timeoutMillis, BROKEN_MILLIS), () -> once.accept(null));
+    SimulatedNode to = cluster.node(nodeId);
+    wiring.call(
+        to,
+        back ->
+            to.run(
+                other ->
+                    method.accept(
+                        other, answer -> back.execute(() -> run(() -> once.accept(answer))))));
   }
 
   /** Runs an action now, or when a pause has ended. */
@@ -166,6 +228,8 @@ public final class SimulatedProcess {
     log(() -> "start " + self.incarnation() + " with shards " + disk.folders.keySet());
     shards.start();
     agent.start();
+    clock.start();
+    notes.start();
     schedule(chance.between(1, TICK_MICROS), this::tick);
   }
 
@@ -215,6 +279,11 @@ public final class SimulatedProcess {
     if (agent.onMetadata(metadata)) {
       shards.onMetadata(metadata);
     }
+  }
+
+  /** Proposes the change of an operator who has called this node. */
+  public void onChange(MetadataChange change) {
+    moves.prepare(change, () -> wiring.propose(change));
   }
 
   /** Passes an input to all replicas. */

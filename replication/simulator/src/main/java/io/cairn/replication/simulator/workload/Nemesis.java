@@ -26,6 +26,9 @@ public final class Nemesis {
   /** How far a wall clock may be set from real time. */
   private static final int WALL_MILLIS = 8_000;
 
+  /** The same for the only wrong clock. */
+  private static final int FAR_OFF_MILLIS = 600_000;
+
   private final Cluster cluster;
   private final World world;
   private final Chance chance;
@@ -46,6 +49,10 @@ public final class Nemesis {
     }
     if (world.shape.has(Trait.WALL_CLOCK_JUMPS)) {
       world.repeat(2_000_000, this::setWallClocks);
+    }
+    if (world.shape.has(Trait.ONE_WRONG_CLOCK)) {
+      SimulatedNode wrong = anyNode();
+      world.repeat(2_000_000, () -> setWrongClock(wrong));
     }
   }
 
@@ -97,6 +104,11 @@ public final class Nemesis {
     int aheadMillis = chance.between(-WALL_MILLIS, WALL_MILLIS);
     (chance.coin() ? cluster.nodes() : List.of(anyNode()))
         .forEach(node -> node.setWallClock(aheadMillis));
+  }
+
+  private void setWrongClock(SimulatedNode node) {
+    world.count(Event.CLOCK_JUMPS);
+    node.setWallClock(chance.between(-FAR_OFF_MILLIS, FAR_OFF_MILLIS));
   }
 
   private void strike() {
@@ -167,10 +179,17 @@ public final class Nemesis {
 
   // Partitions
 
+  /** The leader still reaches the controller, and so keeps its shards. */
+  void cutLeaderOffFromPeers(int micros) {
+    cutOffFromPeers(leader(), micros);
+  }
+
+  private void cutOffFromPeers(SimulatedNode node, int micros) {
+    cluster.nodes().forEach(other -> cut(node.id(), other.id(), micros));
+  }
+
   private void isolate(SimulatedNode node, int micros) {
-    for (SimulatedNode other : cluster.nodes()) {
-      cut(node.id(), other.id(), micros);
-    }
+    cutOffFromPeers(node, micros);
     if (chance.coin()) {
       cutOffFromController(node.id(), micros);
     }

@@ -1,6 +1,7 @@
 package io.cairn.replication.simulator.workload;
 
 import io.cairn.replication.core.metadata.ChangeSetting;
+import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ClusterSetting;
 import io.cairn.replication.core.metadata.IsrChange.ForceLeader;
 import io.cairn.replication.core.metadata.IsrChange.Transfer;
@@ -19,12 +20,9 @@ import io.cairn.replication.core.metadata.ShardKeys;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.metadata.SplitChange;
 import io.cairn.replication.core.record.Key;
-import io.cairn.replication.core.replica.Input;
-import io.cairn.replication.simulator.node.Authority;
 import io.cairn.replication.simulator.node.Cluster;
-import io.cairn.replication.simulator.node.Shards;
+import io.cairn.replication.simulator.node.SimulatedNode;
 import io.cairn.replication.simulator.world.Chance;
-import io.cairn.replication.simulator.world.Event;
 import io.cairn.replication.simulator.world.Keys;
 import io.cairn.replication.simulator.world.Shape;
 import io.cairn.replication.simulator.world.Trait;
@@ -37,6 +35,9 @@ import java.util.stream.IntStream;
 /** Creates the first shards. Later splits them, and changes replicas, leaders and settings. */
 public final class Operator {
   private static final int DRAINED_NODE = 1;
+
+  /** Without faults, all nodes know of a change after this time. */
+  private static final int MOVE_MICROS = 100_000;
 
   private final Cluster cluster;
   private final World world;
@@ -95,7 +96,11 @@ public final class Operator {
     if (shape.has(Trait.REPLICAS_COME_BACK)) {
       world.repeat(shape.has(Trait.RESHAPING) ? 3_000_000 : 600_000, this::removeAndAddAgain);
     }
-    if (shape.operatorMicros() > 0) {
+    if (shape.has(Trait.PLANNED_MOVES)) {
+      // A follower drops a record that has overtaken another, and the move would not wait for it.
+      world.network.keepOrder();
+      world.schedule(MOVE_MICROS, () -> moveLeader(ClusterMetadata.empty()));
+    } else if (shape.operatorMicros() > 0) {
       world.repeat(shape.operatorMicros(), this::act);
     }
   }
@@ -105,23 +110,41 @@ public final class Operator {
     world.network.deliver(() -> cluster.authority.onProposal(change, result -> {}));
   }
 
-  /** Tells the leaders that will be moved, and proposes the change a little later. */
+  /** Sends the change to a node, which prepares the leaders that it moves. */
   private void announce(MetadataChange change) {
-    for (MetadataChange part : Authority.partsOf(change)) {
-      ShardMetadata shard =
-          part instanceof Transfer move ? cluster.metadata().shards().get(move.shard()) : null;
-      if (shard != null && shard.hasLeader()) {
-        world.count(Event.ANNOUNCED_MOVES);
-        world.network.deliver(
-            () -> cluster.node(shard.leader()).run(process -> holdWrites(process.shards(), shard)));
-      }
-    }
-    world.schedule(chance.between(1, 50_000), () -> propose(change));
+    world.log(() -> "operator: " + change);
+    world.network.deliver(
+        () -> chance.pick(cluster.nodes()).run(process -> process.onChange(change)));
   }
 
-  private static void holdWrites(Shards leader, ShardMetadata shard) {
-    if (leader.replicaOrNull(shard.shard()) != null) {
-      leader.report(shard.shard(), new Input.Moving(shard.epoch()));
+  /**
+   * Moves a leader in one of the three ways, or adds the replica that an earlier move has removed.
+   * Waits until the shard has stayed as it is, because a node prepares only the leader that it
+   * knows.
+   */
+  private void moveLeader(ClusterMetadata before) {
+    if (world.isLiveness()) {
+      return;
+    }
+    ClusterMetadata now = cluster.metadata();
+    world.schedule(MOVE_MICROS, () -> moveLeader(now));
+    ShardMetadata shard = chance.pick(now.shardsByKey());
+    if (shard.pending() != null || !shard.equals(before.shards().get(shard.shard()))) {
+      return;
+    }
+    List<Integer> spare =
+        cluster.nodes().stream().map(SimulatedNode::id).filter(id -> !shard.involves(id)).toList();
+    if (shard.replicas().size() < shape.replicas()) {
+      announce(new AddReplica(shard.shard(), chance.pick(spare), NodeMetadata.NONE));
+    } else {
+      List<Integer> followers =
+          shard.replicas().stream().filter(id -> id != shard.leader()).toList();
+      announce(
+          chance.pick(
+              List.of(
+                  new Transfer(shard.shard(), shard.epoch(), chance.pick(followers)),
+                  new RemoveReplica(shard.shard(), shard.leader()),
+                  new AddReplica(shard.shard(), chance.pick(spare), shard.leader()))));
     }
   }
 

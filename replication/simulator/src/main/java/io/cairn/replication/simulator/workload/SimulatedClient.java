@@ -148,7 +148,9 @@ public final class SimulatedClient {
     if (!shape.has(Trait.EXPIRY) || chance.coin()) {
       return 0;
     }
-    int ttlMillis = chance.between(1, shape.has(Trait.RESHAPING) ? 6_000 : 2_000);
+    int ttlMillis =
+        chance.between(
+            1, shape.has(Trait.RESHAPING) || shape.has(Trait.ONE_WRONG_CLOCK) ? 6_000 : 2_000);
     cluster.truth.expiries.onSent(value, ttlMillis);
     return ttlMillis;
   }

@@ -56,7 +56,7 @@ public enum Event {
   /** Writes that were cut off and dropped, because their key had a newer change. */
   OFFERS_SUPERSEDED,
   FORCED_LEADERS,
-  /** Leaders that were told before a transfer, so that they hold new writes. */
+  /** Leaders that were told before a planned move, so that they hold new writes. */
   ANNOUNCED_MOVES,
   /** Agreed changes of several shards at once. */
   SHARD_BATCHES,
@@ -74,6 +74,9 @@ public enum Event {
   BACKUP_CUTS,
   BACKUP_CUTS_DROPPED,
   MOMENTS_SCANNED,
+  /** Restores that took over from an earlier one. */
+  LEASES_REVOKED,
+  RESTORED_WRITES,
   /** Histories that took too long to check, or whose correct outcome cannot be determined. */
   UNDECIDED
 }

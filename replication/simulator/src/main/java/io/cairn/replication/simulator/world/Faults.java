@@ -30,6 +30,9 @@ public record Faults(
     int flush) {
 
   static Faults draw(Chance chance, Set<Trait> traits) {
+    if (traits.contains(Trait.PLANNED_MOVES)) {
+      return none();
+    }
     boolean sound = traits.contains(Trait.CALM) || traits.contains(Trait.DEPOSED_LEADERS);
     boolean slow = traits.contains(Trait.DELAYS);
     return new Faults(

@@ -72,7 +72,9 @@ public record Shape(
             : oneShard ? chance.between(3, 8) : Keys.REGISTERS.size(),
         chance.coin() ? 400 : chance.between(100, 800),
         chance.between(100, 300),
-        reshaping || traits.contains(Trait.DEPOSED_LEADERS)
+        reshaping
+                || traits.contains(Trait.DEPOSED_LEADERS)
+                || traits.contains(Trait.OVERLAPPING_RESTORES)
             ? chance.between(5_000_000, 10_000_000)
             : chance.between(2_000_000, 8_000_000),
         nemesisMicros(chance, traits),
@@ -200,6 +202,14 @@ public record Shape(
   /** Returns how many nodes are members of the metadata quorum. They have the lowest ids. */
   public int voters() {
     return !has(Trait.ORDINARY_LIFE) ? nodes : nodes > 5 ? 5 : 3;
+  }
+
+  /**
+   * True if nodes read each other's wall clocks. In other runs the time of day decides nothing, or
+   * they agree.
+   */
+  public boolean comparesClocks() {
+    return has(Trait.EXPIRY) && (has(Trait.WALL_CLOCK_JUMPS) || has(Trait.ONE_WRONG_CLOCK));
   }
 
   public boolean has(Trait trait) {

@@ -37,6 +37,8 @@ public enum Strike {
     boolean wipes = traits.contains(Trait.FORCED_LEADERS);
     return Stream.of(values())
         .filter(kind -> chance.perMille(400) || (wipes && kind == WIPE))
+        // A lease is revoked by a majority of disks, so it needs them to last.
+        .filter(kind -> kind != WIPE || !traits.contains(Trait.OVERLAPPING_RESTORES))
         .toList();
   }
 }

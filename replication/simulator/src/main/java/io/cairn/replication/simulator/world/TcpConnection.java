@@ -18,6 +18,7 @@ public final class TcpConnection {
   private final Direction out;
   private final Direction back;
   private long brokenAtMicros = NEVER;
+  private boolean isClosed;
 
   /** The times of the opener's retransmissions that nobody has asked about yet. */
   private final List<Long> retransmittedMicros = new ArrayList<>();
@@ -31,6 +32,11 @@ public final class TcpConnection {
     this.keepaliveMicros = keepaliveMicros;
     out = new Direction(world.network.route(from, to));
     back = new Direction(world.network.route(to, from));
+  }
+
+  /** Returns how long this many retransmission timeouts in a row take without a delay. */
+  public static long microsOfTimeouts(int timeouts) {
+    return MIN_RETRANSMIT_MICROS * ((1L << timeouts) - 1);
   }
 
   /** Sends a small message from the opener. The action runs when it arrives, if it does. */
@@ -56,7 +62,13 @@ public final class TcpConnection {
     return brokenAtMicros <= world.nowMicros();
   }
 
+  /** True if it was refused or closed, which the opener is told. Otherwise it breaks in silence. */
+  public boolean isClosed() {
+    return isClosed;
+  }
+
   public void close() {
+    isClosed = true;
     breakIn(0);
   }
 
@@ -75,7 +87,8 @@ public final class TcpConnection {
     void send(long bytes, Runnable arrival) {
       Route.Firewall firewall = out.route.firewall(port);
       if (firewall != Route.Firewall.ACCEPT) {
-        breakIn(firewall == Route.Firewall.DROP ? keepaliveMicros : 0);
+        isClosed |= firewall == Route.Firewall.REFUSE;
+        breakIn(isClosed ? 0 : keepaliveMicros);
       }
       if (brokenAtMicros != NEVER) {
         return;

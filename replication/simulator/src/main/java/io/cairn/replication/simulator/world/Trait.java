@@ -80,6 +80,18 @@ public enum Trait {
   MOMENTS(0),
   /** Disks hang or crawl. Never drawn: these runs have a batch of their own. */
   SICK_DISKS(0),
+  /**
+   * The operator moves one leader at a time, and nothing else goes wrong, so no write may be lost.
+   * Never drawn: a batch of its own.
+   */
+  PLANNED_MOVES(0),
+  /**
+   * One node's wall clock is far off, which must not shorten lives. Never drawn: a batch of its
+   * own.
+   */
+  ONE_WRONG_CLOCK(0),
+  /** Restores of the same keys take over from each other. Never drawn: a batch of its own. */
+  OVERLAPPING_RESTORES(0),
   /** A run of the liveness mode. Never drawn, and no other trait is drawn with it. */
   LASTING_FAULT(0),
   /** Days of the liveness mode, in which processes also end. Never drawn. */
@@ -100,6 +112,7 @@ public enum Trait {
           EnumSet.of(FORCED_LEADERS, MOMENTS),
           EnumSet.of(OLD_COPIES, OPERATOR_FAULTS),
           EnumSet.of(READ_LEASE, LONG_READ_LEASE),
+          EnumSet.of(WALL_CLOCK_JUMPS, ONE_WRONG_CLOCK),
           EnumSet.of(DEPOSED_LEADERS, CRASHES, CALM),
           EnumSet.of(DEPOSED_LEADERS, FAILING_DISKS, CALM));
 

@@ -1,4 +1,4 @@
-package io.cairn.node.cluster;
+package io.cairn.replication.core.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

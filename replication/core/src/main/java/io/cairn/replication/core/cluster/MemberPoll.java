@@ -1,11 +1,11 @@
-package io.cairn.node.cluster;
+package io.cairn.replication.core.cluster;
 
 import io.cairn.replication.core.metadata.ShardMetadata;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** Counts the votes of the quorum's members on one question. Any thread. */
-final class MemberPoll {
+public final class MemberPoll {
 
   private final Set<Integer> members;
   private final AtomicInteger untilAgreed;
@@ -16,7 +16,7 @@ final class MemberPoll {
   /**
    * Exactly one callback runs, as soon as the result is certain. Without members that is at once.
    */
-  MemberPoll(Set<Integer> members, Runnable onAgreed, Runnable onRefused) {
+  public MemberPoll(Set<Integer> members, Runnable onAgreed, Runnable onRefused) {
     this.members = members;
     this.onAgreed = onAgreed;
     this.onRefused = onRefused;
@@ -28,7 +28,7 @@ final class MemberPoll {
   }
 
   /** Call it once for each node. The vote of a node outside the quorum does not count. */
-  void onVote(int nodeId, boolean agrees) {
+  public void onVote(int nodeId, boolean agrees) {
     if (members.contains(nodeId) && (agrees ? untilAgreed : untilRefused).decrementAndGet() == 0) {
       (agrees ? onAgreed : onRefused).run();
     }

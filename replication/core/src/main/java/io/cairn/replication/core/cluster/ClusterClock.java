@@ -1,4 +1,4 @@
-package io.cairn.node.cluster;
+package io.cairn.replication.core.cluster;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,9 +18,9 @@ import java.util.function.LongSupplier;
  *
  * <p>Thread-safe. Reading the time never waits.
  */
-final class ClusterClock {
+public final class ClusterClock {
   /** Clocks that differ by no more than this agree. */
-  private static final long TOLERANCE_MILLIS = 500;
+  public static final long TOLERANCE_MILLIS = 500;
 
   /** An older reading still votes, but is no evidence of a problem. */
   private static final long FRESH_MILLIS = 30_000;
@@ -38,25 +38,25 @@ final class ClusterClock {
    */
   private record Vote(long baseMillis, long earliestShiftMillis, long latestShiftMillis) {}
 
+  final LongSupplier monotonicMillis;
   private final LongSupplier wallMillis;
-  private final LongSupplier monotonicMillis;
   private final Map<Integer, Reading> readings = new TreeMap<>();
   private volatile Vote vote;
 
-  ClusterClock(LongSupplier wallMillis, LongSupplier monotonicMillis) {
+  public ClusterClock(LongSupplier wallMillis, LongSupplier monotonicMillis) {
     this.wallMillis = wallMillis;
     this.monotonicMillis = monotonicMillis;
     vote = new Vote(wallMillis.getAsLong() - monotonicMillis.getAsLong(), 0, 0);
   }
 
   /** Returns milliseconds since 1970; after a tied vote, the later of the two times. */
-  long millis() {
+  public long millis() {
     Vote last = vote;
     return ownMillis(last) + last.latestShiftMillis;
   }
 
   /** Like {@link #millis}, but the earlier time. So no tie makes an interval longer. */
-  long earliestMillis() {
+  public long earliestMillis() {
     Vote last = vote;
     return ownMillis(last) + last.earliestShiftMillis;
   }
@@ -123,7 +123,7 @@ final class ClusterClock {
   }
 
   /** Returns a sentence, unless most of the nodes that answer agree with this node's clock. */
-  synchronized List<String> problems() {
+  public synchronized List<String> problems() {
     int voters = 1;
     List<String> differences = new ArrayList<>();
     for (Map.Entry<Integer, Reading> each : readings.entrySet()) {
