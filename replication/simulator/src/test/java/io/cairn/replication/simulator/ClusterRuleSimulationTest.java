@@ -22,12 +22,14 @@ import io.cairn.replication.simulator.world.Event;
 import io.cairn.replication.simulator.world.Transcript;
 import java.util.EnumMap;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Simulates planned moves, a wrong clock and overlapping restores, each with a stricter check than
  * other runs allow. It has the properties of {@link SimulationTest}.
  */
+@Tag("slow")
 class ClusterRuleSimulationTest {
   private static final int SEEDS = Math.max(10, Integer.getInteger("cairn.seeds", 500) / 50);
   private static final long FIRST_SEED = Long.getLong("cairn.first.seed", 1);
