@@ -98,22 +98,17 @@ public final class AsyncCairnClient {
   public CompletableFuture<@Nullable VersionedValue> get(byte[] key, ConsistencyLevel asked) {
     ConsistencyLevel level = client.levelOfRead(asked);
     byte[] own = key.clone();
-    GetRequest request =
-        GetRequest.newBuilder()
-            .setKey(UnsafeByteOperations.unsafeWrap(own))
-            .setConsistency(level.toWire())
-            .build();
     Route route = Route.toShardOf(client, own, level == ConsistencyLevel.STRONG);
-    return level == ConsistencyLevel.SESSION
-        ? ask(
-            Results.GET,
-            route,
-            id ->
-                request.toBuilder()
-                    .addAllSeen(route.seen())
-                    .setMaxStalenessMillis(client.options().maxStalenessMillis())
-                    .build())
-        : call(Results.GET, route, request);
+    return ask(
+        Results.GET,
+        route,
+        id ->
+            GetRequest.newBuilder()
+                .setKey(UnsafeByteOperations.unsafeWrap(own))
+                .setConsistency(level.toWire())
+                .addAllSeen(client.seen(level, route))
+                .setMaxStalenessMillis(client.maxStalenessMillis(level))
+                .build());
   }
 
   /** Returns the values of several keys in the same order, with null for keys that do not exist. */
@@ -140,22 +135,17 @@ public final class AsyncCairnClient {
   public CompletableFuture<Boolean> exists(byte[] key, ConsistencyLevel asked) {
     ConsistencyLevel level = client.levelOfRead(asked);
     byte[] own = key.clone();
-    ExistsRequest request =
-        ExistsRequest.newBuilder()
-            .setKey(UnsafeByteOperations.unsafeWrap(own))
-            .setConsistency(level.toWire())
-            .build();
     Route route = Route.toShardOf(client, own, level == ConsistencyLevel.STRONG);
-    return level == ConsistencyLevel.SESSION
-        ? ask(
-            Results.EXISTS,
-            route,
-            id ->
-                request.toBuilder()
-                    .addAllSeen(route.seen())
-                    .setMaxStalenessMillis(client.options().maxStalenessMillis())
-                    .build())
-        : call(Results.EXISTS, route, request);
+    return ask(
+        Results.EXISTS,
+        route,
+        id ->
+            ExistsRequest.newBuilder()
+                .setKey(UnsafeByteOperations.unsafeWrap(own))
+                .setConsistency(level.toWire())
+                .addAllSeen(client.seen(level, route))
+                .setMaxStalenessMillis(client.maxStalenessMillis(level))
+                .build());
   }
 
   /** Returns the epoch and the high watermark of a key's shard, by a STRONG read. */

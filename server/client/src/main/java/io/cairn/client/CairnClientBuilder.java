@@ -37,7 +37,13 @@ public final class CairnClientBuilder {
   /** Adds the token to credentials; null without a token. */
   private @Nullable UnaryOperator<ChannelCredentials> token;
 
-  private ClientOptions options = ClientOptions.DEFAULTS;
+  private ConsistencyLevel defaultLevel = ConsistencyLevel.STRONG;
+  private Duration requestTimeout = Duration.ofSeconds(5);
+  private Duration deadline = Duration.ofSeconds(15);
+  private int maxAttempts = Integer.MAX_VALUE;
+  private int maxOutstanding = 10_000;
+  private boolean pipelining = true;
+  private Duration maxStaleness = Duration.ZERO;
   private boolean onlyEndpoints;
   private boolean ownThread;
   private boolean isOfRelay;
@@ -130,15 +136,7 @@ public final class CairnClientBuilder {
 
   /** The consistency level of calls that do not specify one. Default: STRONG. */
   public CairnClientBuilder defaultConsistency(ConsistencyLevel level) {
-    options =
-        new ClientOptions(
-            level,
-            options.requestTimeout(),
-            options.deadline(),
-            options.maxAttempts(),
-            options.maxOutstanding(),
-            options.pipelining(),
-            options.maxStaleness());
+    defaultLevel = level;
     return this;
   }
 
@@ -154,15 +152,10 @@ public final class CairnClientBuilder {
    * @param age in whole milliseconds, at most a day
    */
   public CairnClientBuilder maxStaleness(Duration age) {
-    options =
-        new ClientOptions(
-            options.defaultLevel(),
-            options.requestTimeout(),
-            options.deadline(),
-            options.maxAttempts(),
-            options.maxOutstanding(),
-            options.pipelining(),
-            age);
+    if (!age.isZero() && positive("maxStaleness", age).toMillis() == 0) {
+      throw new IllegalArgumentException("maxStaleness must be at least a millisecond, not " + age);
+    }
+    maxStaleness = age;
     return this;
   }
 
@@ -176,15 +169,7 @@ public final class CairnClientBuilder {
    * @param timeout more than zero, at most a day
    */
   public CairnClientBuilder requestTimeout(Duration timeout) {
-    options =
-        new ClientOptions(
-            options.defaultLevel(),
-            timeout,
-            options.deadline(),
-            options.maxAttempts(),
-            options.maxOutstanding(),
-            options.pipelining(),
-            options.maxStaleness());
+    requestTimeout = positive("requestTimeout", timeout);
     return this;
   }
 
@@ -195,29 +180,13 @@ public final class CairnClientBuilder {
    * @param deadline more than zero, at most a day
    */
   public CairnClientBuilder deadline(Duration deadline) {
-    options =
-        new ClientOptions(
-            options.defaultLevel(),
-            options.requestTimeout(),
-            deadline,
-            options.maxAttempts(),
-            options.maxOutstanding(),
-            options.pipelining(),
-            options.maxStaleness());
+    this.deadline = positive("deadline", deadline);
     return this;
   }
 
   /** Largest number of attempts of a call; 1 for no retries. Default: no limit. */
   public CairnClientBuilder maxAttempts(int attempts) {
-    options =
-        new ClientOptions(
-            options.defaultLevel(),
-            options.requestTimeout(),
-            options.deadline(),
-            attempts,
-            options.maxOutstanding(),
-            options.pipelining(),
-            options.maxStaleness());
+    maxAttempts = positive("maxAttempts", attempts);
     return this;
   }
 
@@ -227,15 +196,7 @@ public final class CairnClientBuilder {
    * from the other calls, so that failing writes cannot keep them out. Default: 10,000.
    */
   public CairnClientBuilder maxOutstanding(int calls) {
-    options =
-        new ClientOptions(
-            options.defaultLevel(),
-            options.requestTimeout(),
-            options.deadline(),
-            options.maxAttempts(),
-            calls,
-            options.pipelining(),
-            options.maxStaleness());
+    maxOutstanding = positive("maxOutstanding", calls);
     return this;
   }
 
@@ -247,15 +208,7 @@ public final class CairnClientBuilder {
    * requests, and requests to a node that does not support such streams, are always separate calls.
    */
   public CairnClientBuilder pipelining(boolean on) {
-    options =
-        new ClientOptions(
-            options.defaultLevel(),
-            options.requestTimeout(),
-            options.deadline(),
-            options.maxAttempts(),
-            options.maxOutstanding(),
-            on,
-            options.maxStaleness());
+    pipelining = on;
     return this;
   }
 
@@ -311,7 +264,7 @@ public final class CairnClientBuilder {
     ClientState state =
         new ClientState(
             nodes(timer),
-            options,
+            options(),
             timer,
             () -> ThreadLocalRandom.current().nextDouble(),
             newClientId(),
@@ -320,6 +273,17 @@ public final class CairnClientBuilder {
       state.endBefore(embedded);
     }
     return state;
+  }
+
+  ClientOptions options() {
+    return new ClientOptions(
+        defaultLevel,
+        requestTimeout,
+        deadline,
+        maxAttempts,
+        maxOutstanding,
+        pipelining,
+        maxStaleness);
   }
 
   /** See {@link Network#setOfRelay}. */
@@ -375,5 +339,20 @@ public final class CairnClientBuilder {
       id = random.nextLong();
     }
     return id;
+  }
+
+  private static Duration positive(String name, Duration value) {
+    if (value.isNegative() || value.isZero() || value.compareTo(Duration.ofDays(1)) > 0) {
+      throw new IllegalArgumentException(
+          name + " must be more than zero and at most a day, not " + value);
+    }
+    return value;
+  }
+
+  private static int positive(String name, int value) {
+    if (value < 1) {
+      throw new IllegalArgumentException(name + " must be at least 1, not " + value);
+    }
+    return value;
   }
 }

@@ -3,6 +3,7 @@ package io.cairn.client;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.api.Printable;
+import io.cairn.client.internal.Failures;
 import io.cairn.v1.WriteOutcome;
 import io.grpc.Status;
 import java.time.Duration;
@@ -59,6 +60,15 @@ public class CairnException extends RuntimeException {
     return isInvalid
         ? new InvalidRequestException(status, cause)
         : new CairnException(status, cause);
+  }
+
+  /** Makes the exception for a failure that the client has found by itself. */
+  static CairnException of(Failure reason, String message) {
+    return of(FailureStatus.ofRead(reason, message), null);
+  }
+
+  static CairnException closedMeanwhile() {
+    return of(Failures.closedMeanwhile(), null);
   }
 
   /** Returns this failure with an unknown outcome, for a write that only some shards applied. */

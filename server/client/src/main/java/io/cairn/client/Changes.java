@@ -2,7 +2,6 @@ package io.cairn.client;
 
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
-import io.cairn.client.internal.Failures;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.NoSuchElementException;
@@ -130,7 +129,7 @@ public final class Changes implements Iterable<ChangeBatch>, AutoCloseable {
 
   private void requireOpenClient() {
     if (isClientClosed) {
-      throw CairnException.of(Failures.closedMeanwhile(), null);
+      throw CairnException.closedMeanwhile();
     }
   }
 

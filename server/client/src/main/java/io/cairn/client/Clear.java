@@ -85,10 +85,4 @@ final class Clear extends CompletableFuture<@Nullable Void> {
     }
     return cancelled;
   }
-
-  /** Futures that the user derives from this one are ordinary futures. */
-  @Override
-  public <U> CompletableFuture<U> newIncompleteFuture() {
-    return new CompletableFuture<>();
-  }
 }

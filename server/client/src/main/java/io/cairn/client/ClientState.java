@@ -4,9 +4,12 @@ import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.client.internal.CallState;
 import io.cairn.client.internal.Nodes;
+import io.cairn.client.internal.Route;
 import io.cairn.client.internal.Rpc;
 import io.cairn.client.internal.Timer;
 import io.cairn.client.spi.EmbeddedNode;
+import io.cairn.v1.Seen;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.DoubleSupplier;
 import org.jspecify.annotations.Nullable;
@@ -67,6 +70,16 @@ final class ClientState extends CallState implements AutoCloseable {
     return asked == ConsistencyLevel.SESSION && cluster().hasGapInSession()
         ? ConsistencyLevel.STRONG
         : asked;
+  }
+
+  /** Returns what a read must see. Only a SESSION read depends on earlier calls. */
+  List<Seen> seen(ConsistencyLevel level, Route route) {
+    return level == ConsistencyLevel.SESSION ? route.seen() : List.of();
+  }
+
+  /** Returns how old the data of a read may be; 0 if the level alone decides. */
+  int maxStalenessMillis(ConsistencyLevel level) {
+    return level == ConsistencyLevel.SESSION ? (int) options.maxStaleness().toMillis() : 0;
   }
 
   /** Like {@link Dependents#await}, but returns at once in the callback of a call. */

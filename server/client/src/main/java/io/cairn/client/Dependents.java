@@ -1,7 +1,6 @@
 package io.cairn.client;
 
 import com.google.common.util.concurrent.Uninterruptibles;
-import io.cairn.client.internal.Failures;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -42,7 +41,7 @@ final class Dependents {
    */
   synchronized void add(Dependent dependent) {
     if (isEnding) {
-      throw CairnException.of(Failures.closedMeanwhile(), null);
+      throw CairnException.closedMeanwhile();
     }
     open.add(dependent);
   }

@@ -3,7 +3,6 @@ package io.cairn.client;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.cairn.api.Failure;
-import io.cairn.api.FailureStatus;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -92,9 +91,7 @@ public final class Election implements AutoCloseable {
       Consumer<Lock> leads) {
     WriteOption.expireAfter(ttl); // rejects an invalid ttl on the caller's thread
     if (key.length == 0) {
-      throw CairnException.of(
-          FailureStatus.ofRead(Failure.KEY_EMPTY, "The name of an election must not be empty."),
-          null);
+      throw CairnException.of(Failure.KEY_EMPTY, "The name of an election must not be empty.");
     }
     Election election = new Election(state, client, key.clone(), candidate, ttl, leads);
     state.dependents().add(election.thread.dependent);

@@ -1,8 +1,6 @@
 package io.cairn.client;
 
 import io.cairn.api.Failure;
-import io.cairn.api.FailureStatus;
-import io.cairn.client.internal.Failures;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -242,7 +240,7 @@ final class LockWait implements Dependents.Dependent {
   private void onLate(CompletableFuture<?> release) {
     answerOf(release);
     if (System.nanoTime() - inTimeNanos > state.options().deadline().toNanos()) {
-      throw failure(
+      throw CairnException.of(
           Failure.DEADLINE_EXCEEDED,
           "The lock expires before a node confirms it: give a time to live of more than "
               + ttl.toMillis()
@@ -356,7 +354,8 @@ final class LockWait implements Dependents.Dependent {
       if (rest <= 0) {
         throw lastFailure != null
             ? lastFailure
-            : failure(Failure.DEADLINE_EXCEEDED, "No node answered within the wait for the lock.");
+            : CairnException.of(
+                Failure.DEADLINE_EXCEEDED, "No node answered within the wait for the lock.");
       }
       awaitNews(rest);
     }
@@ -382,15 +381,12 @@ final class LockWait implements Dependents.Dependent {
 
   private void requireNotStopped() {
     if (isStopped) {
-      throw CairnException.of(Failures.closedMeanwhile(), null);
+      throw CairnException.closedMeanwhile();
     }
     if (Thread.currentThread().isInterrupted()) {
-      throw failure(Failure.CANCELLED, "The thread was interrupted while it waited for the lock.");
+      throw CairnException.of(
+          Failure.CANCELLED, "The thread was interrupted while it waited for the lock.");
     }
-  }
-
-  private static CairnException failure(Failure reason, String message) {
-    return CairnException.of(FailureStatus.ofRead(reason, message), null);
   }
 
   // The end

@@ -6,7 +6,6 @@ import static java.util.Objects.requireNonNull;
 import io.cairn.api.Failure;
 import io.cairn.api.Printable;
 import io.cairn.client.internal.Backoff;
-import io.cairn.client.internal.Failures;
 import java.time.Duration;
 import java.util.NavigableMap;
 import java.util.concurrent.CompletableFuture;
@@ -97,7 +96,7 @@ final class MirrorFeed {
 
   void close() {
     task.cancel(true);
-    loaded.completeExceptionally(CairnException.of(Failures.closedMeanwhile(), null));
+    loaded.completeExceptionally(CairnException.closedMeanwhile());
     client.dependents().remove(dependent);
   }
 

@@ -73,19 +73,13 @@ final class MultiGet<R> extends CompletableFuture<R> {
         client,
         keys.stream().map(byte[]::clone).toList(),
         level == ConsistencyLevel.STRONG,
-        route -> request(client, level, route),
+        route ->
+            MultiGetRequest.newBuilder()
+                .setConsistency(level.toWire())
+                .addAllSeen(client.seen(level, route))
+                .setMaxStalenessMillis(client.maxStalenessMillis(level)),
         Results::fromWire,
         client.options().deadline().toNanos());
-  }
-
-  private static MultiGetRequest.Builder request(
-      ClientState client, ConsistencyLevel level, Route route) {
-    MultiGetRequest.Builder request = MultiGetRequest.newBuilder().setConsistency(level.toWire());
-    if (level == ConsistencyLevel.SESSION) {
-      request.addAllSeen(route.seen());
-      request.setMaxStalenessMillis(client.options().maxStalenessMillis());
-    }
-    return request;
   }
 
   /**
@@ -230,11 +224,5 @@ final class MultiGet<R> extends CompletableFuture<R> {
     }
     all.forEach(part -> part.cancel(mayInterruptIfRunning));
     return cancelled;
-  }
-
-  /** Futures that the user derives from this one are ordinary futures. */
-  @Override
-  public <U> CompletableFuture<U> newIncompleteFuture() {
-    return new CompletableFuture<>();
   }
 }

@@ -1,6 +1,5 @@
 package io.cairn.client;
 
-import com.google.common.util.concurrent.MoreExecutors;
 import com.google.protobuf.ByteString;
 import io.cairn.api.FailureStatus;
 import io.cairn.client.internal.Failures;
@@ -9,7 +8,6 @@ import io.cairn.v1.MomentPart;
 import io.cairn.v1.MomentsGrpc;
 import io.cairn.v1.OpenMomentRequest;
 import io.cairn.v1.OpenMomentResponse;
-import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -46,11 +44,7 @@ final class OpenMoment extends ClientCall.Listener<OpenMomentResponse> {
             .setAfter(ByteString.copyFrom(options.after()))
             .setKeysOnly(keysOnly)
             .build();
-    call =
-        node.newCall(
-            MomentsGrpc.getOpenMethod(),
-            CallOptions.DEFAULT.withExecutor(MoreExecutors.directExecutor()),
-            request);
+    call = node.newCall(MomentsGrpc.getOpenMethod(), Node.ON_EVENT_LOOP, request);
   }
 
   /**

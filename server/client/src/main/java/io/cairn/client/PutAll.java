@@ -250,7 +250,7 @@ final class PutAll<T> {
   }
 
   private static CairnException cancelled(String message) {
-    return CairnException.of(FailureStatus.ofRead(Failure.CANCELLED, message), null);
+    return CairnException.of(Failure.CANCELLED, message);
   }
 
   private synchronized @Nullable Throwable failureOrNull() {

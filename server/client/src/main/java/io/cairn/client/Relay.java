@@ -47,9 +47,6 @@ import io.cairn.v1.WriteId;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -344,11 +341,8 @@ public final class Relay implements AutoCloseable {
       throws InterruptedException {
     ShardMap map = client.cluster().mapOrNull();
     if (map == null || map.version() < version) {
-      try {
-        map = client.cluster().fetch().get(1, TimeUnit.SECONDS);
-      } catch (ExecutionException | TimeoutException e) {
-        // the old map may have the node's address too
-      }
+      client.cluster().awaitRefresh();
+      map = client.cluster().mapOrNull();
     }
     Node node = map == null ? null : map.nodeOrNull(nodeId);
     if (node == null) {

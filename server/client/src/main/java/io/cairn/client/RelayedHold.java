@@ -1,13 +1,11 @@
 package io.cairn.client;
 
-import com.google.common.util.concurrent.MoreExecutors;
 import io.cairn.client.internal.Cluster;
 import io.cairn.client.internal.Failures;
 import io.cairn.client.internal.Node;
 import io.cairn.v1.HoldRequest;
 import io.cairn.v1.HoldResponse;
 import io.cairn.v1.MomentsGrpc;
-import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -29,11 +27,7 @@ public final class RelayedHold implements AutoCloseable {
       Consumer<CairnException> onEnd) {
     this.request = request;
     Cluster cluster = client.cluster();
-    call =
-        node.newCall(
-            MomentsGrpc.getHoldMethod(),
-            CallOptions.DEFAULT.withExecutor(MoreExecutors.directExecutor()),
-            request);
+    call = node.newCall(MomentsGrpc.getHoldMethod(), Node.ON_EVENT_LOOP, request);
     call.start(
         new ClientCall.Listener<>() {
           @Override

@@ -3,6 +3,7 @@ package io.cairn.client;
 import io.cairn.client.internal.Rpc;
 import io.cairn.v1.DeleteRequest;
 import io.cairn.v1.DeleteResponse;
+import io.cairn.v1.Entry;
 import io.cairn.v1.ExistsRequest;
 import io.cairn.v1.ExistsResponse;
 import io.cairn.v1.GetRequest;
@@ -58,6 +59,10 @@ final class Results {
         value.getVersion(),
         value.getModifiedMillis(),
         value.getTtlMillis());
+  }
+
+  static KeyValue fromWire(Entry entry) {
+    return new KeyValue(entry.getKey().toByteArray(), fromWire(entry.getValue()));
   }
 
   private static TxnResult fromWire(TxnResponse answer) {

@@ -21,6 +21,7 @@ import io.cairn.replication.core.record.KeySelection;
 import io.cairn.v1.Consistency;
 import io.cairn.v1.MomentPart;
 import io.cairn.v1.ResponseHeader;
+import io.cairn.v1.ScanRequest;
 import io.cairn.v1.Seen;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -214,7 +215,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     }
     ShardMap map = map();
     if (isStrong() && map.rangeRefusalOrNull() != null) {
-      retries.awaitMap(); // one node may lead them all by now
+      client.cluster().awaitRefresh(); // one node may lead them all by now
       map = map();
       FailureStatus refusal = map.rangeRefusalOrNull();
       if (refusal != null) {
@@ -269,7 +270,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
   private void openPart(OpenMoment moment) throws InterruptedException {
     MomentPart part = moment.part();
     if (map().nodeOrNull(part.getNodeId()) == null) {
-      retries.awaitMap();
+      client.cluster().awaitRefresh();
     }
     Node node = map().nodeOrNull(part.getNodeId());
     if (node == null) {
@@ -277,17 +278,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
       return;
     }
     node.reconnect();
-    ScanRpc.Rest rest =
-        new ScanRpc.Rest(
-            KeyRange.fromWire(part.getRange()),
-            options.reverse(),
-            Consistency.CONSISTENCY_ONE_MOMENT,
-            ByteString.EMPTY,
-            itemsLeft(),
-            List.of(),
-            0,
-            moment.id());
-    openStream(node, rpc.request().apply(rest));
+    openStream(node, rpc.request().apply(rest(part.getRange()).setMoment(moment.id()).build()));
   }
 
   private void openStream(Node node, Q request) {
@@ -315,21 +306,23 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
   }
 
   private Q request(ShardMap map) {
-    boolean session = level == ConsistencyLevel.SESSION;
-    KeySelection keys =
-        KeySelection.of(
-            List.of(new KeySelection.Range(Key.of(range.start()), Key.of(range.end()))));
-    return rpc.request()
-        .apply(
-            new ScanRpc.Rest(
-                range,
-                options.reverse(),
-                options.oneMoment() ? Consistency.CONSISTENCY_ONE_MOMENT : level.toWire(),
-                after(),
-                itemsLeft(),
-                session ? map.seen(keys) : List.of(),
-                session ? client.options().maxStalenessMillis() : 0,
-                0));
+    ScanRequest.Builder rest = rest(range.toWire()).setAfter(after());
+    if (level == ConsistencyLevel.SESSION) {
+      KeySelection.Range keys = new KeySelection.Range(Key.of(range.start()), Key.of(range.end()));
+      rest.addAllSeen(map.seen(KeySelection.of(List.of(keys))));
+    }
+    return rpc.request().apply(rest.build());
+  }
+
+  /** Begins the request for the items that are still wanted of these keys. */
+  private ScanRequest.Builder rest(io.cairn.v1.KeyRange keys) {
+    return ScanRequest.newBuilder()
+        .setRange(keys)
+        .setReverse(options.reverse())
+        .setLimit(itemsLeft())
+        .setConsistency(options.oneMoment() ? Consistency.CONSISTENCY_ONE_MOMENT : level.toWire())
+        .setMaxStalenessMillis(client.maxStalenessMillis(level))
+        .setPartial(true);
   }
 
   boolean isStrong() {

@@ -2,7 +2,6 @@ package io.cairn.client;
 
 import com.google.protobuf.ByteString;
 import io.cairn.v1.Consistency;
-import io.cairn.v1.Entry;
 import io.cairn.v1.KeysRequest;
 import io.cairn.v1.KeysResponse;
 import io.cairn.v1.KvGrpc;
@@ -11,7 +10,6 @@ import io.cairn.v1.ScanRequest;
 import io.cairn.v1.ScanResponse;
 import io.cairn.v1.Seen;
 import io.grpc.MethodDescriptor;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
@@ -23,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param <Q> request
  * @param <A> chunk
  * @param <T> item of a chunk
+ * @param request makes the request for the remaining part of a scan
  * @param header reads the header of a chunk, which only the first chunk of each shard has
  * @param readOffset reads the offset below which the scan sees all changes of that shard
  * @param read reads the keys that the scan gets from that shard; older nodes do not name them
@@ -32,32 +31,13 @@ import org.jspecify.annotations.Nullable;
  */
 record ScanRpc<Q, A, T>(
     MethodDescriptor<Q, A> method,
-    Function<Rest, Q> request,
+    Function<ScanRequest, Q> request,
     Function<A, ResponseHeader> header,
     ToLongFunction<A> readOffset,
     Function<A, Seen> read,
     Function<A, List<T>> items,
     Function<A, @Nullable KeyRange> rest,
     Function<T, byte[]> key) {
-
-  /**
-   * The remaining part of a scan.
-   *
-   * @param after the last key that was read; empty at the start
-   * @param limit 0 for all
-   * @param seen how far the client has seen the keys, for a SESSION read
-   * @param maxStalenessMillis for a session read; 0 for data of any age
-   * @param moment the open moment of which the range is a part; 0 for none
-   */
-  record Rest(
-      KeyRange range,
-      boolean reverse,
-      Consistency consistency,
-      ByteString after,
-      long limit,
-      List<Seen> seen,
-      int maxStalenessMillis,
-      long moment) {}
 
   boolean keysOnly() {
     return method.equals(KvGrpc.getKeysMethod());
@@ -69,17 +49,15 @@ record ScanRpc<Q, A, T>(
       int maxStalenessMillis,
       Function<A, List<U>> newItems,
       Function<U, byte[]> newKey) {
-    Function<Rest, Rest> own =
-        it ->
-            new Rest(
-                it.range,
-                it.reverse,
-                it.consistency,
-                it.after,
-                it.limit,
-                it.consistency == Consistency.CONSISTENCY_SESSION ? seen : List.of(),
-                it.consistency == Consistency.CONSISTENCY_SESSION ? maxStalenessMillis : 0,
-                it.moment);
+    Function<ScanRequest, ScanRequest> own =
+        rest ->
+            rest.getConsistency() == Consistency.CONSISTENCY_SESSION
+                ? rest.toBuilder()
+                    .clearSeen()
+                    .addAllSeen(seen)
+                    .setMaxStalenessMillis(maxStalenessMillis)
+                    .build()
+                : rest;
     return new ScanRpc<>(
         method, request.compose(own), header, readOffset, read, newItems, rest, newKey);
   }
@@ -87,29 +65,11 @@ record ScanRpc<Q, A, T>(
   static final ScanRpc<ScanRequest, ScanResponse, KeyValue> SCAN =
       new ScanRpc<>(
           KvGrpc.getScanMethod(),
-          rest ->
-              ScanRequest.newBuilder()
-                  .setRange(rest.range.toWire())
-                  .setReverse(rest.reverse)
-                  .setLimit(rest.limit)
-                  .setConsistency(rest.consistency)
-                  .setAfter(rest.after)
-                  .addAllSeen(rest.seen)
-                  .setMaxStalenessMillis(rest.maxStalenessMillis)
-                  .setMoment(rest.moment)
-                  .setPartial(true)
-                  .build(),
+          Function.identity(),
           ScanResponse::getHeader,
           ScanResponse::getReadOffset,
           ScanResponse::getRead,
-          chunk -> {
-            List<KeyValue> items = new ArrayList<>(chunk.getEntriesCount());
-            for (Entry entry : chunk.getEntriesList()) {
-              items.add(
-                  new KeyValue(entry.getKey().toByteArray(), Results.fromWire(entry.getValue())));
-            }
-            return items;
-          },
+          chunk -> chunk.getEntriesList().stream().map(Results::fromWire).toList(),
           chunk -> chunk.hasRest() ? KeyRange.fromWire(chunk.getRest()) : null,
           KeyValue::key);
 
@@ -118,15 +78,15 @@ record ScanRpc<Q, A, T>(
           KvGrpc.getKeysMethod(),
           rest ->
               KeysRequest.newBuilder()
-                  .setRange(rest.range.toWire())
-                  .setReverse(rest.reverse)
-                  .setLimit(rest.limit)
-                  .setConsistency(rest.consistency)
-                  .setAfter(rest.after)
-                  .addAllSeen(rest.seen)
-                  .setMaxStalenessMillis(rest.maxStalenessMillis)
-                  .setMoment(rest.moment)
-                  .setPartial(true)
+                  .setRange(rest.getRange())
+                  .setReverse(rest.getReverse())
+                  .setLimit(rest.getLimit())
+                  .setConsistency(rest.getConsistency())
+                  .setAfter(rest.getAfter())
+                  .addAllSeen(rest.getSeenList())
+                  .setMaxStalenessMillis(rest.getMaxStalenessMillis())
+                  .setMoment(rest.getMoment())
+                  .setPartial(rest.getPartial())
                   .build(),
           KeysResponse::getHeader,
           chunk -> 0,

@@ -1,8 +1,6 @@
 package io.cairn.client;
 
-import com.google.common.util.concurrent.MoreExecutors;
 import io.cairn.client.internal.Node;
-import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -35,11 +33,7 @@ final class ScanStream<Q, A, T> extends ClientCall.Listener<A> {
 
   ScanStream(Node node, ScanRpc<Q, A, T> rpc, Q request) {
     this.node = node;
-    this.call =
-        node.newCall(
-            rpc.method(),
-            CallOptions.DEFAULT.withExecutor(MoreExecutors.directExecutor()),
-            request);
+    this.call = node.newCall(rpc.method(), Node.ON_EVENT_LOOP, request);
   }
 
   void open(Q request, String principal) {

@@ -1,7 +1,6 @@
 package io.cairn.client;
 
 import io.cairn.api.Failure;
-import io.cairn.api.FailureStatus;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -66,6 +65,6 @@ final class Text {
   }
 
   private static CairnException notText(String message) {
-    return CairnException.of(FailureStatus.ofRead(Failure.NOT_TEXT, message), null);
+    return CairnException.of(Failure.NOT_TEXT, message);
   }
 }

@@ -2,7 +2,6 @@ package io.cairn.client;
 
 import com.google.common.util.concurrent.Futures;
 import io.cairn.api.Failure;
-import io.cairn.api.FailureStatus;
 import io.cairn.client.internal.Backoff;
 import java.util.Arrays;
 import java.util.NavigableMap;
@@ -92,10 +91,8 @@ final class Transactions {
       }
       if (ended.failedCheck() > 0 && ended.failedCheck() <= transaction.locks()) {
         throw CairnException.of(
-            FailureStatus.ofRead(
-                Failure.LOCK_LOST,
-                "The lock that guards the transaction is lost, so nothing was written."),
-            null);
+            Failure.LOCK_LOST,
+            "The lock that guards the transaction is lost, so nothing was written.");
       }
       // Every other run follows at once, and saves its reads by taking the values from the answer.
       // After a pause those values would be out of date, and the run would be lost from its start.
@@ -155,15 +152,13 @@ final class Transactions {
     long deadlineNanos = state.options().deadline().toNanos();
     if (spentNanos + pauseNanos >= deadlineNanos) {
       throw CairnException.of(
-          FailureStatus.ofRead(
-              Failure.TRANSACTION_CONFLICT,
-              "Others changed what the transaction had read, "
-                  + (conflicts + 1)
-                  + " times in "
-                  + TimeUnit.NANOSECONDS.toMillis(spentNanos)
-                  + " ms: nothing was written. "
-                  + last.adviceOnConflicts()),
-          null);
+          Failure.TRANSACTION_CONFLICT,
+          "Others changed what the transaction had read, "
+              + (conflicts + 1)
+              + " times in "
+              + TimeUnit.NANOSECONDS.toMillis(spentNanos)
+              + " ms: nothing was written. "
+              + last.adviceOnConflicts());
     }
     try {
       TimeUnit.NANOSECONDS.sleep(pauseNanos);

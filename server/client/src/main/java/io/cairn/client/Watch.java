@@ -181,15 +181,14 @@ public final class Watch implements AutoCloseable {
     client.dependents().remove(dependent);
     saved.complete(true);
     reporter = null;
-    copied.completeExceptionally(
-        failure == null ? CairnException.of(Failures.closedMeanwhile(), null) : failure);
+    Throwable cause = failure == null ? CairnException.closedMeanwhile() : failure;
+    copied.completeExceptionally(cause);
     boolean byUser =
         failure == null
             || begun.isCompletedExceptionally()
             || (failure instanceof CairnException cairn && cairn.reason() == Failure.CLIENT_CLOSED);
     if (!begun.isDone()) {
-      begun.completeExceptionally(
-          failure == null ? CairnException.of(Failures.closedMeanwhile(), null) : failure);
+      begun.completeExceptionally(cause);
     } else if (byUser) {
       ended.complete(null);
     } else {

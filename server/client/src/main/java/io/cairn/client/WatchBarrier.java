@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
 import io.cairn.api.Failure;
-import io.cairn.api.FailureStatus;
 import io.cairn.api.FeedCursors;
 import io.cairn.replication.core.position.Bound;
 import io.cairn.replication.core.position.Cursor;
@@ -84,9 +83,7 @@ final class WatchBarrier {
     Cursor cursor = requireNonNull(FeedCursors.readOrNull(ByteString.copyFrom(bytes))).cursor();
     if (!cursor.namesKeys()) {
       throw CairnException.of(
-          FailureStatus.ofRead(
-              Failure.UNIMPLEMENTED, "A mirror needs a newer node: upgrade the cluster first."),
-          null);
+          Failure.UNIMPLEMENTED, "A mirror needs a newer node: upgrade the cluster first.");
     }
     return cursor.places().stream().filter(place -> !place.keysOf(watched).isEmpty()).toList();
   }

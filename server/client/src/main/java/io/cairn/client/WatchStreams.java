@@ -1,6 +1,5 @@
 package io.cairn.client;
 
-import com.google.common.util.concurrent.MoreExecutors;
 import com.google.protobuf.ByteString;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
@@ -17,7 +16,6 @@ import io.cairn.replication.core.position.WatchPlan;
 import io.cairn.v1.ChangeFeedGrpc;
 import io.cairn.v1.WatchRequest;
 import io.cairn.v1.WatchResponse;
-import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -146,11 +144,7 @@ final class WatchStreams implements AutoCloseable {
       request = request();
       carrier = node.forWatch(map().map().limits().getMaxCallsPerConnection());
       pulse = carrier.pulse();
-      call =
-          carrier.newCall(
-              ChangeFeedGrpc.getWatchMethod(),
-              CallOptions.DEFAULT.withExecutor(MoreExecutors.directExecutor()),
-              request);
+      call = carrier.newCall(ChangeFeedGrpc.getWatchMethod(), Node.ON_EVENT_LOOP, request);
     }
 
     private WatchRequest request() {

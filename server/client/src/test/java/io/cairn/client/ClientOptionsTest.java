@@ -13,7 +13,7 @@ class ClientOptionsTest {
 
   @Test
   void attemptsGetLongerUpToTheRequestTimeout() {
-    ClientOptions options = ClientOptions.DEFAULTS;
+    ClientOptions options = CairnClient.builder().options();
 
     assertThat(seconds(options, 1, 0)).isEqualTo(1);
     assertThat(seconds(options, 2, 1)).isEqualTo(2);

@@ -534,10 +534,4 @@ public final class Call<Q, A, R extends @Nullable Object> extends CompletableFut
     }
     return cancelled;
   }
-
-  /** Futures that the user derives from this one are ordinary futures. */
-  @Override
-  public <U> CompletableFuture<U> newIncompleteFuture() {
-    return new CompletableFuture<>();
-  }
 }

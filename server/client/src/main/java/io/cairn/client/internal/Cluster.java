@@ -11,7 +11,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -129,6 +131,15 @@ public final class Cluster implements AutoCloseable {
   @SuppressWarnings("FutureReturnValueIgnored") // calls that need the map are told by onMap
   public void refresh() {
     fetch();
+  }
+
+  /** Fetches the map, and waits a second at most. After a failure the old map stays in use. */
+  public void awaitRefresh() throws InterruptedException {
+    try {
+      var unusedMap = fetch().get(1, TimeUnit.SECONDS);
+    } catch (ExecutionException | TimeoutException e) {
+      // The old map may still be right.
+    }
   }
 
   /** Fetches the shard map, or joins the fetch that is under way. */

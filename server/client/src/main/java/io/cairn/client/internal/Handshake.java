@@ -1,6 +1,5 @@
 package io.cairn.client.internal;
 
-import com.google.common.util.concurrent.MoreExecutors;
 import io.cairn.api.Capability;
 import io.cairn.v1.ClusterGrpc;
 import io.cairn.v1.DescribeRequest;
@@ -116,10 +115,7 @@ final class Handshake {
       }
     }
     ClientCall<DescribeRequest, DescribeResponse> call =
-        describe.apply(
-            CallOptions.DEFAULT
-                .withExecutor(MoreExecutors.directExecutor())
-                .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS));
+        describe.apply(Node.ON_EVENT_LOOP.withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS));
     call.start(
         new ClientCall.Listener<>() {
           @Override

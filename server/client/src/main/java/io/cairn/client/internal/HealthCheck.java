@@ -1,9 +1,7 @@
 package io.cairn.client.internal;
 
-import com.google.common.util.concurrent.MoreExecutors;
 import com.google.protobuf.Int32Value;
 import com.google.protobuf.StringValue;
-import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -96,10 +94,7 @@ final class HealthCheck {
   private static void ask(ManagedChannel channel, Consumer<Health> then) {
     ClientCall<StringValue, Int32Value> call =
         channel.newCall(
-            CHECK,
-            CallOptions.DEFAULT
-                .withExecutor(MoreExecutors.directExecutor())
-                .withDeadlineAfter(Pulse.CONNECT_NANOS, TimeUnit.NANOSECONDS));
+            CHECK, Node.ON_EVENT_LOOP.withDeadlineAfter(Pulse.CONNECT_NANOS, TimeUnit.NANOSECONDS));
     call.start(
         new ClientCall.Listener<>() {
           private Health health = Health.UNKNOWN;

@@ -1,5 +1,6 @@
 package io.cairn.client.internal;
 
+import com.google.common.util.concurrent.MoreExecutors;
 import com.google.protobuf.MessageLite;
 import io.cairn.api.Capability;
 import io.cairn.api.Forwarding;
@@ -34,6 +35,10 @@ import org.jspecify.annotations.Nullable;
  * get half of that limit here. Further ones go through siblings, which have their own connections.
  */
 public final class Node {
+
+  /** The options of every call: its listener runs on the connection's event loop. */
+  public static final CallOptions ON_EVENT_LOOP =
+      CallOptions.DEFAULT.withExecutor(MoreExecutors.directExecutor());
 
   private static final long RECONNECT_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
@@ -105,10 +110,6 @@ public final class Node {
    */
   public Node(String name, Supplier<ManagedChannel> opener, Timer timer) {
     this(name, 0, opener, null, false, false, timer);
-  }
-
-  public Node(NodeAddress address, Timer timer) {
-    this(address, false, timer);
   }
 
   public Node(NodeAddress address, boolean forwards, Timer timer) {

@@ -1,7 +1,6 @@
 package io.cairn.client.internal;
 
 import com.google.common.collect.Iterables;
-import com.google.common.util.concurrent.MoreExecutors;
 import io.cairn.api.CombiningQueue;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
@@ -58,8 +57,7 @@ public final class NodeStream extends ClientCall.Listener<PipelineResponse> {
    * Uses the smallest on-ready threshold, so the stream is not ready until the network has accepted
    * the whole previous message. This is what creates batches.
    */
-  private static final CallOptions OPTIONS =
-      CallOptions.DEFAULT.withExecutor(MoreExecutors.directExecutor()).withOnReadyThreshold(1);
+  private static final CallOptions OPTIONS = Node.ON_EVENT_LOOP.withOnReadyThreshold(1);
 
   private final Node node;
   private final Pulse pulse;

@@ -1,11 +1,9 @@
 package io.cairn.client.internal;
 
-import com.google.common.util.concurrent.MoreExecutors;
 import io.cairn.api.FailureStatus;
 import io.cairn.v1.ClusterGrpc;
 import io.cairn.v1.DescribeRequest;
 import io.cairn.v1.DescribeResponse;
-import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -37,9 +35,7 @@ public final class Probe extends ClientCall.Listener<DescribeResponse> {
     ClientCall<DescribeRequest, DescribeResponse> call =
         node.newCall(
             ClusterGrpc.getDescribeMethod(),
-            CallOptions.DEFAULT
-                .withExecutor(MoreExecutors.directExecutor())
-                .withDeadlineAfter(timeoutNanos, TimeUnit.NANOSECONDS));
+            Node.ON_EVENT_LOOP.withDeadlineAfter(timeoutNanos, TimeUnit.NANOSECONDS));
     call.start(probe, node.headers(""));
     call.request(2); // the second is for the end of the stream
     call.sendMessage(DescribeRequest.getDefaultInstance());

@@ -3,9 +3,7 @@ package io.cairn.client.internal;
 import io.cairn.api.FailureStatus;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /** The failures of a scan since it last made progress, and the waits between its attempts. */
@@ -89,7 +87,9 @@ public final class ScanRetries {
         client.nodes().leave(client.nodes().preferred(), Set.of());
       }
       if (isStrong) {
-        awaitMap();
+        client
+            .cluster()
+            .awaitRefresh(); // so that the scan moves from a hung leader to its successor
       } else {
         nodes = client.nodes().size();
       }
@@ -98,14 +98,5 @@ public final class ScanRetries {
         ? 0
         : Backoff.delayNanos(
             (failures - 1) / nodes, failure.retryDelay().toNanos(), client.random());
-  }
-
-  /** Waits for a new shard map, so that the scan can move from a hung leader to its successor. */
-  public void awaitMap() throws InterruptedException {
-    try {
-      var unusedMap = client.cluster().fetch().get(1, TimeUnit.SECONDS);
-    } catch (ExecutionException | TimeoutException e) {
-      // the scan continues with the old map
-    }
   }
 }

@@ -1,6 +1,5 @@
 package io.cairn.client.internal;
 
-import com.google.common.util.concurrent.MoreExecutors;
 import com.google.protobuf.MessageLite;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
@@ -27,9 +26,6 @@ import org.jspecify.annotations.Nullable;
  * also waits until the request is sent.
  */
 final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Exchange {
-
-  private static final CallOptions ON_EVENT_LOOP =
-      CallOptions.DEFAULT.withExecutor(MoreExecutors.directExecutor());
 
   private static final int MANY_CALLS = 64;
 
@@ -102,9 +98,9 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
     this.departure = rpc.retryRule().isWrite() ? new Departure() : null;
     CallOptions options =
         bytes > 0 || node.calls() >= MANY_CALLS
-            ? ON_EVENT_LOOP.withDeadlineAfter(
+            ? Node.ON_EVENT_LOOP.withDeadlineAfter(
                 latestDeadlineNanos - startNanos + GRACE_NANOS, TimeUnit.NANOSECONDS)
-            : ON_EVENT_LOOP;
+            : Node.ON_EVENT_LOOP;
     this.call =
         node.newCall(
             rpc.method(),
