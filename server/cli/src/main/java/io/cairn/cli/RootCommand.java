@@ -26,7 +26,6 @@ import io.cairn.cli.node.ConfigCommand;
 import io.cairn.cli.node.MigrateCommand;
 import io.cairn.cli.node.StartCommand;
 import io.cairn.cli.node.TokenCommand;
-import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.HelpedCommand;
 import io.cairn.cli.shell.Shell;
 import io.cairn.cli.top.TopCommand;
@@ -129,11 +128,5 @@ final class RootCommand extends HelpedCommand {
   @Override
   protected Shell shell() {
     return shell;
-  }
-
-  @Override
-  public Integer call() {
-    spec.commandLine().usage(shell.err());
-    return ExitCode.USAGE;
   }
 }

@@ -1,7 +1,6 @@
 package io.cairn.cli.backup;
 
 import io.cairn.cli.shell.BaseCommand;
-import io.cairn.cli.shell.ExitCode;
 import picocli.CommandLine.Command;
 
 /** {@code cairn backup}: the group of its subcommands. */
@@ -21,11 +20,4 @@ import picocli.CommandLine.Command;
       "  cairn backup list /backups --verify",
       "  cairn restore /backups"
     })
-public final class BackupCommand extends BaseCommand {
-
-  @Override
-  public Integer call() {
-    spec.commandLine().usage(shell().err());
-    return ExitCode.USAGE;
-  }
-}
+public final class BackupCommand extends BaseCommand {}

@@ -1,6 +1,6 @@
 package io.cairn.cli.backup;
 
-import com.google.protobuf.ByteString;
+import io.cairn.api.Positions;
 import io.cairn.cli.data.RangeOptions;
 import io.cairn.cli.shell.BytesOption;
 import io.cairn.cli.shell.CliException;
@@ -76,8 +76,8 @@ final class DismissCommand extends ClientCommand {
     Range keys = range.keys(bytes);
     KeyRange.Builder within =
         KeyRange.newBuilder()
-            .setStart(ByteString.copyFrom(keys.start().toByteArray()))
-            .setEnd(ByteString.copyFrom(keys.end().toByteArray()));
+            .setStart(Positions.bytes(keys.start()))
+            .setEnd(Positions.bytes(keys.end()));
     BackupStatus after = client.backups(BackupsRequest.newBuilder().setEndRestore(within).build());
     return "Unfinished restores: "
         + before.getUnfinishedRestoresCount()

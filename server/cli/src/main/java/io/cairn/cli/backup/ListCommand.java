@@ -15,11 +15,11 @@ import io.cairn.cli.shell.BaseCommand;
 import io.cairn.cli.shell.DurationConverter;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.Json;
+import io.cairn.cli.shell.OutputForm;
 import io.cairn.cli.shell.Table;
 import io.cairn.cli.shell.Units;
 import io.cairn.replication.core.record.Key;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -47,11 +47,6 @@ import picocli.CommandLine.Option;
     })
 final class ListCommand extends BaseCommand {
 
-  enum Form {
-    TABLE,
-    JSON
-  }
-
   @Mixin TargetArgument directory;
 
   @Option(
@@ -77,7 +72,7 @@ final class ListCommand extends BaseCommand {
       paramLabel = "table|json",
       defaultValue = "table",
       description = "table (default), or json: one object with runs, warnings and problems.")
-  Form form;
+  OutputForm form;
 
   @Override
   public Integer call() throws IOException {
@@ -86,7 +81,7 @@ final class ListCommand extends BaseCommand {
       Set<String> problems = new LinkedHashSet<>(backups.problems(catalog.runs(), verify));
       List<String> warnings = new ArrayList<>();
       judge(catalog, problems, warnings);
-      if (form == Form.JSON) {
+      if (form == OutputForm.JSON) {
         shell().out().println(Json.object(json -> write(json, catalog, problems, warnings)));
       } else if (all) {
         catalog
@@ -144,10 +139,8 @@ final class ListCommand extends BaseCommand {
   }
 
   private static String text(Key key, String unbounded) {
-    byte[] escaped = Notation.ESCAPED.write(key.toByteArray());
-    return key.length() == 0
-        ? unbounded
-        : "'" + Printable.line(new String(escaped, StandardCharsets.UTF_8)) + "'";
+    String escaped = Notation.ESCAPED.text(key.toByteArray());
+    return key.length() == 0 ? unbounded : "'" + Printable.line(escaped) + "'";
   }
 
   private void printRuns(Catalog catalog) throws IOException {
@@ -182,15 +175,9 @@ final class ListCommand extends BaseCommand {
       json.endArray().endObject();
     }
     problems.addAll(catalog.unreadable());
-    json.endArray().name("warnings").beginArray();
-    for (String warning : warnings) {
-      json.value(warning);
-    }
-    json.endArray().name("problems").beginArray();
-    for (String problem : problems) {
-      json.value(problem + ".");
-    }
     json.endArray();
+    Json.array(json, "warnings", warnings);
+    Json.array(json, "problems", problems.stream().map(problem -> problem + ".").toList());
   }
 
   private static void writeCut(JsonWriter json, Catalog catalog, CutFile file) throws IOException {

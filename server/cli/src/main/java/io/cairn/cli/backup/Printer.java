@@ -10,9 +10,7 @@ record Printer(Shell shell) implements BackupListener {
 
   @Override
   public void say(String sentence) {
-    if (shell.errorsAreTerminal()) {
-      shell.redraw("");
-    }
+    shell.eraseLine();
     shell.err().println(sentence);
   }
 

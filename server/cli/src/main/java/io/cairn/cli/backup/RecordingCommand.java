@@ -2,8 +2,8 @@ package io.cairn.cli.backup;
 
 import io.cairn.backup.BackupDirectory;
 import io.cairn.backup.Cutter;
+import io.cairn.cli.shell.BulkCommand;
 import io.cairn.cli.shell.CliException;
-import io.cairn.cli.shell.ClientCommand;
 import io.cairn.cli.shell.DurationConverter;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.client.CairnClient;
@@ -14,7 +14,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The base of {@code create} and {@code follow}: a command that adds runs to a target. */
-abstract class RecordingCommand extends ClientCommand {
+abstract class RecordingCommand extends BulkCommand {
 
   @Mixin TargetArgument directory;
 
@@ -40,16 +40,6 @@ abstract class RecordingCommand extends ClientCommand {
     if (keepRuns < 1) {
       throw CliException.usage("--keep-runs must be at least 1.");
     }
-  }
-
-  @Override
-  protected final Duration defaultTimeout() {
-    return Duration.ofSeconds(60);
-  }
-
-  @Override
-  protected final boolean sendsMuch() {
-    return true;
   }
 
   @Override

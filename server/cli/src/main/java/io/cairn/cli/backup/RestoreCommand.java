@@ -4,9 +4,9 @@ import com.google.protobuf.ByteString;
 import io.cairn.backup.BackupDirectory;
 import io.cairn.backup.Restore;
 import io.cairn.cli.data.RangeOptions;
+import io.cairn.cli.shell.BulkCommand;
 import io.cairn.cli.shell.BytesOption;
 import io.cairn.cli.shell.CliException;
-import io.cairn.cli.shell.ClientCommand;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.Units;
 import io.cairn.client.CairnClient;
@@ -40,7 +40,7 @@ import picocli.CommandLine.Option;
       "  cairn restore /backups                          the newest restore point, into that cluster",
       "  cairn restore /backups --lower-versions         into any empty node, as a trial"
     })
-public final class RestoreCommand extends ClientCommand {
+public final class RestoreCommand extends BulkCommand {
 
   @Mixin TargetArgument directory;
   @Mixin RangeOptions range;
@@ -118,11 +118,6 @@ public final class RestoreCommand extends ClientCommand {
   @Nullable Path scratch;
 
   @Mixin BytesOption bytes;
-
-  @Override
-  protected Duration defaultTimeout() {
-    return Duration.ofSeconds(60);
-  }
 
   /** Longer than usual, because repeating a large batch only adds to the load. */
   @Override

@@ -11,7 +11,6 @@ import io.cairn.cli.shell.Units;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection.Range;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -125,9 +124,7 @@ final class SalvageCommand extends BaseCommand {
   }
 
   private static String text(Key key) {
-    return "'"
-        + new String(Notation.ESCAPED.write(key.toByteArray()), StandardCharsets.UTF_8)
-        + "'";
+    return "'" + Notation.ESCAPED.text(key.toByteArray()) + "'";
   }
 
   private void say(String sentence) {

@@ -5,6 +5,7 @@ import io.cairn.cli.shell.ClientCommand;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.Interruption;
 import io.cairn.cli.shell.LevelOption;
+import io.cairn.cli.shell.OutputForm;
 import io.cairn.cli.shell.Units;
 import io.cairn.client.CairnClient;
 import io.cairn.rig.load.LoopClock;
@@ -39,11 +40,6 @@ public final class BenchCommand extends ClientCommand {
   /** Operations in flight may use 1/8 of the heap, because each is in memory several times. */
   private static final int HEAP_PART = 8;
 
-  enum Form {
-    TABLE,
-    JSON
-  }
-
   @Mixin BenchPaceOptions pace;
   @Mixin BenchDataOptions data;
 
@@ -66,7 +62,7 @@ public final class BenchCommand extends ClientCommand {
       paramLabel = "table|json",
       defaultValue = "table",
       description = "table (default), or json: one object, times in microseconds.")
-  Form form;
+  OutputForm form;
 
   @Mixin LevelOption consistency;
 
@@ -175,7 +171,7 @@ public final class BenchCommand extends ClientCommand {
             pace.describe(),
             data.describe(consistency.level));
     BenchReport report = new BenchReport(result, heading);
-    if (form == Form.JSON) {
+    if (form == OutputForm.JSON) {
       shell().out().println(report.json());
     } else {
       report.printText(shell().out());

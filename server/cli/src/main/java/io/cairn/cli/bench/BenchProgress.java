@@ -35,7 +35,7 @@ final class BenchProgress implements AutoCloseable {
 
   /** Prints the line for the last second. */
   void show() {
-    long answered = run.answered();
+    Recording.SoFar now = run.soFar();
     second++;
     shell
         .err()
@@ -44,9 +44,9 @@ final class BenchProgress implements AutoCloseable {
                 Locale.ROOT,
                 "%4d s  %s/s  %s failed",
                 second,
-                Units.count(answered - answeredBefore),
-                Units.count(run.failed())));
-    answeredBefore = answered;
+                Units.count(now.answered() - answeredBefore),
+                Units.count(now.failed())));
+    answeredBefore = now.answered();
   }
 
   @Override

@@ -121,11 +121,7 @@ record BenchReport(BenchResult result, List<String> heading) {
   String json() {
     return Json.object(
         json -> {
-          json.name("heading").beginArray();
-          for (String line : heading) {
-            json.value(line);
-          }
-          json.endArray();
+          Json.array(json, "heading", heading);
           json.name("measured_millis").value(TimeUnit.NANOSECONDS.toMillis(result.windowNanos()));
           json.name("interrupted").value(result.interrupted());
           json.name("unsent").value(result.unsent());
@@ -136,7 +132,7 @@ record BenchReport(BenchResult result, List<String> heading) {
           json.endArray();
           json.name("all").beginObject();
           writeAnswers(json, result.latencies(), result.answersInWindow());
-          writeSeconds(json, result.answersBySecond());
+          Json.array(json, "answers_by_second", result.answersBySecond());
           json.endObject();
           json.name("send_delay_micros");
           writeLatencies(json, result.sendDelays());
@@ -154,7 +150,7 @@ record BenchReport(BenchResult result, List<String> heading) {
     writeCounts(json, "outcome_unknown", tally.unknownOutcomes());
     List<Long> seconds =
         IntStream.range(0, result.seconds()).mapToObj(tally::answersInSecond).toList();
-    writeSeconds(json, seconds);
+    Json.array(json, "answers_by_second", seconds);
     json.endObject();
   }
 
@@ -188,13 +184,5 @@ record BenchReport(BenchResult result, List<String> heading) {
       json.name(count.getKey()).value(count.getValue());
     }
     json.endObject();
-  }
-
-  private static void writeSeconds(JsonWriter json, List<Long> seconds) throws IOException {
-    json.name("answers_by_second").beginArray();
-    for (long answers : seconds) {
-      json.value(answers);
-    }
-    json.endArray();
   }
 }

@@ -1,11 +1,11 @@
 package io.cairn.cli.bench;
 
 import io.cairn.rig.load.Latencies;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 
 /**
  * The result of a run.
@@ -41,15 +41,10 @@ record BenchResult(
 
   /** Returns the number of answers in each whole second, for all kinds of operation together. */
   List<Long> answersBySecond() {
-    List<Long> all = new ArrayList<>();
-    for (int second = 0; second < seconds(); second++) {
-      long sum = 0;
-      for (Tally tally : tallies) {
-        sum += tally.answersInSecond(second);
-      }
-      all.add(sum);
-    }
-    return all;
+    return IntStream.range(0, seconds())
+        .mapToObj(
+            second -> tallies.stream().mapToLong(tally -> tally.answersInSecond(second)).sum())
+        .toList();
   }
 
   /**

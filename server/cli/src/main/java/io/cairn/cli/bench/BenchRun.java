@@ -98,13 +98,8 @@ final class BenchRun implements PacedLoop.Sender {
     loop.stop();
   }
 
-  /** Returns how many operations were answered, warm-up included. Any thread. */
-  long answered() {
-    return recording.soFar().answered();
-  }
-
-  /** Returns how many operations failed, warm-up included. Any thread. */
-  long failed() {
-    return recording.soFar().failed();
+  /** Returns the numbers of operations so far. Any thread. */
+  Recording.SoFar soFar() {
+    return recording.soFar();
   }
 }

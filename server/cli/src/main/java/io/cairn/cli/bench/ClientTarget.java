@@ -1,5 +1,6 @@
 package io.cairn.cli.bench;
 
+import com.google.common.collect.Iterators;
 import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import io.cairn.client.AsyncCairnClient;
 import io.cairn.client.CairnClient;
@@ -67,14 +68,10 @@ final class ClientTarget implements Target, AutoCloseable {
         ScanOptions.in(keys.startingAt(request.key()))
             .limit(scanLength)
             .at(request.share().level());
-    int entries = 0;
+
     try (CloseableIterator<KeyValue> found = client.scan(options)) {
-      while (found.hasNext()) {
-        found.next();
-        entries++;
-      }
+      return Iterators.size(found);
     }
-    return entries;
   }
 
   @Override

@@ -1,7 +1,6 @@
 package io.cairn.cli.bench;
 
 import io.cairn.client.KeyRange;
-import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
@@ -63,12 +62,5 @@ final class KeySpace {
   /** Returns the range from this key to the last. */
   KeyRange startingAt(byte[] key) {
     return KeyRange.between(key, Arrays.copyOf(key(count - 1), keyBytes + 1));
-  }
-
-  @Override
-  public String toString() {
-    return new String(key(0), StandardCharsets.UTF_8)
-        + " to "
-        + new String(key(count - 1), StandardCharsets.UTF_8);
   }
 }

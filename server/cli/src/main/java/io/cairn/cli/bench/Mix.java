@@ -1,5 +1,6 @@
 package io.cairn.cli.bench;
 
+import com.google.common.base.Enums;
 import io.cairn.client.ConsistencyLevel;
 import java.util.ArrayList;
 import java.util.List;
@@ -69,7 +70,7 @@ record Mix(List<Share> shares) {
           text, "has '" + part + "', which is not a share such as get=95 or get@eventual=95");
     }
     String word = matcher.group(1).toLowerCase(Locale.ROOT);
-    OperationKind kind = OperationKind.ofWordOrNull(word);
+    OperationKind kind = namedOrNull(OperationKind.class, word);
     if (kind == null) {
       throw wrong(text, "has '" + word + "'; there are get, put, delete and scan");
     }
@@ -89,13 +90,15 @@ record Mix(List<Share> shares) {
     if (word == null) {
       return defaultLevel;
     }
-    return switch (word.toLowerCase(Locale.ROOT)) {
-      case "strong" -> ConsistencyLevel.STRONG;
-      case "eventual" -> ConsistencyLevel.EVENTUAL;
-      case "session" -> ConsistencyLevel.SESSION;
-      default ->
-          throw wrong(text, "has the level '" + word + "'; there are strong, eventual and session");
-    };
+    ConsistencyLevel level = namedOrNull(ConsistencyLevel.class, word);
+    if (level == null) {
+      throw wrong(text, "has the level '" + word + "'; there are strong, eventual and session");
+    }
+    return level;
+  }
+
+  private static <E extends Enum<E>> @Nullable E namedOrNull(Class<E> type, String word) {
+    return Enums.getIfPresent(type, word.toUpperCase(Locale.ROOT)).orNull();
   }
 
   private static IllegalArgumentException wrong(String text, String what) {

@@ -1,7 +1,6 @@
 package io.cairn.cli.bench;
 
 import java.util.Locale;
-import org.jspecify.annotations.Nullable;
 
 /** The kinds of operations. */
 enum OperationKind {
@@ -17,14 +16,5 @@ enum OperationKind {
 
   boolean isRead() {
     return this == GET || this == SCAN;
-  }
-
-  static @Nullable OperationKind ofWordOrNull(String word) {
-    for (OperationKind kind : values()) {
-      if (kind.word().equals(word)) {
-        return kind;
-      }
-    }
-    return null;
   }
 }

@@ -55,9 +55,7 @@ record Scale(boolean logarithmic, double min, double max, double start, double e
   private static double roundStep(double length) {
     double power = Math.pow(10, Math.floor(Math.log10(length)));
     double digits = length / power;
-    if (digits <= 1) {
-      return power / 5;
-    }
+
     return digits <= 2 ? power / 5 : digits <= 5 ? power / 2 : power;
   }
 }

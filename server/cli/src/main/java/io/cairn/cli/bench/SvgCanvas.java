@@ -1,5 +1,6 @@
 package io.cairn.cli.bench;
 
+import com.google.common.xml.XmlEscapers;
 import java.util.List;
 import java.util.Locale;
 
@@ -78,19 +79,8 @@ final class SvgCanvas {
     return svg + "</svg>\n";
   }
 
+  /** XML does not allow most control characters. */
   private static String escape(String text) {
-    StringBuilder escaped = new StringBuilder();
-    for (int i = 0; i < text.length(); i++) {
-      char c = text.charAt(i);
-      switch (c) {
-        case '<' -> escaped.append("&lt;");
-        case '>' -> escaped.append("&gt;");
-        case '&' -> escaped.append("&amp;");
-        case '"' -> escaped.append("&quot;");
-        // XML does not allow most control characters.
-        default -> escaped.append(c < ' ' ? ' ' : c);
-      }
-    }
-    return escaped.toString();
+    return XmlEscapers.xmlContentEscaper().escape(text.replaceAll("[\\x00-\\x1f]", " "));
   }
 }

@@ -1,7 +1,6 @@
 package io.cairn.cli.cluster;
 
 import io.cairn.cli.shell.BaseCommand;
-import io.cairn.cli.shell.ExitCode;
 import picocli.CommandLine.Command;
 
 /** {@code cairn cluster}: the group of its subcommands. */
@@ -35,11 +34,4 @@ import picocli.CommandLine.Command;
       "  cairn cluster replace 3 4           node 4 replaces node 3",
       "  cairn cluster drain 4               move everything off node 4, to decommission it"
     })
-public final class ClusterCommand extends BaseCommand {
-
-  @Override
-  public Integer call() {
-    spec.commandLine().usage(shell().err());
-    return ExitCode.USAGE;
-  }
-}
+public final class ClusterCommand extends BaseCommand {}

@@ -8,7 +8,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /** The differences between two states of a cluster, one sentence each. */
 final class ClusterDifference {
@@ -44,21 +43,20 @@ final class ClusterDifference {
                         + " was empty and is gone: shard "
                         + merged.getInto()
                         + " has its keys now."));
-    Map<Integer, NodeDescription> left =
+    Map<Integer, Boolean> isLeaving =
         after.getNodesList().stream()
-            .collect(Collectors.toMap(NodeDescription::getNodeId, node -> node));
+            .collect(Collectors.toMap(NodeDescription::getNodeId, NodeDescription::getLeaving));
     before.getNodesList().stream()
-        .filter(node -> !left.containsKey(node.getNodeId()))
+        .filter(node -> !isLeaving.containsKey(node.getNodeId()))
         .forEach(node -> sentences.add("Node " + node.getNodeId() + " is forgotten."));
-    before.getNodesList().stream()
-        .filter(node -> left.containsKey(node.getNodeId()))
-        .filter(node -> isLeaving(left.get(node.getNodeId())) != node.getLeaving())
-        .forEach(
-            node ->
-                sentences.add(
-                    "Node "
-                        + node.getNodeId()
-                        + (node.getLeaving() ? " may hold shards again." : " is being drained.")));
+    for (NodeDescription was : before.getNodesList()) {
+      if (isLeaving.getOrDefault(was.getNodeId(), was.getLeaving()) != was.getLeaving()) {
+        sentences.add(
+            "Node "
+                + was.getNodeId()
+                + (was.getLeaving() ? " may hold shards again." : " is being drained."));
+      }
+    }
     if (before.getLevel() != after.getLevel()) {
       sentences.add("The cluster is at feature level " + after.getLevel() + ".");
     }
@@ -66,10 +64,6 @@ final class ClusterDifference {
         .filter(setting -> !before.getSettingsList().contains(setting))
         .forEach(setting -> sentences.add(setting.getMeaning()));
     return sentences;
-  }
-
-  private static boolean isLeaving(@Nullable NodeDescription node) {
-    return node != null && node.getLeaving();
   }
 
   private static void compare(ShardDescription was, ShardDescription is, List<String> sentences) {

@@ -1,14 +1,14 @@
 package io.cairn.cli.cluster;
 
-import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.MessageOrBuilder;
 import com.google.protobuf.util.JsonFormat;
 import io.cairn.cli.shell.ClientCommand;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.Json;
+import io.cairn.cli.shell.OutputForm;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnException;
 import io.cairn.v1.DescribeResponse;
+import io.cairn.v1.StatusResponse;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -56,19 +56,19 @@ final class ClusterStatusCommand extends ClientCommand {
       description =
           "table (default), or json: one object with verdict, problems, advice, backups, agreed (the Describe"
               + " message of cairn.v1) and nodes (the Status message of each that answers).")
-  StatusCommand.Form form;
+  OutputForm form;
 
   @Option(names = "--json", order = 81, description = "The same as -o json.")
   boolean json;
 
   @Override
-  protected int run(CairnClient client) throws InvalidProtocolBufferException {
+  protected int run(CairnClient client) {
     DescribeResponse agreed = describe(client);
     shards.forEach(shard -> ShardsOption.known(agreed, shard));
     ClusterView view = ClusterView.ask(agreed, this::connectOnce).withUnregistered(client);
     Diagnosis diagnosis = ClusterProblems.of(view);
-    if (json || form == StatusCommand.Form.JSON) {
-      printJson(view, diagnosis);
+    if (json || form == OutputForm.JSON) {
+      shell().out().println(json(view, diagnosis));
     } else {
       new StatusScreen(shell().out(), all).print(view, diagnosis, shards);
     }
@@ -98,44 +98,21 @@ final class ClusterStatusCommand extends ClientCommand {
     return first;
   }
 
-  private void printJson(ClusterView view, Diagnosis diagnosis)
-      throws InvalidProtocolBufferException {
-    String agreed = json(view.agreed());
-    List<String> nodes = view.statuses().values().stream().map(this::json).toList();
-    shell()
-        .out()
-        .println(
-            Json.object(
-                fields -> {
-                  fields.name("verdict").value(diagnosis.verdict().name());
-                  fields.name("backups").jsonValue(json(BackupLines.merged(view)));
-                  fields.name("agreed").jsonValue(agreed);
-                  fields.name("nodes").beginArray();
-                  for (String node : nodes) {
-                    fields.jsonValue(node);
-                  }
-                  fields.endArray();
-                  fields.name("problems").beginArray();
-                  for (String problem : diagnosis.sentences()) {
-                    fields.value(problem);
-                  }
-                  fields.endArray();
-                  fields.name("advice").beginArray();
-                  for (String sentence : diagnosis.advice()) {
-                    fields.value(sentence);
-                  }
-                  fields.endArray();
-                }));
-  }
-
-  private String json(MessageOrBuilder message) {
-    try {
-      return JsonFormat.printer()
-          .alwaysPrintFieldsWithNoPresence()
-          .omittingInsignificantWhitespace()
-          .print(message);
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("cannot print the message as JSON", e);
-    }
+  private static String json(ClusterView view, Diagnosis diagnosis) {
+    JsonFormat.Printer printer =
+        JsonFormat.printer().alwaysPrintFieldsWithNoPresence().omittingInsignificantWhitespace();
+    return Json.object(
+        json -> {
+          json.name("verdict").value(diagnosis.verdict().name());
+          json.name("backups").jsonValue(printer.print(BackupLines.merged(view)));
+          json.name("agreed").jsonValue(printer.print(view.agreed()));
+          json.name("nodes").beginArray();
+          for (StatusResponse status : view.statuses().values()) {
+            json.jsonValue(printer.print(status));
+          }
+          json.endArray();
+          Json.array(json, "problems", diagnosis.sentences());
+          Json.array(json, "advice", diagnosis.advice());
+        });
   }
 }

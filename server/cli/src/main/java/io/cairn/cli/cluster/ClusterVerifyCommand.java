@@ -288,9 +288,7 @@ final class ClusterVerifyCommand extends ClientCommand {
   }
 
   private void say(String line) {
-    if (shell().errorsAreTerminal()) {
-      shell().redraw("");
-    }
+    shell().eraseLine();
     shell().out().println(line);
     shell().out().flush();
     lastLineNanos = System.nanoTime();

@@ -12,7 +12,6 @@ import io.cairn.v1.NodeHealth;
 import io.cairn.v1.ShardDescription;
 import io.cairn.v1.ShardStatus;
 import io.cairn.v1.StatusResponse;
-import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -52,7 +51,7 @@ public record ClusterView(
 
   /** Returns a key as the other commands print it. */
   static String text(ByteString key) {
-    return new String(Notation.ESCAPED.write(key.toByteArray()), StandardCharsets.UTF_8);
+    return Notation.ESCAPED.text(key.toByteArray());
   }
 
   /** Returns how many operations are in the leader's log, but not yet on the follower's disk. */

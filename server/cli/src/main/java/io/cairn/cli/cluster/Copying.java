@@ -52,7 +52,7 @@ final class Copying {
         cluster = client.describe();
       }
     } finally {
-      erase();
+      shell.eraseLine();
     }
     for (ShardDescription shard : cluster.getShardsList()) {
       if (shards.contains(shard.getShard()) && !shard.getReplicasList().contains(nodeId)) {
@@ -101,11 +101,5 @@ final class Copying {
   private static boolean waits(ClusterView view, int shard) {
     return view.agreed().getShardsList().stream()
         .anyMatch(one -> one.getShard() == shard && view.replacementWaits(one));
-  }
-
-  private void erase() {
-    if (shell.errorsAreTerminal()) {
-      shell.redraw("");
-    }
   }
 }

@@ -5,6 +5,7 @@ import com.google.protobuf.util.JsonFormat;
 import io.cairn.cli.shell.ClientCommand;
 import io.cairn.cli.shell.DataOut;
 import io.cairn.cli.shell.ExitCode;
+import io.cairn.cli.shell.OutputForm;
 import io.cairn.cli.shell.Table;
 import io.cairn.cli.shell.Units;
 import io.cairn.client.CairnClient;
@@ -37,18 +38,13 @@ import picocli.CommandLine.Option;
     })
 public final class StatusCommand extends ClientCommand {
 
-  enum Form {
-    TABLE,
-    JSON
-  }
-
   @Option(
       names = {"-o", "--output"},
       order = 80,
       paramLabel = "table|json",
       defaultValue = "table",
       description = "table (default), or json: the Status message of cairn.v1, one for each node.")
-  Form form;
+  OutputForm form;
 
   @Option(names = "--all", order = 1, description = "List every shard, also if there are many.")
   boolean all;
@@ -81,7 +77,7 @@ public final class StatusCommand extends ClientCommand {
   private void show(String endpoint, StatusResponse status, Diagnosis diagnosis)
       throws InvalidProtocolBufferException {
     DataOut out = shell().out();
-    if (form == Form.JSON) {
+    if (form == OutputForm.JSON) {
       out.println(JsonFormat.printer().alwaysPrintFieldsWithNoPresence().print(status));
       return;
     }

@@ -4,9 +4,9 @@ import io.cairn.cli.rows.Notation;
 import io.cairn.cli.rows.Row;
 import io.cairn.cli.rows.RowFormat;
 import io.cairn.cli.rows.RowWriter;
+import io.cairn.cli.shell.BulkCommand;
 import io.cairn.cli.shell.BytesOption;
 import io.cairn.cli.shell.CliException;
-import io.cairn.cli.shell.ClientCommand;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.LevelOption;
 import io.cairn.cli.shell.Progress;
@@ -46,7 +46,7 @@ import picocli.CommandLine.Parameters;
       "  cairn export --header --delimiter ';' sheet.csv",
       "  cairn export --format jsonl | gzip > backup.jsonl.gz"
     })
-public final class ExportCommand extends ClientCommand {
+public final class ExportCommand extends BulkCommand {
 
   private static final int BUFFER_BYTES = 256 * 1024;
 
@@ -86,11 +86,6 @@ public final class ExportCommand extends ClientCommand {
   @Mixin MomentOption moment;
 
   @Override
-  protected Duration defaultTimeout() {
-    return Duration.ofSeconds(60);
-  }
-
-  @Override
   protected void checkArguments() {
     bytes.check();
     options();
@@ -119,11 +114,6 @@ public final class ExportCommand extends ClientCommand {
               : "The format lines has no values, so it cannot be exported; `cairn keys` lists keys.");
     }
     return known;
-  }
-
-  @Override
-  protected boolean sendsMuch() {
-    return true;
   }
 
   @Override

@@ -5,9 +5,9 @@ import io.cairn.cli.rows.RowFormat;
 import io.cairn.cli.rows.RowReader;
 import io.cairn.cli.rows.TextInput;
 import io.cairn.cli.rows.WrongFileException;
+import io.cairn.cli.shell.BulkCommand;
 import io.cairn.cli.shell.BytesOption;
 import io.cairn.cli.shell.CliException;
-import io.cairn.cli.shell.ClientCommand;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.LevelOption;
 import io.cairn.cli.shell.OptionRange;
@@ -15,7 +15,6 @@ import io.cairn.cli.shell.Progress;
 import io.cairn.cli.shell.Units;
 import io.cairn.client.CairnClient;
 import io.cairn.node.config.Settings;
-import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.Charset;
@@ -24,6 +23,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.apache.commons.io.input.CloseShieldInputStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -53,7 +53,7 @@ import picocli.CommandLine.Parameters;
       "  zcat rows.tsv.gz | cairn import --format tsv -",
       "  cairn export | cairn import --endpoints other:7400 --format tsv -       copy a store"
     })
-public final class ImportCommand extends ClientCommand {
+public final class ImportCommand extends BulkCommand {
 
   private static final int MAX_MESSAGES = 20;
 
@@ -120,11 +120,6 @@ public final class ImportCommand extends ClientCommand {
   @Mixin LevelOption consistency;
 
   @Override
-  protected Duration defaultTimeout() {
-    return Duration.ofSeconds(60);
-  }
-
-  @Override
   protected void checkArguments() {
     OptionRange.check("--in-flight", inFlight, 1, 5000);
     bytes.check();
@@ -166,16 +161,13 @@ public final class ImportCommand extends ClientCommand {
   }
 
   @Override
-  protected boolean sendsMuch() {
-    return true;
-  }
-
-  @Override
   protected int run(CairnClient client) throws IOException, InterruptedException {
     boolean fromInput = file.equals("-");
     long totalBytes = fromInput ? 0 : sizeOf(Path.of(file));
     try (InputStream in =
-            fromInput ? uncloseable(shell().in()) : Files.newInputStream(Path.of(file));
+            fromInput
+                ? CloseShieldInputStream.wrap(shell().in())
+                : Files.newInputStream(Path.of(file));
         Progress progress = new Progress(shell(), "import")) {
       BadRows badRows = new BadRows(shell(), progress, MAX_MESSAGES);
       TextInput text = TextInput.open(in, encodingOrNull());
@@ -207,20 +199,6 @@ public final class ImportCommand extends ClientCommand {
       throw CliException.failed(path + " is a folder, not a file.");
     }
     return Files.size(path);
-  }
-
-  private static InputStream uncloseable(InputStream in) {
-    return new FilterInputStream(in) {
-      @Override
-      public void close() {
-        // stdin is not ours to close
-      }
-
-      @Override
-      public int read(byte[] buffer, int offset, int length) throws IOException {
-        return in.read(buffer, offset, length);
-      }
-    };
   }
 
   private void tell(ImportRun.Summary summary, long nanos) {

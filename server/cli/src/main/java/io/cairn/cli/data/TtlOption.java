@@ -1,5 +1,6 @@
 package io.cairn.cli.data;
 
+import com.google.common.collect.ObjectArrays;
 import io.cairn.cli.shell.DurationConverter;
 import io.cairn.client.WriteOption;
 import java.time.Duration;
@@ -19,11 +20,6 @@ final class TtlOption {
 
   /** Returns the command's other options together with this one. */
   WriteOption[] with(WriteOption... others) {
-    if (ttl == null) {
-      return others;
-    }
-    WriteOption[] all = java.util.Arrays.copyOf(others, others.length + 1);
-    all[others.length] = WriteOption.expireAfter(ttl);
-    return all;
+    return ttl == null ? others : ObjectArrays.concat(others, WriteOption.expireAfter(ttl));
   }
 }

@@ -13,9 +13,6 @@ import io.cairn.rig.LocalCluster;
 import io.cairn.rig.LocalNode;
 import io.cairn.rig.LocalNodes;
 import io.cairn.rig.WindowsProcesses;
-import io.grpc.Grpc;
-import io.grpc.InsecureChannelCredentials;
-import io.grpc.ManagedChannel;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -157,7 +154,7 @@ public final class DemoCommand extends BaseCommand {
             CairnClient.builder().endpoints(cluster.endpoints()).deadline(PATIENCE).build();
         CairnClient viewer = CairnClient.connect(cluster.endpoints());
         PageServer page =
-            PageServer.start(0, viewer, DemoCommand::connectOnce, DemoCommand::channelTo)) {
+            PageServer.start(0, viewer, DemoCommand::connectOnce, DemoNodes::channelTo)) {
       story.tell("Watch it in a browser: " + page.address());
       if (duration == null) {
         story.add("The page ends with the demo. --duration 2m gives you more time.");
@@ -188,10 +185,6 @@ public final class DemoCommand extends BaseCommand {
 
   private static CairnClient connectOnce(String address) {
     return CairnClient.builder().endpoints(address).maxAttempts(1).build();
-  }
-
-  private static ManagedChannel channelTo(String address) {
-    return Grpc.newChannelBuilder(address, InsecureChannelCredentials.create()).build();
   }
 
   private void tellHowToGoOn(LocalCluster cluster, Path folder) {

@@ -3,24 +3,16 @@ package io.cairn.cli.demo;
 import io.cairn.cli.cluster.ClusterView;
 import io.cairn.cli.shell.Units;
 import io.cairn.client.CairnClient;
-import io.cairn.client.CloseableIterator;
-import io.cairn.client.ConsistencyLevel;
 import io.cairn.client.KeyRange;
-import io.cairn.client.KeyValue;
-import io.cairn.client.ScanOptions;
 import io.cairn.rig.LocalCluster;
-import io.cairn.rig.LocalNode;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.SetSetting;
 import io.cairn.v1.ShardDescription;
-import java.nio.ByteBuffer;
-import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashSet;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -192,9 +184,11 @@ final class DemoGrowth {
       Set<String> digests = new HashSet<>();
       long keysOfShard = 0;
       for (int nodeId : shard.getReplicasList()) {
-        MessageDigest digest = DemoCheck.sha256();
-        keysOfShard = read(cluster.node(nodeId), rangeOf(shard, shards), digest, left);
-        digests.add(HexFormat.of().formatHex(digest.digest()));
+        DemoCheck check =
+            DemoCheck.of(
+                cluster.node(nodeId), rangeOf(shard, shards), entry -> load.tickOff(entry, left));
+        keysOfShard = check.keys();
+        digests.add(check.digest());
       }
       keys += keysOfShard;
       equal &= digests.size() == 1;
@@ -229,25 +223,5 @@ final class DemoGrowth {
         .min(Arrays::compareUnsigned)
         .map(end -> KeyRange.between(start, end))
         .orElse(KeyRange.from(start));
-  }
-
-  private long read(LocalNode node, KeyRange range, MessageDigest digest, BitSet left) {
-    long keys = 0;
-    try (CairnClient client = DemoCheck.clientOf(node);
-        CloseableIterator<KeyValue> entries =
-            client.scan(ScanOptions.in(range).at(ConsistencyLevel.EVENTUAL))) {
-      while (entries.hasNext()) {
-        KeyValue entry = entries.next();
-        digest.update(entry.key());
-        digest.update(ByteBuffer.allocate(Long.BYTES).putLong(0, entry.value().version()));
-        digest.update(entry.value().value());
-        keys++;
-        int number = load.numberOf(entry.key(), entry.value().value());
-        if (number >= 0) {
-          left.clear(number);
-        }
-      }
-    }
-    return keys;
   }
 }

@@ -3,6 +3,7 @@ package io.cairn.cli.demo;
 import io.cairn.client.AsyncCairnClient;
 import io.cairn.client.BelowLevelException;
 import io.cairn.client.ConsistencyLevel;
+import io.cairn.client.KeyValue;
 import io.cairn.rig.load.ConfirmedKeys;
 import io.cairn.rig.load.LoopClock;
 import io.cairn.rig.load.PacedLoop;
@@ -67,12 +68,8 @@ final class DemoLoad {
             });
   }
 
-  private String prefix() {
-    return level.name().toLowerCase(Locale.ROOT) + "/";
-  }
-
   private byte[] key(int number) {
-    return String.format(Locale.ROOT, "%s%09d", prefix(), number)
+    return String.format(Locale.ROOT, "%s/%09d", level.name().toLowerCase(Locale.ROOT), number)
         .getBytes(StandardCharsets.US_ASCII);
   }
 
@@ -82,14 +79,15 @@ final class DemoLoad {
     return ByteBuffer.wrap(value).putInt(number).array();
   }
 
-  /** Returns the number of the put that wrote the entry; -1 if no put of this load did. */
-  int numberOf(byte[] key, byte[] value) {
-    String text = new String(key, StandardCharsets.US_ASCII);
-    if (!text.startsWith(prefix()) || value.length != valueBytes) {
-      return -1;
+  /** Clears the number of the put that wrote the entry, if a put of this load did. */
+  void tickOff(KeyValue entry, BitSet left) {
+    byte[] value = entry.value().value();
+    int number = value.length == valueBytes ? ByteBuffer.wrap(value).getInt() : -1;
+    if (number >= 0
+        && Arrays.equals(entry.key(), key(number))
+        && Arrays.equals(value, value(number))) {
+      left.clear(number);
     }
-    int number = ByteBuffer.wrap(value).getInt();
-    return Arrays.equals(key, key(number)) && Arrays.equals(value, value(number)) ? number : -1;
   }
 
   int confirmedCount() {

@@ -6,6 +6,9 @@ import io.cairn.rig.Program;
 import io.cairn.rig.Waits;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.ShardDescription;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -60,5 +63,9 @@ public final class DemoNodes {
       throw CliException.failed("Waited " + limit.toSeconds() + " s in vain for " + what + ".");
     }
     return last[0];
+  }
+
+  static ManagedChannel channelTo(String address) {
+    return Grpc.newChannelBuilder(address, InsecureChannelCredentials.create()).build();
   }
 }

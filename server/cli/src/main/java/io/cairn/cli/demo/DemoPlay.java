@@ -4,15 +4,15 @@ import io.cairn.cli.cluster.ClusterView;
 import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.Units;
 import io.cairn.client.CairnClient;
+import io.cairn.client.KeyRange;
 import io.cairn.rig.LocalCluster;
 import io.cairn.rig.LocalNode;
 import io.cairn.rig.Waits;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.ShardDescription;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -201,11 +201,22 @@ final class DemoPlay {
   boolean check() {
     awaitAllInSync();
     story.tell("Writes have ended. Reading everything back from each node.");
-    List<DemoCheck> checks = new ArrayList<>();
+    int lost = 0;
+    int cutOff = 0;
     Set<String> digests = new HashSet<>();
     for (LocalNode node : cluster.nodes()) {
-      DemoCheck check = DemoCheck.of(node, strong, eventual);
-      checks.add(check);
+      BitSet strongLeft = strong.confirmed();
+      BitSet eventualLeft = eventual.confirmed();
+      DemoCheck check =
+          DemoCheck.of(
+              node,
+              KeyRange.all(),
+              entry -> {
+                strong.tickOff(entry, strongLeft);
+                eventual.tickOff(entry, eventualLeft);
+              });
+      lost = Math.max(lost, strongLeft.cardinality());
+      cutOff = Math.max(cutOff, eventualLeft.cardinality());
       digests.add(check.digest());
       story.add(
           String.format(
@@ -215,8 +226,7 @@ final class DemoPlay {
               Units.count(check.keys()),
               check.digest().substring(0, 16)));
     }
-    int lost = checks.stream().mapToInt(DemoCheck::lostStrong).max().orElse(0);
-    int cutOff = checks.stream().mapToInt(DemoCheck::lostEventual).max().orElse(0);
+
     boolean equal = digests.size() == 1;
     story.add("");
     story.add(

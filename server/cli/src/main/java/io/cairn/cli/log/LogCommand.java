@@ -1,7 +1,6 @@
 package io.cairn.cli.log;
 
 import io.cairn.cli.shell.BaseCommand;
-import io.cairn.cli.shell.ExitCode;
 import picocli.CommandLine.Command;
 
 /** {@code cairn log}: the group of its subcommands. */
@@ -10,11 +9,4 @@ import picocli.CommandLine.Command;
     description = "Inspect the write-ahead log of a stopped node, without changing it.",
     subcommands = {LogDumpCommand.class, LogVerifyCommand.class},
     footer = {"  cairn log verify --data-dir cairn-data", "  cairn log dump --data-dir cairn-data"})
-public final class LogCommand extends BaseCommand {
-
-  @Override
-  public Integer call() {
-    spec.commandLine().usage(shell().err());
-    return ExitCode.USAGE;
-  }
-}
+public final class LogCommand extends BaseCommand {}

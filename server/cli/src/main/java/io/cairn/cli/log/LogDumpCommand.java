@@ -3,7 +3,6 @@ package io.cairn.cli.log;
 import io.cairn.cli.shell.BaseCommand;
 import io.cairn.cli.shell.BytesOption;
 import io.cairn.cli.shell.DataOut;
-import io.cairn.cli.shell.ExitCode;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.OperationCursor;
 import io.cairn.replication.journal.LogInspector;
@@ -44,19 +43,16 @@ final class LogDumpCommand extends BaseCommand implements LogInspector.Visitor {
   @Mixin BytesOption bytes;
 
   private final OperationCursor cursor = new OperationCursor();
-  private boolean corrupt;
 
   @Override
   public Integer call() throws IOException {
     bytes.check();
-    logs.read(
-        (shard, log, journal) -> {
+    return logs.inspect(
+        shell().out(),
+        (shard, log) -> {
           shell().out().println("shard " + shard + ": " + log);
-          LogInspector.Summary summary = LogInspector.inspect(log, journal, this);
-          corrupt |= summary.corruptions() > 0;
-          shell().out().println(StoppedLogs.describe(shard, summary));
+          return this;
         });
-    return corrupt ? ExitCode.FAILED : ExitCode.OK;
   }
 
   @Override

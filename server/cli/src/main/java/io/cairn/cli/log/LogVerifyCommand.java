@@ -1,7 +1,6 @@
 package io.cairn.cli.log;
 
 import io.cairn.cli.shell.BaseCommand;
-import io.cairn.cli.shell.ExitCode;
 import io.cairn.replication.journal.LogInspector;
 import java.io.IOException;
 import picocli.CommandLine.Command;
@@ -19,25 +18,15 @@ final class LogVerifyCommand extends BaseCommand {
 
   @Mixin StoppedLogs logs;
 
-  private boolean corrupt;
-
   @Override
   public Integer call() throws IOException {
-    logs.read(
-        (shard, log, journal) -> {
-          LogInspector.Summary summary =
-              LogInspector.inspect(
-                  log,
-                  journal,
-                  new LogInspector.Visitor() {
-                    @Override
-                    public void onProblem(LogInspector.Problem problem) {
-                      shell().out().println(LogDumpCommand.line(problem));
-                    }
-                  });
-          corrupt |= summary.corruptions() > 0;
-          shell().out().println(StoppedLogs.describe(shard, summary));
-        });
-    return corrupt ? ExitCode.FAILED : ExitCode.OK;
+    LogInspector.Visitor problems =
+        new LogInspector.Visitor() {
+          @Override
+          public void onProblem(LogInspector.Problem problem) {
+            shell().out().println(LogDumpCommand.line(problem));
+          }
+        };
+    return logs.inspect(shell().out(), (shard, log) -> problems);
   }
 }

@@ -1,6 +1,8 @@
 package io.cairn.cli.log;
 
 import io.cairn.cli.shell.CliException;
+import io.cairn.cli.shell.DataOut;
+import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.Units;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.replication.core.log.ReplicaLog.LogFailedException;
@@ -15,6 +17,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.BiFunction;
 import picocli.CommandLine.Option;
 
 /**
@@ -38,16 +41,13 @@ final class StoppedLogs {
       description = "Only this shard's log. Default: all.")
   int shard;
 
-  /** Reads one log. */
-  interface Reader {
-    void read(int shard, Path log, Path journal) throws IOException;
-  }
-
   /**
-   * Reads the logs one by one. A shared lock prevents a node from starting meanwhile, but allows
-   * other readers. It needs only read access to the lock file.
+   * Reads the logs one by one, prints a summary of each, and returns the exit code. A shared lock
+   * prevents a node from starting meanwhile, but allows other readers. It needs only read access to
+   * the lock file.
    */
-  void read(Reader reader) throws IOException {
+  int inspect(DataOut out, BiFunction<Integer, Path, LogInspector.Visitor> visitorOfLog)
+      throws IOException {
     Path shards = dataDirectory.resolve("shards");
     Path journal = dataDirectory.resolve(DataDirectory.JOURNAL);
     if (!Files.isDirectory(shards)) {
@@ -60,9 +60,15 @@ final class StoppedLogs {
         throw CliException.failed(
             "A node is running on " + dataDirectory + "; stop it first, because its log changes.");
       }
+      boolean isCorrupt = false;
       for (int number : numbers(shards)) {
-        reader.read(number, shards.resolve(Integer.toString(number)).resolve("log"), journal);
+        Path log = shards.resolve(Integer.toString(number)).resolve("log");
+        LogInspector.Summary summary =
+            LogInspector.inspect(log, journal, visitorOfLog.apply(number, log));
+        isCorrupt |= summary.corruptions() > 0;
+        out.println(describe(number, summary));
       }
+      return isCorrupt ? ExitCode.FAILED : ExitCode.OK;
     } catch (NoSuchFileException e) {
       throw CliException.failed(dataDirectory + " is not the data directory of a node.", e);
     } catch (LogFailedException e) {
@@ -91,7 +97,7 @@ final class StoppedLogs {
   }
 
   /** Returns a line that summarizes a log. */
-  static String describe(int shard, LogInspector.Summary summary) {
+  private static String describe(int shard, LogInspector.Summary summary) {
     return String.format(
         Locale.ROOT,
         "shard %d: %s segments, %s records, %s operations, offsets [%d, %d), last epoch %d: %s",

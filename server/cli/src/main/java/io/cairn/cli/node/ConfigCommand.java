@@ -1,7 +1,6 @@
 package io.cairn.cli.node;
 
 import io.cairn.cli.shell.BaseCommand;
-import io.cairn.cli.shell.ExitCode;
 import picocli.CommandLine.Command;
 
 /** {@code cairn config}: the group of its subcommands. */
@@ -10,11 +9,4 @@ import picocli.CommandLine.Command;
     description = "Inspect a node's configuration.",
     subcommands = ConfigShowCommand.class,
     footer = "  cairn config show --config cairn.yaml")
-public final class ConfigCommand extends BaseCommand {
-
-  @Override
-  public Integer call() {
-    spec.commandLine().usage(shell().err());
-    return ExitCode.USAGE;
-  }
-}
+public final class ConfigCommand extends BaseCommand {}

@@ -3,6 +3,7 @@ package io.cairn.cli.node;
 import io.cairn.cli.shell.BaseCommand;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.Json;
+import io.cairn.cli.shell.OutputForm;
 import io.cairn.node.config.LoadedConfig;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -24,11 +25,6 @@ import picocli.CommandLine.Option;
     })
 final class ConfigShowCommand extends BaseCommand {
 
-  enum Form {
-    TABLE,
-    JSON
-  }
-
   @Option(
       names = "--config",
       order = 0,
@@ -42,21 +38,21 @@ final class ConfigShowCommand extends BaseCommand {
       paramLabel = "table|json",
       defaultValue = "table",
       description = "table (default), or json: one object per setting and line.")
-  Form form;
+  OutputForm form;
 
   @Override
   public Integer call() {
     LoadedConfig loaded = NodeSettings.load(spec, shell(), config);
     loaded.warnings().forEach(warning -> shell().err().println("cairn: " + warning));
     String row = "%-28s %-24s %s";
-    if (form == Form.TABLE) {
+    if (form == OutputForm.TABLE) {
       shell().out().println(row.formatted("setting", "value", "from"));
     }
     for (LoadedConfig.Value value : loaded.values()) {
       shell()
           .out()
           .println(
-              form == Form.TABLE
+              form == OutputForm.TABLE
                   ? row.formatted(
                       value.setting().key(),
                       value.value().isEmpty() ? "-" : value.value(),

@@ -1,7 +1,6 @@
 package io.cairn.cli.node;
 
 import io.cairn.cli.shell.BaseCommand;
-import io.cairn.cli.shell.ExitCode;
 import picocli.CommandLine.Command;
 
 /** {@code cairn token}: the group of its subcommands. */
@@ -10,11 +9,4 @@ import picocli.CommandLine.Command;
     description = "Create authentication tokens for users.",
     subcommands = TokenNewCommand.class,
     footer = "  cairn token new billing.token")
-public final class TokenCommand extends BaseCommand {
-
-  @Override
-  public Integer call() {
-    spec.commandLine().usage(shell().err());
-    return ExitCode.USAGE;
-  }
-}
+public final class TokenCommand extends BaseCommand {}

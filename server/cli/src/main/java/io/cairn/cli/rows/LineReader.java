@@ -1,5 +1,6 @@
 package io.cairn.cli.rows;
 
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -18,8 +19,7 @@ public final class LineReader {
   private final byte[] buffer = new byte[BUFFER_BYTES];
   private int position;
   private int limit;
-  private byte[] line = new byte[1024];
-  private int length;
+  private final ByteArrayOutputStream line = new ByteArrayOutputStream();
   private long number;
 
   /**
@@ -43,40 +43,32 @@ public final class LineReader {
    * @throws BadRowException when the line is longer than the limit; it has been read to its end
    */
   public byte @Nullable [] nextOrNull() throws IOException, BadRowException {
-    length = 0;
-    boolean tooLong = false;
-    boolean begun = false;
-    while (true) {
-      if (position == limit && !fill()) {
-        if (!begun) {
-          return null;
-        }
-        break;
-      }
-      if (!begun) {
-        begun = true;
-        number++;
-      }
+    if (position == limit && !fill()) {
+      return null;
+    }
+    number++;
+    line.reset();
+    long length = 0;
+    boolean hasEnded;
+    do {
       int end = position;
       while (end < limit && buffer[end] != lineEnd) {
         end++;
       }
-      if (!tooLong && length + (end - position) > maxLineBytes) {
-        tooLong = true;
+      length += end - position;
+      if (length <= maxLineBytes) {
+        line.write(buffer, position, end - position);
       }
-      if (!tooLong) {
-        append(end);
-      }
-      boolean lineEnds = end < limit;
-      position = lineEnds ? end + 1 : end;
-      if (lineEnds) {
-        break;
-      }
-    }
-    if (tooLong) {
+      hasEnded = end < limit;
+      position = hasEnded ? end + 1 : end;
+    } while (!hasEnded && fill());
+    if (length > maxLineBytes) {
       throw new BadRowException("longer than " + maxLineBytes + " bytes");
     }
-    return Arrays.copyOf(line, length > 0 && line[length - 1] == '\r' ? length - 1 : length);
+    byte[] bytes = line.toByteArray();
+    return length > 0 && bytes[bytes.length - 1] == '\r'
+        ? Arrays.copyOf(bytes, bytes.length - 1)
+        : bytes;
   }
 
   private boolean fill() throws IOException {
@@ -87,15 +79,6 @@ public final class LineReader {
     position = 0;
     limit = count;
     return true;
-  }
-
-  private void append(int end) {
-    int count = end - position;
-    if (length + count > line.length) {
-      line = Arrays.copyOf(line, Math.max(length + count, Math.min(maxLineBytes, 2 * line.length)));
-    }
-    System.arraycopy(buffer, position, line, length, count);
-    length += count;
   }
 
   /** The number of the line read last, from 1. */

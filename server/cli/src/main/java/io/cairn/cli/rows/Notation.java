@@ -1,5 +1,6 @@
 package io.cairn.cli.rows;
 
+import com.google.common.base.Utf8;
 import io.cairn.api.Printable;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
@@ -18,7 +19,6 @@ public enum Notation {
   HEX,
   BASE64;
 
-  private static final byte[] HEX_DIGITS = "0123456789abcdef".getBytes(StandardCharsets.US_ASCII);
   private static final int DELETE = 0x7f;
 
   /** Returns the bytes as text; {@link #read} gives exactly the same bytes back. */
@@ -29,6 +29,11 @@ public enum Notation {
       case HEX -> HexFormat.of().formatHex(bytes).getBytes(StandardCharsets.US_ASCII);
       case BASE64 -> Base64.getEncoder().encode(bytes);
     };
+  }
+
+  /** Returns what {@link #write} gives, as a string. */
+  public String text(byte[] bytes) {
+    return new String(write(bytes), StandardCharsets.UTF_8);
   }
 
   /**
@@ -51,7 +56,7 @@ public enum Notation {
 
   private static byte[] escape(byte[] bytes) {
     ByteArrayOutputStream out = new ByteArrayOutputStream(bytes.length + 8);
-    boolean text = Text.decodeOrNull(bytes) != null;
+    boolean text = Utf8.isWellFormed(bytes);
     // Escaped, because a reader would skip a byte order mark at the beginning of a file.
     int escapedEnd = Text.startsWithByteOrderMark(bytes) ? Text.BYTE_ORDER_MARK_BYTES : 0;
     for (int i = 0; i < bytes.length; i++) {
@@ -68,8 +73,8 @@ public enum Notation {
           boolean control = (b >= 0 && b < ' ') || b == DELETE;
           if (control || (b < 0 && !text) || i < escapedEnd) {
             escape('x', out);
-            out.write(HEX_DIGITS[(b >> 4) & 0xf]);
-            out.write(HEX_DIGITS[b & 0xf]);
+            out.write(HexFormat.of().toHighHexDigit(b));
+            out.write(HexFormat.of().toLowHexDigit(b));
           } else {
             out.write(b);
           }

@@ -59,8 +59,8 @@ public final class RowWriter {
 
   private void writeTsv(Row row, boolean isLast) throws IOException {
     Notation cells = notation == Notation.PLAIN ? Notation.ESCAPED : notation;
-    String key = text(cells, row.key());
-    String value = text(cells, row.value());
+    String key = cells.text(row.key());
+    String value = cells.text(row.value());
     if (escapesFormula(key, value)) {
       key = Formulas.escape(key);
       value = Formulas.escape(value);
@@ -84,15 +84,15 @@ public final class RowWriter {
   }
 
   private void writeCsv(Row row, boolean isLast) throws IOException {
-    List<String> cells = List.of(text(notation, row.key()), text(notation, row.value()));
+    List<String> cells = List.of(notation.text(row.key()), notation.text(row.value()));
     if (escapesFormula(cells.get(0), cells.get(1))
         || (notation == Notation.PLAIN && !(isPlain(row.key()) && isPlain(row.value())))
         || looksLikeNoRow(cells.get(0), cells.get(1), isLast)) {
-      String key = text(Notation.ESCAPED, row.key());
+      String key = Notation.ESCAPED.text(row.key());
       cells =
           List.of(
               isSep(key) ? escapeFirst(key) : key,
-              text(Notation.ESCAPED, row.value()),
+              Notation.ESCAPED.text(row.value()),
               TableRows.MARK);
       if (escapesFormulas) {
         cells = cells.stream().map(Formulas::escape).toList();
@@ -126,10 +126,6 @@ public final class RowWriter {
 
   private boolean isSep(String key) {
     return rows == 0 && key.matches("(?is)\"?sep=.*");
-  }
-
-  private static String text(Notation notation, byte[] bytes) {
-    return new String(notation.write(bytes), UTF_8);
   }
 
   private void print(String text) throws IOException {

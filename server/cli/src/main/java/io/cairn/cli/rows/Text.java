@@ -1,8 +1,6 @@
 package io.cairn.cli.rows;
 
-import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
-import java.nio.charset.CharacterCodingException;
+import com.google.common.base.Utf8;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
@@ -16,11 +14,7 @@ public final class Text {
 
   /** Returns the bytes as text, or null if they are not well-formed UTF-8. */
   public static @Nullable String decodeOrNull(byte[] bytes) {
-    try {
-      return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
-    } catch (CharacterCodingException e) {
-      return null;
-    }
+    return Utf8.isWellFormed(bytes) ? new String(bytes, StandardCharsets.UTF_8) : null;
   }
 
   /**
@@ -29,11 +23,9 @@ public final class Text {
    */
   public static byte @Nullable [] encodeOrNull(String text) {
     try {
-      ByteBuffer buffer = StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(text));
-      byte[] bytes = new byte[buffer.remaining()];
-      buffer.get(bytes);
-      return bytes;
-    } catch (CharacterCodingException e) {
+      var unused = Utf8.encodedLength(text);
+      return text.getBytes(StandardCharsets.UTF_8);
+    } catch (IllegalArgumentException unpaired) {
       return null;
     }
   }

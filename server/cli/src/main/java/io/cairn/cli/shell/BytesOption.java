@@ -3,7 +3,6 @@ package io.cairn.cli.shell;
 import io.cairn.cli.rows.BadRowException;
 import io.cairn.cli.rows.Notation;
 import io.cairn.cli.rows.Text;
-import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -90,7 +89,7 @@ public final class BytesOption {
       return;
     }
     if (!Arrays.equals(asGiven, asPrinted) && !isThere.test(asGiven) && isThere.test(asPrinted)) {
-      String escapedArgument = new String(Notation.ESCAPED.write(asGiven), StandardCharsets.UTF_8);
+      String escapedArgument = Notation.ESCAPED.text(asGiven);
       throw CliException.usage(
           ("There is no key '%s', but one that is printed like this. Add --escaped to use that one."
                   + " For a key with exactly these backslashes, use --escaped '%s'.")

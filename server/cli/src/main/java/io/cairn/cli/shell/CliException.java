@@ -1,5 +1,7 @@
 package io.cairn.cli.shell;
 
+import org.jspecify.annotations.Nullable;
+
 /** Ends a command with one sentence for its user and an exit code. */
 public final class CliException extends RuntimeException {
 
@@ -7,18 +9,13 @@ public final class CliException extends RuntimeException {
 
   private final int exitCode;
 
-  private CliException(int exitCode, String message, Throwable cause) {
+  private CliException(int exitCode, String message, @Nullable Throwable cause) {
     super(message, cause);
     this.exitCode = exitCode;
   }
 
-  private CliException(int exitCode, String message) {
-    super(message);
-    this.exitCode = exitCode;
-  }
-
   public static CliException failed(String message) {
-    return new CliException(ExitCode.FAILED, message);
+    return new CliException(ExitCode.FAILED, message, null);
   }
 
   public static CliException failed(String message, Throwable cause) {
@@ -26,7 +23,7 @@ public final class CliException extends RuntimeException {
   }
 
   public static CliException usage(String message) {
-    return new CliException(ExitCode.USAGE, message);
+    return new CliException(ExitCode.USAGE, message, null);
   }
 
   public int exitCode() {

@@ -33,4 +33,11 @@ public abstract class HelpedCommand implements Callable<Integer> {
   protected Shell shell() {
     return ((HelpedCommand) spec.root().userObject()).shell();
   }
+
+  /** Shows the usage. Only a command that is a group of subcommands keeps this method. */
+  @Override
+  public Integer call() throws Exception {
+    spec.commandLine().usage(shell().err());
+    return ExitCode.USAGE;
+  }
 }

@@ -1,8 +1,8 @@
 package io.cairn.cli.shell;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Lets a command finish cleanly after Ctrl-C or SIGTERM. The signal stops the command's work, and
@@ -22,19 +22,11 @@ public final class Interruption {
         new Thread(
             () -> {
               stop.run();
-              awaitEnd(patience);
+              // The process exits in both cases.
+              var unused = Uninterruptibles.awaitUninterruptibly(ended, patience);
             },
             "cairn-interrupted");
     Runtime.getRuntime().addShutdownHook(hook);
-  }
-
-  private void awaitEnd(Duration patience) {
-    try {
-      // The process exits in both cases.
-      var unused = ended.await(patience.toMillis(), TimeUnit.MILLISECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
   }
 
   /** Reports that the command has finished. Call it even if no signal came. */

@@ -30,6 +30,19 @@ public final class Json {
     return text.toString();
   }
 
+  /** Writes a field that is an array of texts or of numbers. */
+  public static void array(JsonWriter json, String name, Iterable<?> items) throws IOException {
+    json.name(name).beginArray();
+    for (Object item : items) {
+      if (item instanceof Number number) {
+        json.value(number);
+      } else {
+        json.value(item.toString());
+      }
+    }
+    json.endArray();
+  }
+
   /** Returns a key with its value, version and time of change. */
   public static String entry(byte[] key, VersionedValue value) {
     return object(

@@ -94,9 +94,7 @@ public final class Progress implements AutoCloseable {
 
   /** Erases the line, so that a message can be printed. */
   public void erase() {
-    if (shell.errorsAreTerminal()) {
-      shell.redraw("");
-    }
+    shell.eraseLine();
   }
 
   public long nanos() {

@@ -65,6 +65,13 @@ public record Shell(
     err.flush();
   }
 
+  /** Erases the line of {@link #redraw}, if stderr is a terminal. */
+  public void eraseLine() {
+    if (errorsAreTerminal()) {
+      redraw("");
+    }
+  }
+
   /** Prints a warning, and returns true if the user then types yes. */
   public boolean confirms(String warning) throws IOException {
     err.print(warning + " Type yes to continue: ");

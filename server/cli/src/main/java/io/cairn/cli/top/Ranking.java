@@ -3,7 +3,6 @@ package io.cairn.cli.top;
 import com.google.protobuf.ByteString;
 import io.cairn.cli.rows.Notation;
 import io.cairn.v1.SampledCall;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -73,7 +72,7 @@ final class Ranking {
   }
 
   private static String escaped(ByteString key) {
-    return new String(Notation.ESCAPED.write(key.toByteArray()), StandardCharsets.UTF_8);
+    return Notation.ESCAPED.text(key.toByteArray());
   }
 
   private static String withoutPort(String connection) {

@@ -6,6 +6,7 @@ import io.cairn.cli.shell.ClientCommand;
 import io.cairn.cli.shell.DurationConverter;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.OptionRange;
+import io.cairn.cli.shell.OutputForm;
 import io.cairn.client.CairnClient;
 import java.time.Duration;
 import java.util.Objects;
@@ -28,11 +29,6 @@ import picocli.CommandLine.Option;
       "  cairn top -o json | jq '.writes.busiest[] | select(.kind == \"key\")'"
     })
 public final class TopCommand extends ClientCommand {
-
-  enum Form {
-    TABLE,
-    JSON
-  }
 
   @Option(
       names = "--duration",
@@ -66,7 +62,7 @@ public final class TopCommand extends ClientCommand {
       paramLabel = "table|json",
       description =
           "table (default), or json: one object with millis, nodes, missing, reads and writes.")
-  Form form = Form.TABLE;
+  OutputForm form = OutputForm.TABLE;
 
   @Override
   protected void checkArguments() {
@@ -88,7 +84,7 @@ public final class TopCommand extends ClientCommand {
             Objects.requireNonNullElse(timeout, defaultTimeout()),
             this::channelTo);
     TopReport report = new TopReport(sample, delimiters, limit);
-    if (form == Form.JSON) {
+    if (form == OutputForm.JSON) {
       shell().out().println(report.json());
     } else {
       report.print(shell().out());

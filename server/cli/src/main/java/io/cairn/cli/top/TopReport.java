@@ -91,11 +91,7 @@ public final class TopReport {
     return Json.object(
         json -> {
           json.name("millis").value(sample.duration().toMillis());
-          json.name("nodes").beginArray();
-          for (int nodeId : sample.nodes()) {
-            json.value(nodeId);
-          }
-          json.endArray();
+          Json.array(json, "nodes", sample.nodes());
           json.name("missing").beginArray();
           for (Map.Entry<Integer, String> node : sample.missing().entrySet()) {
             json.beginObject();

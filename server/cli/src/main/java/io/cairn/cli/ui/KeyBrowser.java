@@ -122,7 +122,7 @@ final class KeyBrowser {
     while (end < bytes.length && end > mostBytes - 3 && (bytes[end] & 0xc0) == 0x80) {
       end--;
     }
-    return new String(Notation.ESCAPED.write(Arrays.copyOf(bytes, end)), StandardCharsets.UTF_8);
+    return Notation.ESCAPED.text(Arrays.copyOf(bytes, end));
   }
 
   private static byte[] unescape(String text) {
