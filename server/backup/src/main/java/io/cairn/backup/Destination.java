@@ -64,13 +64,9 @@ final class Destination {
   }
 
   private long count(ScanOptions scan) {
-    long count = 0;
     try (CloseableIterator<byte[]> found = client.keys(scan)) {
-      for (; found.hasNext(); found.next()) {
-        count++;
-      }
+      return found.stream().count();
     }
-    return count;
   }
 
   /** Returns a test whether the cluster has a key. It must be asked in key order. */

@@ -1,5 +1,6 @@
 package io.cairn.backup;
 
+import com.google.common.primitives.Bytes;
 import io.cairn.api.KeyRanges;
 import io.cairn.backup.BackupDirectory.Choice;
 import io.cairn.backup.BackupDirectory.Hold;
@@ -92,11 +93,8 @@ public final class Restore implements AutoCloseable {
       if (!isMoved()) {
         return key;
       }
-      int rest = key.length - oldPrefix.length();
-      byte[] moved = new byte[newPrefix.length() + rest];
-      newPrefix.copyTo(moved, 0);
-      System.arraycopy(key, oldPrefix.length(), moved, newPrefix.length(), rest);
-      return moved;
+      return Bytes.concat(
+          newPrefix.toByteArray(), Arrays.copyOfRange(key, oldPrefix.length(), key.length));
     }
 
     Range moved(Range range) {

@@ -1,9 +1,9 @@
 package io.cairn.backup;
 
 import com.google.common.base.Ascii;
-import com.google.protobuf.ByteString;
 import io.cairn.api.Failure;
 import io.cairn.api.KeyRanges;
+import io.cairn.api.Positions;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnException;
 import io.cairn.client.Txn;
@@ -45,8 +45,8 @@ final class RestoreNote {
     Range written = request.moved(request.keys());
     keys =
         KeyRange.newBuilder()
-            .setStart(ByteString.copyFrom(written.start().toByteArray()))
-            .setEnd(ByteString.copyFrom(written.end().toByteArray()))
+            .setStart(Positions.bytes(written.start()))
+            .setEnd(Positions.bytes(written.end()))
             .build();
     planned = send(BackupsRequest.newBuilder()).orElse(BackupStatus.getDefaultInstance());
   }
@@ -61,7 +61,7 @@ final class RestoreNote {
   }
 
   private static Range rangeOf(KeyRange keys) {
-    return new Range(Key.of(keys.getStart().toByteArray()), Key.of(keys.getEnd().toByteArray()));
+    return Positions.range(keys.getStart(), keys.getEnd());
   }
 
   /**
@@ -126,8 +126,7 @@ final class RestoreNote {
 
   void end() {
     checkLease();
-    client.backups(
-        BackupsRequest.newBuilder().setEndRestore(keys).setLease(isLeased ? lease : 0).build());
+    client.backups(BackupsRequest.newBuilder().setEndRestore(keys).setLease(lease()).build());
   }
 
   private Optional<BackupStatus> send(BackupsRequest.Builder call) {

@@ -1,13 +1,13 @@
 package io.cairn.backup;
 
 import io.cairn.api.Failure;
+import io.cairn.api.Positions;
 import io.cairn.backup.files.Gap;
 import io.cairn.backup.files.Origin;
 import io.cairn.backup.files.RunWriter;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnException;
 import io.cairn.replication.core.position.Cut;
-import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.KeySelection.Range;
 import io.cairn.v1.BackupStatus;
@@ -96,10 +96,7 @@ final class Source {
     List<Range> ranges = new ArrayList<>();
     try {
       for (UnfinishedRestore restore : notes().getUnfinishedRestoresList()) {
-        ranges.add(
-            new Range(
-                Key.of(restore.getKeys().getStart().toByteArray()),
-                Key.of(restore.getKeys().getEnd().toByteArray())));
+        ranges.add(Positions.range(restore.getKeys().getStart(), restore.getKeys().getEnd()));
       }
     } catch (CairnException unknown) {
       // The leaders' answers to the cut decide.

@@ -11,7 +11,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 import java.util.Arrays;
-import java.util.zip.CRC32C;
 
 /**
  * The frame around each file of a run. It stays the same in all formats. Numbers are big-endian.
@@ -118,9 +117,7 @@ record Envelope(byte[] file, DataInputStream body, int crc) {
   }
 
   private static int crcOf(byte[] file) {
-    CRC32C crc = new CRC32C();
-    crc.update(file, 0, file.length - Integer.BYTES);
-    return (int) crc.getValue();
+    return Extent.crcOf(file, 0, file.length - Integer.BYTES);
   }
 
   static void writeBytes(DataOutputStream out, byte[] bytes) throws IOException {

@@ -55,13 +55,9 @@ public final class SortedChanges implements AutoCloseable {
   private long bytes;
 
   /**
-   * @param scratch a directory, which is used only if the changes exceed 16 MiB
+   * @param scratch a directory, which is used only if the changes exceed the memory
+   * @param sorts the number of sorts that share 16 MiB of memory
    */
-  public SortedChanges(Path scratch) {
-    this(scratch, 1);
-  }
-
-  /** Makes one of several sorts that share the memory. */
   SortedChanges(Path scratch, int sorts) {
     this(scratch, MEMORY_BYTES / sorts, MERGED_FILES);
   }

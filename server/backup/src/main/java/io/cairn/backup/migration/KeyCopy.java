@@ -1,6 +1,7 @@
 package io.cairn.backup.migration;
 
 import com.google.common.hash.Hashing;
+import com.google.common.primitives.Bytes;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.ScanRange;
 import io.cairn.storage.StoreBatch;
@@ -8,7 +9,6 @@ import io.cairn.storage.StoreCursor;
 import io.cairn.storage.StoreException;
 import io.cairn.storage.StoredRecord;
 import java.io.IOException;
-import java.util.Arrays;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongConsumer;
 
@@ -66,7 +66,7 @@ final class KeyCopy {
 
   private void put(StoreBatch batch, byte[] key, StoredRecord record) {
     byte[] value = record.value();
-    byte[] both = Arrays.copyOf(key, key.length + value.length);
+    byte[] both = Bytes.concat(key, value);
     System.arraycopy(value, 0, both, key.length, value.length);
     batch.put(
         both,

@@ -61,7 +61,7 @@ final class NewDirectory implements Closeable {
   Path scratch() throws IOException {
     Path scratch = unfinished.resolve("scratch");
     if (Files.exists(scratch)) {
-      delete(scratch);
+      DurableFiles.delete(scratch);
     }
     return scratch;
   }
@@ -73,14 +73,14 @@ final class NewDirectory implements Closeable {
     }
     DurableFiles.forceDirectory(result());
     DurableFiles.forceDirectory(path);
-    delete(unfinished);
+    DurableFiles.delete(unfinished);
     DurableFiles.forceDirectory(path);
   }
 
   private static void deleteAllBut(Path kept, Path folder) throws IOException {
     for (Path entry : entries(folder)) {
       if (!entry.equals(kept)) {
-        delete(entry);
+        DurableFiles.delete(entry);
       }
     }
   }
@@ -90,10 +90,6 @@ final class NewDirectory implements Closeable {
       return all.filter(entry -> !DataDirectory.HARMLESS.contains(entry.toFile().getName()))
           .toList();
     }
-  }
-
-  private static void delete(Path path) throws IOException {
-    DurableFiles.delete(path);
   }
 
   @Override

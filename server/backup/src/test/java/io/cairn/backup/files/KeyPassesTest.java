@@ -24,7 +24,7 @@ class KeyPassesTest {
   void thePassesGiveTheKeysOfASort(int memoryBytes, @TempDir Path scratch) throws Exception {
     Random random = new Random(memoryBytes);
     KeyPasses passes = passes(memoryBytes);
-    try (SortedChanges sorted = new SortedChanges(scratch)) {
+    try (SortedChanges sorted = new SortedChanges(scratch, 1)) {
       for (int version = 1; version <= 200; version++) {
         List<StoredChange> part = new ArrayList<>();
         for (int left = random.nextInt(6); left > 0; left--) {

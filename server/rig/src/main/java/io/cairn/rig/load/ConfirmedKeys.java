@@ -19,7 +19,6 @@ public final class ConfirmedKeys {
   private long lastConfirmedNanos = System.nanoTime();
   private long longestGapNanos;
   private int failed;
-  private @Nullable Throwable lastFailure;
 
   /**
    * Returns operations that each write the next key.
@@ -42,7 +41,7 @@ public final class ConfirmedKeys {
   private synchronized void onEnd(int number, @Nullable Throwable failure) {
     if (failure != null) {
       failed++;
-      lastFailure = failure;
+
       return;
     }
     long now = System.nanoTime();
@@ -67,10 +66,6 @@ public final class ConfirmedKeys {
 
   public synchronized int failed() {
     return failed;
-  }
-
-  public synchronized @Nullable Throwable lastFailureOrNull() {
-    return lastFailure;
   }
 
   /** Returns the longest time between two confirmations since {@link #forgetGaps}. */

@@ -36,9 +36,4 @@ public record Spread(
   public double range() {
     return max - min;
   }
-
-  /** Returns half of the range, in percent of the median. */
-  public double percent() {
-    return median == 0 ? 0 : range() / 2 / median * 100;
-  }
 }

@@ -61,6 +61,5 @@ class LanesTest {
     Lanes.runWhile(1, number -> number < 400, puts);
     assertThat(keys.numbers().stream()).hasSize(400).allMatch(key -> key % 2 == 0);
     assertThat(keys.failed()).isEqualTo(400);
-    assertThat(keys.lastFailureOrNull()).hasMessage("key 799");
   }
 }

@@ -18,12 +18,6 @@ class SpreadTest {
   }
 
   @Test
-  void spreadIsHalfOfTheRange() {
-    assertThat(Spread.of(List.of(90.0, 100.0, 120.0)).percent()).isEqualTo(15);
-    assertThat(Spread.of(List.of(0.0)).percent()).isZero();
-  }
-
-  @Test
   void nothingHasNoMedian() {
     assertThatIllegalArgumentException().isThrownBy(() -> Spread.of(List.of()));
   }
