@@ -1,7 +1,6 @@
 package io.cairn.node.flow;
 
 import io.cairn.node.config.NodeConfig;
-import io.cairn.node.shard.CommitMarks;
 import io.cairn.replication.core.replica.NodeBudget;
 import org.jspecify.annotations.Nullable;
 
@@ -88,7 +87,7 @@ public record HeapBudget(long heapBytes, NodeConfig config) {
     return Math.min(config.feed().maxUnsentBytes(), heapBytes / 4);
   }
 
-  /** The records that are applied between two writes of the {@link CommitMarks}. */
+  /** The records that are applied between two writes of the commit marks. */
   public long unmarkedBytes() {
     return Math.min(16 << 20, heapBytes / 64);
   }
