@@ -63,7 +63,7 @@ public class ReplicaBenchmark {
       ByteSource key = ByteSource.of(dataset.nextKey());
       operations.add(Operation.put(key, ByteSource.of(dataset.value()), 7, i));
     }
-    replica.step(new Input.MetadataChanged(alone(), 0, 0), effect -> {});
+    replica.step(new Input.MetadataChanged(alone(), 0, 0, 0), effect -> {});
     replica.step(new Input.LogDurable(0, 1, 0), effect -> {});
     replica.step(new Input.Applied(1), effect -> {});
   }

@@ -86,7 +86,7 @@ public class ReplicationBenchmark {
       processes.add(process);
       replicas.add(new Replica(process, 0, ReplicaOptions.defaults(), Start.empty()));
     }
-    Input.MetadataChanged led = new Input.MetadataChanged(ledByTheFirst(), 0, 0);
+    Input.MetadataChanged led = new Input.MetadataChanged(ledByTheFirst(), 0, 0, 0);
     for (int nodeId = 1; nodeId <= NODES; nodeId++) {
       pending.add(new Pending(nodeId, led));
     }
@@ -135,7 +135,7 @@ public class ReplicationBenchmark {
   }
 
   private PeerMessage.Append append() {
-    return new PeerMessage.Append(1, List.of(record), 7, 9, 0, 0);
+    return new PeerMessage.Append(1, List.of(record), 7, 9, 0, 0, 0);
   }
 
   /** Measures writes from the proposal to the answer, through the leader and two followers. */

@@ -273,7 +273,7 @@ final class ClusterBug {
                       super.step(
                           input instanceof Input.MetadataChanged changed
                               ? new Input.MetadataChanged(
-                                  withShards(changed.metadata(), ClusterBug::unforced), 0, 0)
+                                  withShards(changed.metadata(), ClusterBug::unforced), 0, 0, 0)
                               : input,
                           effects);
                     }

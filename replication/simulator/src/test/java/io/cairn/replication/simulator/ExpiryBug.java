@@ -101,7 +101,8 @@ final class ExpiryBug {
                                     append.highWatermark(),
                                     append.round(),
                                     append.clockMillis() == 0 ? 0 : append.clockMillis() + 5_000,
-                                    append.freshNanos())),
+                                    append.freshNanos(),
+                                    0)),
                             effects);
                       } else {
                         super.step(input, effects);

@@ -205,7 +205,7 @@ final class PeerBug {
                             new Effect.Send(
                                 read.to(),
                                 new PeerMessage.Append(
-                                    status().epoch(), read.records(), 0, 0, 0, 0)));
+                                    status().epoch(), read.records(), 0, 0, 0, 0, 0)));
                       }
                     }
                   }));

@@ -93,6 +93,7 @@ class ProposingMachine extends MutantMachine {
                 metadata.forgotten(),
                 metadata.former()),
             0,
+            0,
             0),
         effects);
   }

@@ -307,7 +307,8 @@ final class ReadBug {
                                     append.highWatermark(),
                                     append.round(),
                                     append.clockMillis(),
-                                    tickNanos)),
+                                    tickNanos,
+                                    0)),
                             effects);
                       } else {
                         super.step(input, effects);

@@ -80,7 +80,7 @@ final class ReplicaBug {
                               agreed.forgotten(),
                               agreed.former());
                       return new Input.MetadataChanged(
-                          other, changed.nowMillis(), changed.nowNanos());
+                          other, changed.nowMillis(), changed.nowMillis(), changed.nowNanos());
                     }
                   }));
 

@@ -230,6 +230,7 @@ final class SplitBug {
                             new Input.MetadataChanged(
                                 onlyFirst(changed.metadata()),
                                 changed.nowMillis(),
+                                changed.nowMillis(),
                                 changed.nowNanos()),
                             effects);
                       }
@@ -318,7 +319,10 @@ final class SplitBug {
         input ->
             input instanceof Input.MetadataChanged changed
                 ? new Input.MetadataChanged(
-                    bug.apply(changed.metadata()), changed.nowMillis(), changed.nowNanos())
+                    bug.apply(changed.metadata()),
+                    changed.nowMillis(),
+                    changed.nowMillis(),
+                    changed.nowNanos())
                 : input);
   }
 

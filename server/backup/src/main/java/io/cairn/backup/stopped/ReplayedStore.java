@@ -66,8 +66,8 @@ final class ReplayedStore {
   private void add(LogRecord record, StoreBatch batch) {
     OperationCursor at = new OperationCursor().wrap(record);
     while (at.next()) {
-      Key key = new Key(at.array(), at.keyPosition(), at.keyLength());
-      Key value = new Key(at.array(), at.valuePosition(), at.valueLength());
+      Key key = at.key();
+      Key value = at.value();
       switch (at.kind()) {
         case PUT -> put(at, at.offset(), batch);
         case IMPORT -> put(at, at.importedVersion(), batch);

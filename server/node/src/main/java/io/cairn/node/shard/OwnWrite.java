@@ -31,33 +31,8 @@ public final class OwnWrite extends PendingWrite {
   }
 
   @Override
-  public void onConfirmed(WriteResult.Confirmed confirmed) {
-    answer.accept(confirmed);
-  }
-
-  @Override
-  public void onRefused(WriteResult.Refused refused) {
-    answer.accept(refused);
-  }
-
-  @Override
-  public void onBelowLevel(WriteResult.BelowLevel below) {
-    answer.accept(below);
-  }
-
-  @Override
-  public void onUnknown(WriteResult.Unknown unknown) {
-    answer.accept(unknown);
-  }
-
-  @Override
-  public void onNotMet(WriteResult.NotMet notMet) {
-    answer.accept(notMet);
-  }
-
-  @Override
-  public void onLookAgain(WriteResult.LookAgain again) {
-    answer.accept(again);
+  protected void onWriteResult(WriteResult result) {
+    answer.accept(result);
   }
 
   @Override

@@ -5,11 +5,8 @@ import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.replica.WriteResult;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A write that waits for its result. Its handler methods are called on its {@link ReplyLane}; none
- * may throw.
- */
-public abstract non-sealed class PendingWrite extends PendingCall implements WriteResult.Handler {
+/** A write that waits for its result. */
+public abstract non-sealed class PendingWrite extends PendingCall {
   private static final WriteResult.Unknown FAILED =
       new WriteResult.Unknown(WriteResult.UnknownReason.STOPPED);
 
@@ -52,10 +49,9 @@ public abstract non-sealed class PendingWrite extends PendingCall implements Wri
   @Override
   final void answer(boolean failed) {
     WriteResult settled = Invariant.checkPresent(result, "a call is answered once it is settled");
-    if (failed && settled instanceof WriteResult.Confirmed) {
-      onUnknown(FAILED);
-    } else {
-      settled.handTo(this);
-    }
+    onWriteResult(failed && settled instanceof WriteResult.Confirmed ? FAILED : settled);
   }
+
+  /** Called on the write's {@link ReplyLane}. Must not throw. */
+  protected abstract void onWriteResult(WriteResult result);
 }

@@ -42,26 +42,4 @@ public interface ReplicaLinks {
   default long earliestWallMillis() {
     return wallMillis();
   }
-
-  /** The links of a node without a cluster. */
-  ReplicaLinks NONE =
-      new ReplicaLinks() {
-        @Override
-        public void send(int shard, ProcessId to, PeerMessage message) {}
-
-        @Override
-        public void propose(IsrChange.AlterIsr change) {}
-
-        @Override
-        public void resign(IsrChange.Resign change) {}
-
-        @Override
-        public void propose(int shard, MetadataChange change) {}
-
-        @Override
-        public void rebuild(int shard, String reason) {
-          throw new IllegalStateException(
-              "shard " + shard + " is to be rebuilt, and there is no other node: " + reason);
-        }
-      };
 }

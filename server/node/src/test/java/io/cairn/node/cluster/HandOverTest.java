@@ -21,7 +21,7 @@ class HandOverTest {
 
   private boolean isNeeded(long epoch, int leader, List<ProcessId> isr) {
     replica.step(
-        new Input.MetadataChanged(TestMetadata.of(epoch, epoch, leader, BOTH, isr), 0, 0),
+        new Input.MetadataChanged(TestMetadata.of(epoch, epoch, leader, BOTH, isr), 0, 0, 0),
         effect -> {});
     return HandOver.needs(replica.status(), SELF.nodeId());
   }

@@ -94,7 +94,7 @@ class CommitMarksTest {
             engines,
             new FailStop(failure -> {}),
             new NodeMetrics(),
-            ReplicaLinks.NONE,
+            new NoLinks(),
             TestMetadata.process(1));
     shards.stop(0);
 

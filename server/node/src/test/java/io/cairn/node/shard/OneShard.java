@@ -44,7 +44,7 @@ record OneShard(Shards shards, Upkeep upkeep, DataDirectory directory) {
             engines,
             failStop,
             new NodeMetrics(),
-            ReplicaLinks.NONE,
+            new NoLinks(),
             self);
     DataDirectory directory = DataDirectory.open(config);
     Upkeep upkeep = new Upkeep(shards, directory, config, 256 << 20);

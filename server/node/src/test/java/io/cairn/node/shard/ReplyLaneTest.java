@@ -66,7 +66,7 @@ class ReplyLaneTest {
             enginesIn(folder),
             failStop,
             new NodeMetrics(),
-            ReplicaLinks.NONE,
+            new NoLinks(),
             SELF);
     stalled = shards.held().get(0);
     other = shards.held().get(1);

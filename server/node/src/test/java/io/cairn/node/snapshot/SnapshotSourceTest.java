@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import io.cairn.node.config.NodeConfigLoader;
 import io.cairn.node.flow.HeapAccount;
 import io.cairn.node.metrics.NodeMetrics;
-import io.cairn.node.shard.ReplicaLinks;
+import io.cairn.node.shard.NoLinks;
 import io.cairn.node.shard.Shards;
 import io.cairn.node.shard.TestEngines;
 import io.cairn.node.shard.TestStores;
@@ -44,7 +44,7 @@ class SnapshotSourceTest {
             new TestEngines(Path.of(""), TestStores.UNUSED),
             failStop,
             new NodeMetrics(),
-            ReplicaLinks.NONE,
+            new NoLinks(),
             new ProcessId(1, new UUID(0, 1), 1));
     String name = InProcessServerBuilder.generateName();
     ManagedChannel channel = InProcessChannelBuilder.forName(name).build();

@@ -126,7 +126,7 @@ public record Written(int shard, long epoch, long offset, List<byte[]> operation
         .map(
             operation ->
                 Operation.isRangeDelete(operation)
-                    ? new Range(Operation.key(operation), Operation.value(operation))
+                    ? Operation.range(operation)
                     : Range.only(Operation.key(operation)))
         .reduce(Range::hull)
         .map(keys -> new Span(keys, bound));

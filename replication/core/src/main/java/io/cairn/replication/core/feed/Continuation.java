@@ -363,7 +363,7 @@ public final class Continuation {
   }
 
   private KeySelection watchedOf(Range keys) {
-    return watched.and(KeySelection.of(List.of(keys)));
+    return watched.and(KeySelection.of(keys));
   }
 
   private boolean isNamed(int shard) {

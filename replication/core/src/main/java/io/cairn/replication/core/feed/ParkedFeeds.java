@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -199,9 +200,7 @@ public final class ParkedFeeds {
     operation.wrap(record);
     while (parked > 0 && operation.next()) {
       switch (operation.kind()) {
-        case PUT, DELETE ->
-            wakeFor(
-                new Key(operation.array(), operation.keyPosition(), operation.keyLength()), woken);
+        case PUT, DELETE -> wakeFor(operation.key(), woken);
         case DELETE_RANGE -> wake(all, feed -> feed.keys().isChangedBy(operation), woken);
         case KEEP_RANGE -> {
           KeySelection.Range kept = KeySelection.keptOrNull(record);
@@ -228,13 +227,9 @@ public final class ParkedFeeds {
     }
   }
 
-  private interface Match {
-    boolean isFor(ShardFeed feed);
-  }
-
-  private void wake(List<ShardFeed> feeds, Match match, Consumer<ShardFeed> woken) {
+  private void wake(List<ShardFeed> feeds, Predicate<ShardFeed> match, Consumer<ShardFeed> woken) {
     for (ShardFeed feed : feeds) {
-      if (feed.parked && operation.offset() >= feed.offset() && match.isFor(feed)) {
+      if (feed.parked && operation.offset() >= feed.offset() && match.test(feed)) {
         unpark(feed);
         woken.accept(feed);
       }

@@ -166,7 +166,7 @@ public final class ShardFeed {
 
   /** Returns why the feed must stop where its shard gets this range; null if it need not. */
   @Nullable Obstacle obstacleOrNull(KeySelection.Range newRange) {
-    KeySelection then = watched.and(KeySelection.of(List.of(newRange)));
+    KeySelection then = watched.and(KeySelection.of(newRange));
     return then.isSameAs(keys) ? null : then.containsAll(keys) ? Obstacle.MERGED : Obstacle.SPLIT;
   }
 
@@ -340,13 +340,7 @@ public final class ShardFeed {
    */
   private boolean concerns(OperationCursor change) {
     Key copied = copyFrom;
-    if (copied != null) {
-      Key key = new Key(change.array(), change.keyPosition(), change.keyLength());
-      if (key.compareTo(copied) >= 0) {
-        return false;
-      }
-    }
-    return keys.isChangedBy(change);
+    return (copied == null || change.key().compareTo(copied) < 0) && keys.isChangedBy(change);
   }
 
   /**

@@ -92,18 +92,12 @@ public final class EpochHistory {
   }
 
   /**
-   * The offset where two logs diverge. Below it they are the same.
-   *
-   * @param exists false if they have no epoch in common
+   * Returns the offset where two logs diverge; 0 if they have no epoch in common. It looks for the
+   * newest epoch that both histories have. The logs are the same up to the smaller of its two ends,
+   * because both got the records of that epoch from one leader, in order. An epoch that only one
+   * history has is skipped.
    */
-  public record CommonEnd(boolean exists, long offset) {}
-
-  /**
-   * Finds the newest epoch that both histories have. The logs are the same up to the smaller of its
-   * two ends, because both got the records of that epoch from one leader, in order. An epoch that
-   * only one history has is skipped.
-   */
-  public static CommonEnd commonEnd(
+  public static long commonEndOffset(
       List<EpochStart> one, long oneEnd, List<EpochStart> other, long otherEnd) {
     int i = one.size() - 1;
     int j = other.size() - 1;
@@ -111,7 +105,7 @@ public final class EpochHistory {
       long oneEpoch = one.get(i).epoch();
       long otherEpoch = other.get(j).epoch();
       if (oneEpoch == otherEpoch) {
-        return new CommonEnd(true, Math.min(endOf(one, i, oneEnd), endOf(other, j, otherEnd)));
+        return Math.min(endOf(one, i, oneEnd), endOf(other, j, otherEnd));
       }
       if (oneEpoch > otherEpoch) {
         i--;
@@ -119,7 +113,7 @@ public final class EpochHistory {
         j--;
       }
     }
-    return new CommonEnd(false, 0);
+    return 0;
   }
 
   private static long endOf(List<EpochStart> history, int index, long logEnd) {

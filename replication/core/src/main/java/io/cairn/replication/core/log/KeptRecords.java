@@ -53,9 +53,7 @@ public final class KeptRecords {
 
   /** The log was cut at this offset. */
   public void cut(long endOffset) {
-    for (Integer length = lengths.removeLastFrom(endOffset);
-        length != null;
-        length = lengths.removeLastFrom(endOffset)) {
+    for (int length : lengths.removeFrom(endOffset)) {
       bytes -= length;
     }
     startOffset = Math.min(startOffset, endOffset);

@@ -58,23 +58,27 @@ public final class OffsetQueue<T> {
     return item;
   }
 
-  /** Removes and returns the last item if its offset is at least {@code end}, else returns null. */
-  @SuppressWarnings("unchecked") // only add() fills the items
-  public @Nullable T removeLastFrom(long end) {
-    int last = head + size - 1 & offsets.length - 1;
-    if (size == 0 || offsets[last] < end) {
-      return null;
+  /** Removes the items whose offsets are at least {@code end}, and returns them oldest first. */
+  public List<T> removeFrom(long end) {
+    int kept = size;
+    while (kept > 0 && offsets[head + kept - 1 & offsets.length - 1] >= end) {
+      kept--;
     }
-    T item = (T) items[last];
-    items[last] = null;
-    size--;
-    return item;
+    List<T> removed = itemsFrom(kept);
+    for (; size > kept; size--) {
+      items[head + size - 1 & offsets.length - 1] = null;
+    }
+    return removed;
+  }
+
+  public List<T> toList() {
+    return itemsFrom(0);
   }
 
   @SuppressWarnings("unchecked") // only add() fills the items
-  public List<T> toList() {
-    List<T> list = new ArrayList<>(size);
-    for (int i = 0; i < size; i++) {
+  private List<T> itemsFrom(int index) {
+    List<T> list = new ArrayList<>(size - index);
+    for (int i = index; i < size; i++) {
       list.add((T) Invariant.checkPresent(items[head + i & offsets.length - 1], "an item"));
     }
     return list;

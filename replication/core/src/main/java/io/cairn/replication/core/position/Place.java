@@ -3,7 +3,6 @@ package io.cairn.replication.core.position;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.KeySelection.Range;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,7 +36,7 @@ public record Place(
 
   /** Returns the watched keys that this place stands for. */
   public KeySelection keysOf(KeySelection watched) {
-    return watched.and(KeySelection.of(List.of(keys)));
+    return watched.and(KeySelection.of(keys));
   }
 
   public Place withKeys(Range others) {

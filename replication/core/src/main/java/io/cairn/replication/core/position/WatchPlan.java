@@ -241,8 +241,7 @@ public final class WatchPlan<N> {
   private NavigableSet<Integer> watchedShards(Shards map) {
     NavigableSet<Integer> shards = new TreeSet<>();
     // If no key is watched, any node will say what is wrong with the ranges.
-    KeySelection keys =
-        watched.isEmpty() ? KeySelection.of(List.of(Range.only(Key.EMPTY))) : watched;
+    KeySelection keys = watched.isEmpty() ? KeySelection.of(Range.only(Key.EMPTY)) : watched;
     keys.ranges().forEach(range -> shards.addAll(map.shardsOf(range)));
     return shards;
   }

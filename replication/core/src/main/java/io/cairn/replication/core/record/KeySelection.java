@@ -64,7 +64,7 @@ public final class KeySelection {
   }
 
   /** Every key. */
-  public static final KeySelection ALL = of(List.of(new Range(Key.EMPTY, Key.EMPTY)));
+  public static final KeySelection ALL = of(new Range(Key.EMPTY, Key.EMPTY));
 
   private final List<Range> ranges;
 
@@ -82,12 +82,15 @@ public final class KeySelection {
       Range last = merged.isEmpty() ? null : merged.get(merged.size() - 1);
       if (last == null || last.endsBefore(range.start())) {
         merged.add(range);
-      } else if (last.end().length() > 0
-          && (range.end().length() == 0 || range.end().compareTo(last.end()) > 0)) {
-        merged.set(merged.size() - 1, new Range(last.start(), range.end()));
+      } else {
+        merged.set(merged.size() - 1, last.hull(range));
       }
     }
     return new KeySelection(merged);
+  }
+
+  public static KeySelection of(Range range) {
+    return of(List.of(range));
   }
 
   public List<Range> ranges() {
@@ -114,11 +117,9 @@ public final class KeySelection {
 
   /** True if the cursor's operation changes one of the keys. */
   public boolean isChangedBy(OperationCursor cursor) {
-    Key key = new Key(cursor.array(), cursor.keyPosition(), cursor.keyLength());
     return switch (cursor.kind()) {
-      case PUT, DELETE -> contains(key);
-      case DELETE_RANGE ->
-          overlaps(key, new Key(cursor.array(), cursor.valuePosition(), cursor.valueLength()));
+      case PUT, DELETE -> contains(cursor.key());
+      case DELETE_RANGE -> overlaps(cursor.key(), cursor.value());
       case NO_OP, CLOCK, SYSTEM_PUT, SYSTEM_DELETE, KEEP_RANGE, IMPORT -> false;
     };
   }
@@ -138,11 +139,7 @@ public final class KeySelection {
   private boolean containsAll(Range wanted) {
     return ranges.stream()
         .anyMatch(
-            range ->
-                range.start().compareTo(wanted.start()) <= 0
-                    && (range.end().length() == 0
-                        || (wanted.end().length() > 0
-                            && wanted.end().compareTo(range.end()) <= 0)));
+            range -> range.start().compareTo(wanted.start()) <= 0 && wanted.endsNoLaterThan(range));
   }
 
   /** Returns the keys that both have. */
@@ -203,9 +200,7 @@ public final class KeySelection {
       OperationCursor cursor = new OperationCursor().wrap(record);
       while (cursor.next()) {
         if (cursor.kind() == Operation.Kind.KEEP_RANGE) {
-          return new Range(
-              new Key(cursor.array(), cursor.keyPosition(), cursor.keyLength()),
-              new Key(cursor.array(), cursor.valuePosition(), cursor.valueLength()));
+          return new Range(cursor.key(), cursor.value());
         }
       }
     }

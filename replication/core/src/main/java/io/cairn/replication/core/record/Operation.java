@@ -110,21 +110,9 @@ public final class Operation {
     void copyTo(byte[] target, int position);
 
     static ByteSource of(byte[] bytes) {
-      return new ByteSource() {
-        @Override
-        public int length() {
-          return bytes.length;
-        }
-
-        @Override
-        public void copyTo(byte[] target, int position) {
-          System.arraycopy(bytes, 0, target, position, bytes.length);
-        }
-      };
+      return Key.of(bytes);
     }
   }
-
-  private static final ByteSource EMPTY = ByteSource.of(new byte[0]);
 
   private Operation() {}
 
@@ -144,19 +132,19 @@ public final class Operation {
   }
 
   public static byte[] delete(ByteSource key, long clientId, long sequence) {
-    return encode(Kind.DELETE, key, EMPTY, 0, clientId, sequence);
+    return encode(Kind.DELETE, key, Key.EMPTY, 0, clientId, sequence);
   }
 
   /** Deletes a key because it has expired. */
   public static byte[] expire(Key key) {
-    byte[] operation = delete(ByteSource.of(key.toByteArray()), NO_CLIENT, 0);
+    byte[] operation = delete(key, NO_CLIENT, 0);
     operation[1] |= FLAG_EXPIRED;
     return operation;
   }
 
   /** See {@link Kind#CLOCK}. */
   public static byte[] clock(long millis) {
-    return encode(Kind.CLOCK, EMPTY, EMPTY, millis, NO_CLIENT, 0);
+    return encode(Kind.CLOCK, Key.EMPTY, Key.EMPTY, millis, NO_CLIENT, 0);
   }
 
   /**
@@ -169,13 +157,7 @@ public final class Operation {
 
   /** See {@link Kind#KEEP_RANGE}. */
   public static byte[] keepRange(Key start, Key end) {
-    return encode(
-        Kind.KEEP_RANGE,
-        ByteSource.of(start.toByteArray()),
-        ByteSource.of(end.toByteArray()),
-        0,
-        NO_CLIENT,
-        0);
+    return encode(Kind.KEEP_RANGE, start, end, 0, NO_CLIENT, 0);
   }
 
   /**
@@ -203,17 +185,17 @@ public final class Operation {
    * @param clockMillis when the epoch began, on the shard's clock
    */
   public static byte[] epochStart(long clockMillis) {
-    return encode(Kind.NO_OP, EMPTY, EMPTY, clockMillis, NO_CLIENT, 0);
+    return encode(Kind.NO_OP, Key.EMPTY, Key.EMPTY, clockMillis, NO_CLIENT, 0);
   }
 
   /** Records that a write never happens, because its condition was not met. */
   public static byte[] noOp(long clientId, long sequence) {
-    return encode(Kind.NO_OP, EMPTY, EMPTY, 0, clientId, sequence);
+    return encode(Kind.NO_OP, Key.EMPTY, Key.EMPTY, 0, clientId, sequence);
   }
 
   /** A remark about the next operation, which must follow in the same record. */
   public static byte[] note(byte[] value) {
-    byte[] operation = encode(Kind.NO_OP, EMPTY, ByteSource.of(value), 0, NO_CLIENT, 0);
+    byte[] operation = encode(Kind.NO_OP, Key.EMPTY, ByteSource.of(value), 0, NO_CLIENT, 0);
     operation[1] |= FLAG_JOINED;
     return operation;
   }
@@ -224,7 +206,7 @@ public final class Operation {
   }
 
   public static byte[] systemDelete(ByteSource entry, long clientId, long sequence) {
-    return encode(Kind.SYSTEM_DELETE, entry, EMPTY, 0, clientId, sequence);
+    return encode(Kind.SYSTEM_DELETE, entry, Key.EMPTY, 0, clientId, sequence);
   }
 
   /** True if an encoded operation changes the shard's internal key space. */
@@ -321,10 +303,13 @@ public final class Operation {
     return key(operation).compareTo(key) <= 0 && (end.length() == 0 || key.compareTo(end) < 0);
   }
 
+  /** Returns the keys that a range delete deletes. */
+  public static KeySelection.Range range(byte[] operation) {
+    return new KeySelection.Range(key(operation), value(operation));
+  }
+
   private static int lengthsPosition(byte[] operation) {
-    return 2
-        + ((operation[1] & FLAG_WRITE_ID) != 0 ? 16 : 0)
-        + ((operation[1] & FLAG_EXPIRY) != 0 ? 8 : 0);
+    return expiryPosition(operation) + ((operation[1] & FLAG_EXPIRY) != 0 ? 8 : 0);
   }
 
   public static long clientId(byte[] operation) {
@@ -342,9 +327,7 @@ public final class Operation {
 
   /** Removes from the map the keys that the cursor's operation changes. */
   public static void removeChanged(NavigableMap<Key, ?> keys, OperationCursor cursor) {
-    Key key = new Key(cursor.array(), cursor.keyPosition(), cursor.keyLength());
-    Key end = new Key(cursor.array(), cursor.valuePosition(), cursor.valueLength());
-    removeChanged(keys, cursor.kind(), key, end);
+    removeChanged(keys, cursor.kind(), cursor.key(), cursor.value());
   }
 
   private static void removeChanged(NavigableMap<Key, ?> keys, Kind kind, Key key, Key end) {

@@ -231,6 +231,16 @@ public final class OperationCursor {
     return bytes;
   }
 
+  /** Returns the key, or the start of a range, without copying it. */
+  public Key key() {
+    return new Key(bytes, keyPosition, keyLength);
+  }
+
+  /** Returns the value, or the end of a range, without copying it. */
+  public Key value() {
+    return new Key(bytes, valuePosition, valueLength());
+  }
+
   public int keyPosition() {
     return keyPosition;
   }

@@ -135,7 +135,7 @@ final class Follower {
     silentTicks++;
     unheardTicks++;
     int silenceTicks = context.options().replication().silenceTicks() + restTicks;
-    status.isolated(unheardTicks > 2 * silenceTicks);
+    status.isolated = unheardTicks > 2 * silenceTicks;
     boolean silent = silentTicks >= (isAsking ? answerTicks : silenceTicks);
     if (leader != null
         && (silent || (turnedAway && !isFarBehind() && !isDiskFull() && !isNodeFull()))) {
@@ -239,7 +239,7 @@ final class Follower {
   }
 
   private void diverge(Divergence evidence) {
-    status.diverged(evidence);
+    status.divergence = evidence;
     joined = false;
     outdatedJoinNumber = joinNumber;
   }

@@ -172,7 +172,7 @@ final class FollowerProgress {
     boolean isRepeated = joined && isSameReplica;
     metadataVersion = join.metadataVersion();
     reopened = join.reopened();
-    if (process == null || !process.equals(from)) {
+    if (!isProcess(from)) {
       // Records that the node's previous process acknowledged may not be on the new one's disk.
       ackedOffset = 0;
       ackedRound = 0;

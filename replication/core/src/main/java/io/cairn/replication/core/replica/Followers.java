@@ -325,7 +325,7 @@ final class Followers {
               follower.ackedOffset(),
               follower.lagTicks()));
     }
-    status.followers(seen);
-    status.isolated(isolated);
+    status.followers = seen;
+    status.isolated = isolated;
   }
 }

@@ -99,7 +99,7 @@ final class GatheredOperations {
         deleted,
         nowMillis,
         Operation.expiry(operation),
-        deleted ? PendingTail.NONE : Operation.value(operation));
+        deleted ? Key.EMPTY : Operation.value(operation));
   }
 
   /** True if one of the operations changes one of the keys. */

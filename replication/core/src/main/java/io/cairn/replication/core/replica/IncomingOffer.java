@@ -135,7 +135,7 @@ final class IncomingOffer {
   private boolean isOlderThanOffered(OperationCursor cursor, WriteOrigin origin) {
     OfferedWrite write =
         cursor.isOfferable() && cursor.kind() != Operation.Kind.DELETE_RANGE
-            ? open.get(new Key(cursor.array(), cursor.keyPosition(), cursor.keyLength()))
+            ? open.get(cursor.key())
             : null;
     return write != null
         && origin.isBefore(write)

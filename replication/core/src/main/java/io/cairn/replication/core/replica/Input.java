@@ -28,11 +28,7 @@ public sealed interface Input {
    */
   record MetadataChanged(
       ClusterMetadata metadata, long nowMillis, long earliestMillis, long nowNanos)
-      implements Input {
-    public MetadataChanged(ClusterMetadata metadata, long nowMillis, long nowNanos) {
-      this(metadata, nowMillis, nowMillis, nowNanos);
-    }
-  }
+      implements Input {}
 
   /**
    * Writes for the leader, in their order. They become as few records as the limits allow.

@@ -145,7 +145,7 @@ final class Leader {
   private void applyMetadata() {
     ShardMetadata shard = isr.agreed();
     int needed = metadata.minInsyncReplicas(shard.replicas().size());
-    status.lacksInSync(metadata.nodesInSync(shard).size() < needed);
+    status.lacksInSync = metadata.nodesInSync(shard).size() < needed;
     waiting.onIsr(shard.isr().size() < needed);
     reshaping.onMetadata(metadata, shard);
     reads.onLease(metadata.readLease());
@@ -305,28 +305,28 @@ final class Leader {
     if (followers.hasReplaced(from, join.reopened())) {
       return;
     }
-    EpochHistory.CommonEnd common =
-        EpochHistory.commonEnd(
+    long commonEnd =
+        EpochHistory.commonEndOffset(
             log.epochHistory(), status.logEndOffset(), join.history(), join.logEndOffset());
     // Operations below the log start are in the store, which keeps no epochs to compare.
-    boolean isMissing = join.highWatermark() > Math.max(common.offset(), log.logStartOffset());
+    boolean isMissing = join.highWatermark() > Math.max(commonEnd, log.logStartOffset());
     if (isMissing && !isForcedAfter(join)) {
-      onCommittedMissing(from, join, common.offset(), effects);
+      onCommittedMissing(from, join, commonEnd, effects);
       return;
     }
     status.notMissing(from.nodeId());
     context.clock().onFollowerTime(join.clockMillis());
     FollowerProgress follower = followers.progress(from.nodeId());
-    if (common.offset() < status.highWatermark() && isInSync(from)) {
-      follower.onCommittedLost(common.offset(), status.highWatermark());
+    if (commonEnd < status.highWatermark() && isInSync(from)) {
+      follower.onCommittedLost(commonEnd, status.highWatermark());
     }
-    if (common.offset() < log.logStartOffset()) {
+    if (commonEnd < log.logStartOffset()) {
       follower.onSnapshotNeeded();
       answer(from, join, 0, true, effects);
       return;
     }
-    answer(from, join, common.offset(), false, effects);
-    follower.onJoin(from, join, common.offset());
+    answer(from, join, commonEnd, false, effects);
+    follower.onJoin(from, join, commonEnd);
     context.promises().release(from);
     maybeConfirm(effects);
     followers.serve(follower, effects);
@@ -387,7 +387,7 @@ final class Leader {
    */
   private void onCommittedMissing(
       ProcessId from, PeerMessage.Join join, long commonEndOffset, Consumer<Effect> effects) {
-    status.missing(new ReplicaStatus.Missing(from.nodeId(), join.highWatermark()));
+    status.missing = new ReplicaStatus.Missing(from.nodeId(), join.highWatermark());
     if (isInSync(from)) {
       effects.accept(
           new Effect.Resign(
@@ -456,8 +456,8 @@ final class Leader {
   void onTick(long nowNanos, LogSpace space, Consumer<Effect> effects) {
     ShardClock clock = context.clock();
     if (!clock.isGuess()) {
-      status.due(
-          new ReplicaStatus.Due(status.epoch(), clock.atTick(), log.retryWindow.endOffset()));
+      status.due =
+          new ReplicaStatus.Due(status.epoch(), clock.atTick(), log.retryWindow.endOffset());
     }
     isr.onTick();
     boolean roundBegins =
@@ -489,12 +489,12 @@ final class Leader {
   /** Answers all waiting requests. Called when another replica leads, or this one has failed. */
   void end(
       WriteResult.UnknownReason unknown, WriteResult.Refusal refusal, Consumer<Effect> effects) {
-    status.leadsAlone(false);
+    status.leadsAlone = false;
     status.noLease();
-    status.lacksInSync(false);
-    status.followers(List.of());
-    status.missing(null);
-    status.due(null);
+    status.lacksInSync = false;
+    status.followers = List.of();
+    status.missing = null;
+    status.due = null;
     waiting.stop(unknown, refusal, effects);
     writes.end(refusal, effects);
     reads.end(refusal, effects);

@@ -208,7 +208,7 @@ final class LeaderReads {
 
   /** Called when the role or the {@linkplain InSyncReplicas#maximal maximal ISR} has changed. */
   void onMaximalIsr() {
-    status.leadsAlone(status.role() == Role.LEADER && isAlone() && !sealed);
+    status.leadsAlone = status.role() == Role.LEADER && isAlone() && !sealed;
     maybeExtendLease();
   }
 

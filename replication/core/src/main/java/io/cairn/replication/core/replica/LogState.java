@@ -11,7 +11,6 @@ import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.record.OperationCursor;
 import io.cairn.replication.core.transaction.OpenTransactions;
-import java.util.ArrayDeque;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -75,13 +74,13 @@ final class LogState {
     trimmedIfShortOffset = trimmedOffset;
     transactions.load(start.transactions());
     loadedOffset = start.appliedOffset();
-    status.logEpoch(start.lastEpoch());
-    status.logEndOffset(start.logEndOffset());
-    status.durableEndOffset(start.logEndOffset());
-    status.highWatermark(start.highWatermark());
-    status.appliedOffset(start.appliedOffset());
-    status.appliedEpoch(epochHistory.epochBefore(start.appliedOffset()));
-    status.flushedOffset(start.flushedOffset());
+    status.logEpoch = start.lastEpoch();
+    status.logEndOffset = start.logEndOffset();
+    status.durableEndOffset = start.logEndOffset();
+    status.highWatermark = start.highWatermark();
+    status.appliedOffset = start.appliedOffset();
+    status.appliedEpoch = epochHistory.epochBefore(start.appliedOffset());
+    status.flushedOffset = start.flushedOffset();
   }
 
   int lastRecordCrc() {
@@ -252,8 +251,8 @@ final class LogState {
     lastRecordCrc = record.crc();
     pendingTail.add(record);
     transactions.onVisible(record.endOffset());
-    status.logEpoch(record.epoch());
-    status.logEndOffset(record.endOffset());
+    status.logEpoch = record.epoch();
+    status.logEndOffset = record.endOffset();
     effects.accept(new Effect.Append(record));
   }
 
@@ -277,36 +276,26 @@ final class LogState {
       return List.of();
     }
     cuts++;
-    ArrayDeque<LogRecord> lost = new ArrayDeque<>();
-    for (LogRecord record = uncommitted.removeLastFrom(endOffset);
-        record != null;
-        record = uncommitted.removeLastFrom(endOffset)) {
-      lost.addFirst(record);
-    }
+    List<LogRecord> lost = List.copyOf(uncommitted.removeFrom(endOffset));
     Invariant.check(
-        !lost.isEmpty() && lost.getFirst().baseOffset() == endOffset,
+        !lost.isEmpty() && lost.get(0).baseOffset() == endOffset,
         "I6: logs part between two records; offset",
         endOffset);
-    while (unsynced.removeLastFrom(endOffset) != null) {
-      // they will never be durable
-    }
-    for (LogRecord record = unapplied.removeLastFrom(endOffset);
-        record != null;
-        record = unapplied.removeLastFrom(endOffset)) {
+    unsynced.removeFrom(endOffset); // they will never be durable
+    for (LogRecord record : unapplied.removeFrom(endOffset)) {
       unappliedBytes -= record.memoryBytes();
     }
-    lastRecordCrc = lost.getFirst().previousCrc();
+    lastRecordCrc = lost.get(0).previousCrc();
     kept.cut(endOffset);
     retryWindow.cut(endOffset);
     transactions.cut(endOffset);
     epochHistory.cut(endOffset);
     pendingTail.cut(endOffset);
-    status.logEndOffset(endOffset);
-    status.logEpoch(lastEpoch());
-    status.durableEndOffset(Math.min(status.durableEndOffset(), endOffset));
-    List<LogRecord> cutOff = List.copyOf(lost);
-    effects.accept(new Effect.CutLog(endOffset, cutOff));
-    return cutOff;
+    status.logEndOffset = endOffset;
+    status.logEpoch = lastEpoch();
+    status.durableEndOffset = Math.min(status.durableEndOffset(), endOffset);
+    effects.accept(new Effect.CutLog(endOffset, lost));
+    return lost;
   }
 
   // What log and store report
@@ -327,7 +316,7 @@ final class LogState {
         "I1: durable beyond the log end; durable end, log end",
         durableEndOffset,
         status.logEndOffset());
-    status.durableEndOffset(durableEndOffset);
+    status.durableEndOffset = durableEndOffset;
     while (unsynced.hasBelow(durableEndOffset)) {
       unsynced.removeFirst();
     }
@@ -345,7 +334,7 @@ final class LogState {
         "I4: the high watermark is durable here; high watermark, durable end",
         highWatermark,
         status.durableEndOffset());
-    status.highWatermark(highWatermark);
+    status.highWatermark = highWatermark;
     transactions.onCommitted(highWatermark);
     handCommittedToStore(effects);
   }
@@ -373,8 +362,8 @@ final class LogState {
         "I2: applied what was not handed to the store; applied offset, end of what was",
         appliedOffset,
         handedToStoreEndOffset);
-    status.appliedOffset(appliedOffset);
-    status.appliedEpoch(epochHistory.epochBefore(appliedOffset));
+    status.appliedOffset = appliedOffset;
+    status.appliedEpoch = epochHistory.epochBefore(appliedOffset);
     pendingTail.removeBelow(appliedOffset);
     while (unapplied.hasBelow(appliedOffset)) {
       unappliedBytes -= unapplied.removeFirst().memoryBytes();
@@ -395,7 +384,7 @@ final class LogState {
         "I9: flushed what was not handed to the store; flushed offset, end of what was",
         flushedOffset,
         handedToStoreEndOffset);
-    status.flushedOffset(flushedOffset);
+    status.flushedOffset = flushedOffset;
   }
 
   /**

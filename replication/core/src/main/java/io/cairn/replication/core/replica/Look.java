@@ -147,14 +147,14 @@ public final class Look {
         cursor.wrap(record);
         while (cursor.next()) {
           while (reached < spans.size() && spans.get(reached).bound().offset() <= cursor.offset()) {
-            watched = watched.or(KeySelection.of(List.of(spans.get(reached++).keys())));
+            watched = watched.or(KeySelection.of(spans.get(reached++).keys()));
           }
           if (watched.isChangedBy(cursor)) {
             return true;
           }
         }
         KeySelection.Range kept = KeySelection.keptOrNull(record);
-        if (kept != null && !KeySelection.of(List.of(kept)).containsAll(watched)) {
+        if (kept != null && !KeySelection.of(kept).containsAll(watched)) {
           return true; // keys were split off, and may have changed before they were merged back
         }
         next = record.endOffset();

@@ -30,7 +30,7 @@ final class MergedKeys {
   MergedKeys(ReplicaContext context, ClusterMetadata metadata, ShardMetadata agreed) {
     KeySelection own = metadata.keysOf(agreed);
     for (MergedShard merged : metadata.former().merged()) {
-      KeySelection keys = KeySelection.of(List.of(merged.keys()));
+      KeySelection keys = KeySelection.of(merged.keys());
       if (merged.into() == context.shard()) {
         add(context, startOf(context, merged.sinceEpoch()), keys);
       } else if (own.overlaps(keys)) {

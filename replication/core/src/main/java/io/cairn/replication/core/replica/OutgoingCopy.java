@@ -117,7 +117,7 @@ final class OutgoingCopy {
     }
     byte[] last = Operation.key(sent.operations().get(sent.operations().size() - 1)).toByteArray();
     Key next = Key.of(Arrays.copyOf(last, last.length + 1));
-    rest = hasKeys ? KeySelection.of(List.of(rest)).restFrom(next) : null;
+    rest = hasKeys ? KeySelection.of(rest).restFrom(next) : null;
     sent = null;
     attempts = 0;
     maybeAttempt(effects);

@@ -39,7 +39,7 @@ final class OverdueTime {
     if (!isKnown || epoch != status.epoch()) {
       epoch = status.epoch();
       candidates.clear();
-      status.overdue(ReplicaStatus.NOTHING_OVERDUE);
+      status.overdue = ReplicaStatus.NOTHING_OVERDUE;
     }
     if (isKnown && candidates.size() < MOST_CANDIDATES) {
       long millis = clock.at(isCurrent ? nowNanos : status.freshSinceNanos(nowNanos));
@@ -52,7 +52,7 @@ final class OverdueTime {
     while (!candidates.isEmpty()
         && candidates.getFirst().millis() <= clock.atTick() - GRACE_MILLIS
         && candidates.getFirst().endOffset() <= status.highWatermark()) {
-      status.overdue(candidates.removeFirst());
+      status.overdue = candidates.removeFirst();
     }
   }
 }

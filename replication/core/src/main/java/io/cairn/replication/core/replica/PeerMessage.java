@@ -5,7 +5,6 @@ import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.record.LogRecord;
 import java.util.List;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A message between two replicas of a shard; see docs/internals/cluster-protocol.md. Messages may
@@ -18,15 +17,6 @@ public sealed interface PeerMessage {
 
   /** Calls the visitor's method for this kind of message. */
   <R> R accept(Visitor<R> visitor);
-
-  /**
-   * Passes the message to the role that it is for, or drops it if the replica is in another role.
-   */
-  void deliver(
-      ProcessId from,
-      @Nullable Leader leader,
-      @Nullable Follower follower,
-      Consumer<Effect> effects);
 
   /**
    * Returns a result for each kind of message. An implementation does not compile until it handles
@@ -58,33 +48,11 @@ public sealed interface PeerMessage {
    */
   sealed interface ToLeader extends PeerMessage {
     void arrive(ProcessId from, Leader leader, Consumer<Effect> effects);
-
-    @Override
-    default void deliver(
-        ProcessId from,
-        @Nullable Leader leader,
-        @Nullable Follower follower,
-        Consumer<Effect> effects) {
-      if (leader != null) {
-        arrive(from, leader, effects);
-      }
-    }
   }
 
   /** A message from the leader to a follower. */
   sealed interface ToFollower extends PeerMessage {
     void arrive(ProcessId from, Follower follower, Consumer<Effect> effects);
-
-    @Override
-    default void deliver(
-        ProcessId from,
-        @Nullable Leader leader,
-        @Nullable Follower follower,
-        Consumer<Effect> effects) {
-      if (follower != null) {
-        arrive(from, follower, effects);
-      }
-    }
   }
 
   /**
@@ -116,17 +84,6 @@ public sealed interface PeerMessage {
 
     public Join {
       history = List.copyOf(history);
-    }
-
-    /** Creates the Join of a follower that does not know the time. */
-    public Join(
-        long epoch,
-        long number,
-        List<EpochStart> history,
-        long logEndOffset,
-        long highWatermark,
-        long metadataVersion) {
-      this(epoch, number, history, logEndOffset, highWatermark, metadataVersion, 0);
     }
 
     /** Returns {@link Start#reopened} of the sender. */
@@ -187,18 +144,6 @@ public sealed interface PeerMessage {
       long freshNanos,
       int restTicks)
       implements ToFollower {
-
-    /** A message of a shard that is in use. */
-    public Append(
-        long epoch,
-        List<LogRecord> records,
-        long highWatermark,
-        long round,
-        long clockMillis,
-        long freshNanos) {
-      this(epoch, records, highWatermark, round, clockMillis, freshNanos, 0);
-    }
-
     @Override
     public void arrive(ProcessId from, Follower follower, Consumer<Effect> effects) {
       follower.onAppend(from, this, effects);
@@ -339,17 +284,8 @@ public sealed interface PeerMessage {
     }
   }
 
-  /** The answer to a message from an older epoch. It carries the newer epoch. */
+  /** The answer to a message from an older epoch. It only carries the newer epoch. */
   record StaleEpoch(long epoch) implements PeerMessage {
-
-    /** Does nothing, because the receiver has already noted the epoch. */
-    @Override
-    public void deliver(
-        ProcessId from,
-        @Nullable Leader leader,
-        @Nullable Follower follower,
-        Consumer<Effect> effects) {}
-
     @Override
     public <R> R accept(Visitor<R> visitor) {
       return visitor.staleEpoch(this);

@@ -60,8 +60,6 @@ public final class PendingTail {
     }
   }
 
-  static final Key NONE = Key.of(new byte[0]);
-
   /** The heap of a record's objects, and of its places in the replica's queues. */
   private static final int RECORD_BYTES = 128;
 
@@ -136,20 +134,15 @@ public final class PendingTail {
     return Key.of(Arrays.copyOfRange(cursor.array(), from, from + cursor.keyLength()));
   }
 
-  private Key key() {
-    return new Key(cursor.array(), cursor.keyPosition(), cursor.keyLength());
-  }
-
   private Entry entry(long modifiedMillis, boolean deleted) {
-    Key value =
-        deleted ? NONE : new Key(cursor.array(), cursor.valuePosition(), cursor.valueLength());
+    Key value = deleted ? Key.EMPTY : cursor.value();
     return new Entry(cursor.offset(), deleted, modifiedMillis, cursor.expiryMillis(), value);
   }
 
   /** Adds a range delete, and drops the older ranges that it covers. */
   private void addRange(long modifiedMillis) {
-    Key end = new Key(cursor.array(), cursor.valuePosition(), cursor.valueLength());
-    DeletedRange added = new DeletedRange(cursor.offset(), modifiedMillis, key(), end);
+    DeletedRange added =
+        new DeletedRange(cursor.offset(), modifiedMillis, cursor.key(), cursor.value());
     List<DeletedRange> more = new ArrayList<>(ranges);
     more.removeIf(added::covers);
     more.add(added);
@@ -184,11 +177,8 @@ public final class PendingTail {
       fewer.removeIf(range -> range.offset() < appliedOffset);
       ranges = Collections.unmodifiableList(fewer);
     }
-    for (LogRecord record = records.peekFirst();
-        record != null && record.endOffset() <= appliedOffset;
-        record = records.peekFirst()) {
-      records.removeFirst();
-      removeEntries(record);
+    while (!records.isEmpty() && records.getFirst().endOffset() <= appliedOffset) {
+      removeEntries(records.removeFirst());
     }
   }
 
@@ -198,7 +188,7 @@ public final class PendingTail {
     while (cursor.next()) {
       heapBytes -= ENTRY_BYTES + cursor.keyLength();
       if (cursor.kind() == Operation.Kind.PUT || cursor.kind() == Operation.Kind.DELETE) {
-        Key key = key();
+        Key key = cursor.key();
         Entry entry = entries.get(key);
         if (entry != null && entry.offset() == cursor.offset()) {
           entries.remove(key);
@@ -242,7 +232,7 @@ public final class PendingTail {
         break;
       }
       if (range.covers(key)) {
-        entry = new Entry(range.offset(), true, range.modifiedMillis(), 0, NONE);
+        entry = new Entry(range.offset(), true, range.modifiedMillis(), 0, Key.EMPTY);
         break;
       }
     }

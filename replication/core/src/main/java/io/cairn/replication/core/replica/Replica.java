@@ -192,7 +192,7 @@ public final class Replica {
       clock.continueFrom(inherited.clock());
     } else if (input instanceof Input.LogSpaceChanged changed) {
       log.onSpace(changed.space());
-      status.isLogFull(changed.space() == LogSpace.EXHAUSTED);
+      status.isLogFull = changed.space() == LogSpace.EXHAUSTED;
     } else if (input instanceof Input.Moving moving) {
       if (leader != null && status.epoch() == moving.epoch()) {
         leader.onMoving(effects);
@@ -216,25 +216,23 @@ public final class Replica {
    */
   private void onInputWhenOver(Input input, Consumer<Effect> effects) {
     if (input instanceof Input.Propose propose) {
-      refuse(propose, refusal(), effects);
+      refuse(propose, effects);
     } else if (input instanceof Input.Read read) {
-      refuse(read.barriers(), refusal(), effects);
+      refuse(read.barriers(), effects);
     } else if (input instanceof Input.MetadataChanged changed && status.role() == Role.DAMAGED) {
       ShardMetadata agreed = changed.metadata().shards().get(shard); // for clients that ask here
-      status.leader(
-          agreed == null || agreed.leader() == self.nodeId() ? NodeMetadata.NONE : agreed.leader());
+      status.leader =
+          agreed == null || agreed.leader() == self.nodeId() ? NodeMetadata.NONE : agreed.leader();
     }
   }
 
-  private static void refuse(
-      List<ReadBarrier> barriers, WriteResult.Refusal refusal, Consumer<Effect> effects) {
-    barriers.forEach(barrier -> effects.accept(new Effect.FailRead(barrier, refusal)));
+  private void refuse(List<ReadBarrier> barriers, Consumer<Effect> effects) {
+    barriers.forEach(barrier -> effects.accept(new Effect.FailRead(barrier, refusal())));
   }
 
-  private static void refuse(
-      Input.Propose propose, WriteResult.Refusal refusal, Consumer<Effect> effects) {
+  private void refuse(Input.Propose propose, Consumer<Effect> effects) {
     for (Proposal proposal : propose.proposals()) {
-      effects.accept(new Effect.CompleteWrite(proposal, new WriteResult.Refused(refusal)));
+      effects.accept(new Effect.CompleteWrite(proposal, new WriteResult.Refused(refusal())));
     }
   }
 
@@ -266,7 +264,7 @@ public final class Replica {
       recovery.checkWhole();
       // A log from before this process has no newer epoch than the metadata of its registration.
       if (agreed != null && joinNumber == 0 && agreed.epoch() < log.lastEpoch()) {
-        status.diverged(Divergence.FORGOTTEN_EPOCH);
+        status.divergence = Divergence.FORGOTTEN_EPOCH;
       }
       clock.begin(changed.earliestMillis(), changed.nowNanos());
       becomeFollower(status.epoch(), effects);
@@ -283,9 +281,9 @@ public final class Replica {
       return; // a message has already named a newer epoch
     }
     cutOff.onKeys(metadata.keysOf(agreed));
-    status.leader(agreed.leader());
-    status.holdsShard(agreed.replicas().contains(self.nodeId()) && hasBegun(agreed));
-    status.isr(metadata.nodesInSync(agreed));
+    status.leader = agreed.leader();
+    status.holdsShard = agreed.replicas().contains(self.nodeId()) && hasBegun(agreed);
+    status.isr = metadata.nodesInSync(agreed);
     if (leader != null) {
       if (agreed.leader() == self.nodeId()) {
         leader.onMetadata(metadata, agreed, effects);
@@ -311,8 +309,8 @@ public final class Replica {
     if (leader != null) {
       becomeFollower(status.epoch(), effects);
     }
-    status.leader(NodeMetadata.NONE);
-    status.holdsShard(false);
+    status.leader = NodeMetadata.NONE;
+    status.holdsShard = false;
   }
 
   /**
@@ -359,7 +357,7 @@ public final class Replica {
     }
     joinNumber = follower == null ? joinNumber : follower.joinNumber();
     status.epoch(epoch);
-    status.leader(NodeMetadata.NONE);
+    status.leader = NodeMetadata.NONE;
     if (status.role() != Role.FOLLOWER) {
       status.role(Role.FOLLOWER);
     }
@@ -384,7 +382,12 @@ public final class Replica {
     boolean isAppend = message instanceof PeerMessage.Append;
     Invariant.check(
         leader == null || !isAppend, "I3: an epoch has one leader; another is", from, self);
-    message.deliver(from, leader, follower, effects);
+    // A message for a role that this replica does not have is dropped.
+    if (leader != null && message instanceof PeerMessage.ToLeader toLeader) {
+      toLeader.arrive(from, leader, effects);
+    } else if (follower != null && message instanceof PeerMessage.ToFollower toFollower) {
+      toFollower.arrive(from, follower, effects);
+    }
   }
 
   private void onTick(long nowNanos, Consumer<Effect> effects) {
@@ -431,7 +434,7 @@ public final class Replica {
       makeRoomFor(propose.proposals().size());
       leader.onPropose(propose, log.space(), effects);
     } else {
-      refuse(propose, refusal(), effects);
+      refuse(propose, effects);
     }
   }
 
@@ -439,7 +442,7 @@ public final class Replica {
     if (leader != null) {
       leader.onRead(barriers, effects);
     } else {
-      refuse(barriers, refusal(), effects);
+      refuse(barriers, effects);
     }
   }
 

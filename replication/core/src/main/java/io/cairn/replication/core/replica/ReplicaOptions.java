@@ -36,16 +36,7 @@ public record ReplicaOptions(
    * requests.
    */
   public static ReplicaOptions withoutWindow() {
-    ReplicaOptions usual = defaults();
-    return new ReplicaOptions(
-        usual.maxRecordBytes,
-        usual.maxUnappliedBytes,
-        usual.maxUnsyncedRecords,
-        usual.maxWaitingReads,
-        usual.maxPendingRanges,
-        1,
-        usual.retryWindowBytes,
-        usual.replication);
+    return withWindow(1);
   }
 
   /**
@@ -153,6 +144,10 @@ public record ReplicaOptions(
   }
 
   public static ReplicaOptions defaults() {
-    return new ReplicaOptions(4 << 20, 64L << 20, 8, 100_000, 100_000, 64L << 20);
+    return withWindow(100_000);
+  }
+
+  private static ReplicaOptions withWindow(int operations) {
+    return new ReplicaOptions(4 << 20, 64L << 20, 8, 100_000, operations, 64L << 20);
   }
 }

@@ -94,33 +94,34 @@ public final class ReplicaStatus {
   private static final long NO_LEASE = Long.MIN_VALUE;
   private static final long NEVER_FRESH = Long.MIN_VALUE;
 
+  // The replica assigns the fields that are not private. Other threads call the accessors.
   private volatile Role role = Role.RECOVERING;
   private volatile long epoch;
-  private volatile int leader = NodeMetadata.NONE;
-  private volatile boolean leadsAlone;
+  volatile int leader = NodeMetadata.NONE;
+  volatile boolean leadsAlone;
   private final AtomicLong round = new AtomicLong();
   private volatile long confirmedRound;
   private volatile long leaseEndNanos = NO_LEASE;
   private volatile long freshSinceNanos = NEVER_FRESH;
-  private volatile boolean holdsShard;
-  private volatile boolean lacksInSync;
-  private volatile boolean isLogFull;
-  private volatile boolean isolated;
-  private volatile List<Integer> isr = List.of();
-  private volatile List<Follower> followers = List.of();
-  private volatile @Nullable Missing missing;
-  private volatile @Nullable Divergence divergence;
-  private volatile @Nullable Due due;
-  private volatile Due overdue = NOTHING_OVERDUE;
-  private volatile long logEpoch;
-  private volatile long logEndOffset;
-  private volatile long durableEndOffset;
-  private volatile long highWatermark;
-  private volatile long appliedOffset;
-  private volatile long flushedOffset;
+  volatile boolean holdsShard;
+  volatile boolean lacksInSync;
+  volatile boolean isLogFull;
+  volatile boolean isolated;
+  volatile List<Integer> isr = List.of();
+  volatile List<Follower> followers = List.of();
+  volatile @Nullable Missing missing;
+  volatile @Nullable Divergence divergence;
+  volatile @Nullable Due due;
+  volatile Due overdue = NOTHING_OVERDUE;
+  volatile long logEpoch;
+  volatile long logEndOffset;
+  volatile long durableEndOffset;
+  volatile long highWatermark;
+  volatile long appliedOffset;
+  volatile long flushedOffset;
 
   /** The epoch of the last record in the store. */
-  private volatile long appliedEpoch;
+  volatile long appliedEpoch;
 
   /** The highest {@link ShardKeys#mergedEpoch} that was passed to {@link #onKeys}. */
   private final AtomicLong mergedEpoch = new AtomicLong();
@@ -347,26 +348,6 @@ public final class ReplicaStatus {
     epoch = value;
   }
 
-  void leader(int value) {
-    leader = value;
-  }
-
-  void holdsShard(boolean value) {
-    holdsShard = value;
-  }
-
-  void lacksInSync(boolean value) {
-    lacksInSync = value;
-  }
-
-  void isLogFull(boolean value) {
-    isLogFull = value;
-  }
-
-  void leadsAlone(boolean value) {
-    leadsAlone = value;
-  }
-
   void onRoundBegun() {
     round.incrementAndGet();
   }
@@ -394,67 +375,11 @@ public final class ReplicaStatus {
     }
   }
 
-  void isolated(boolean value) {
-    isolated = value;
-  }
-
-  void isr(List<Integer> value) {
-    isr = value;
-  }
-
-  void followers(List<Follower> value) {
-    followers = value;
-  }
-
-  void missing(@Nullable Missing value) {
-    missing = value;
-  }
-
-  void diverged(Divergence value) {
-    divergence = value;
-  }
-
-  void overdue(Due value) {
-    overdue = value;
-  }
-
-  void due(@Nullable Due value) {
-    due = value;
-  }
-
   /** Clears the report of missing operations if it came from the given node. */
   void notMissing(int nodeId) {
     Missing known = missing;
     if (known != null && known.nodeId() == nodeId) {
       missing = null;
     }
-  }
-
-  void logEpoch(long value) {
-    logEpoch = value;
-  }
-
-  void logEndOffset(long value) {
-    logEndOffset = value;
-  }
-
-  void durableEndOffset(long value) {
-    durableEndOffset = value;
-  }
-
-  void highWatermark(long value) {
-    highWatermark = value;
-  }
-
-  void appliedOffset(long value) {
-    appliedOffset = value;
-  }
-
-  void appliedEpoch(long value) {
-    appliedEpoch = value;
-  }
-
-  void flushedOffset(long value) {
-    flushedOffset = value;
   }
 }

@@ -35,30 +35,6 @@ public record Start(
     ShardClock.Mark clock,
     List<OpenTransactions.Entry> transactions) {
 
-  /** Creates a start state that has no transactions over several shards. */
-  public Start(
-      long logStartOffset,
-      long logEndOffset,
-      int lastRecordCrc,
-      List<EpochStart> epochHistory,
-      long appliedOffset,
-      long flushedOffset,
-      long highWatermark,
-      int reopened,
-      ShardClock.Mark clock) {
-    this(
-        logStartOffset,
-        logEndOffset,
-        lastRecordCrc,
-        epochHistory,
-        appliedOffset,
-        flushedOffset,
-        highWatermark,
-        reopened,
-        clock,
-        List.of());
-  }
-
   /** Returns the epoch of the log's last record; 0 if there has never been one. */
   public long lastEpoch() {
     return epochHistory.isEmpty() ? 0 : epochHistory.get(epochHistory.size() - 1).epoch();
@@ -66,7 +42,7 @@ public record Start(
 
   /** Returns the state of a new replica. */
   public static Start empty() {
-    return new Start(0, 0, 0, List.of(), 0, 0, 0, 0, ShardClock.Mark.NONE);
+    return new Start(0, 0, 0, List.of(), 0, 0, 0, 0, ShardClock.Mark.NONE, List.of());
   }
 
   /**

@@ -6,6 +6,7 @@ import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.PriorityQueue;
 import java.util.function.Consumer;
+import java.util.function.LongFunction;
 
 /**
  * The writes and reads that a leader has accepted and not answered yet. They are answered when
@@ -93,10 +94,8 @@ final class WaitingRequests {
    * leader when they arrived.
    */
   void confirmReads(long round, Consumer<Effect> effects) {
-    for (Unconfirmed first = unconfirmedReads.peek();
-        first != null && first.round <= round;
-        first = unconfirmedReads.peek()) {
-      unconfirmedReads.remove();
+    while (hasUnconfirmedReads() && unconfirmedReads.element().round <= round) {
+      Unconfirmed first = unconfirmedReads.remove();
       completeOrAddRead(first.offset, first.barrier, effects);
     }
   }
@@ -126,27 +125,24 @@ final class WaitingRequests {
   }
 
   void completeEventualWrites(long durableEndOffset, Consumer<Effect> effects) {
-    while (eventualWrites.hasBelow(durableEndOffset)) {
-      long offset = eventualWrites.firstOffset();
-      confirm(eventualWrites.removeFirst(), offset, false, effects);
-    }
-    completeRetries(eventualRetries, durableEndOffset, effects);
+    complete(eventualWrites, eventualRetries, durableEndOffset, effects);
   }
 
   void completeStrongWrites(long confirmableEndOffset, Consumer<Effect> effects) {
-    while (strongWrites.hasBelow(confirmableEndOffset)) {
-      long offset = strongWrites.firstOffset();
-      confirm(strongWrites.removeFirst(), offset, false, effects);
-    }
-    completeRetries(strongRetries, confirmableEndOffset, effects);
+    complete(strongWrites, strongRetries, confirmableEndOffset, effects);
   }
 
-  private void completeRetries(
-      PriorityQueue<Late<Proposal>> retries, long end, Consumer<Effect> effects) {
-    for (Late<Proposal> first = retries.peek();
-        first != null && first.offset < end;
-        first = retries.peek()) {
-      retries.remove();
+  private void complete(
+      OffsetQueue<Proposal> writes,
+      PriorityQueue<Late<Proposal>> retries,
+      long end,
+      Consumer<Effect> effects) {
+    while (writes.hasBelow(end)) {
+      long offset = writes.firstOffset();
+      confirm(writes.removeFirst(), offset, false, effects);
+    }
+    while (!retries.isEmpty() && retries.element().offset < end) {
+      Late<Proposal> first = retries.remove();
       retryBytes -= first.item.memoryBytes();
       confirm(first.item, first.offset, true, effects);
     }
@@ -174,11 +170,8 @@ final class WaitingRequests {
   }
 
   void completeCommittedReads(long highWatermark, Consumer<Effect> effects) {
-    for (Late<ReadBarrier> first = committedReads.peek();
-        first != null && first.offset < highWatermark;
-        first = committedReads.peek()) {
-      committedReads.remove();
-      effects.accept(new Effect.CompleteRead(first.item));
+    while (!committedReads.isEmpty() && committedReads.element().offset < highWatermark) {
+      effects.accept(new Effect.CompleteRead(committedReads.remove().item));
     }
   }
 
@@ -206,54 +199,37 @@ final class WaitingRequests {
    */
   void stop(
       WriteResult.UnknownReason unknown, WriteResult.Refusal refusal, Consumer<Effect> effects) {
-    Stop stop = new Stop(status.logEndOffset(), unknown, refusal, effects);
-    stop.writes(eventualWrites);
-    stop.retries(eventualRetries);
-    stop.writes(strongWrites);
-    stop.retries(strongRetries);
+    LongFunction<WriteResult> resultAt =
+        offset ->
+            offset < status.logEndOffset()
+                ? new WriteResult.Unknown(unknown)
+                : new WriteResult.Refused(refusal);
+    stopWrites(eventualWrites, eventualRetries, resultAt, effects);
+    stopWrites(strongWrites, strongRetries, resultAt, effects);
     retryBytes = 0;
     while (!unconfirmedReads.isEmpty()) {
-      stop.read(unconfirmedReads.remove().barrier);
+      effects.accept(new Effect.FailRead(unconfirmedReads.remove().barrier, refusal));
     }
     while (!committedReads.isEmpty()) {
-      stop.read(committedReads.remove().item);
+      effects.accept(new Effect.FailRead(committedReads.remove().item, refusal));
     }
     while (appliedReads.size() > 0) {
-      stop.read(appliedReads.removeFirst());
+      effects.accept(new Effect.FailRead(appliedReads.removeFirst(), refusal));
     }
   }
 
-  /** Answers the waiting requests when the replica stops leading. */
-  private record Stop(
-      long logEndOffset,
-      WriteResult.UnknownReason unknown,
-      WriteResult.Refusal refusal,
+  private static void stopWrites(
+      OffsetQueue<Proposal> writes,
+      PriorityQueue<Late<Proposal>> retries,
+      LongFunction<WriteResult> resultAt,
       Consumer<Effect> effects) {
-
-    void writes(OffsetQueue<Proposal> writes) {
-      while (writes.size() > 0) {
-        long offset = writes.firstOffset();
-        write(writes.removeFirst(), offset);
-      }
+    while (writes.size() > 0) {
+      WriteResult result = resultAt.apply(writes.firstOffset());
+      effects.accept(new Effect.CompleteWrite(writes.removeFirst(), result));
     }
-
-    void retries(PriorityQueue<Late<Proposal>> retries) {
-      while (!retries.isEmpty()) {
-        Late<Proposal> retry = retries.remove();
-        write(retry.item, retry.offset);
-      }
-    }
-
-    private void write(Proposal proposal, long offset) {
-      WriteResult result =
-          offset < logEndOffset
-              ? new WriteResult.Unknown(unknown)
-              : new WriteResult.Refused(refusal);
-      effects.accept(new Effect.CompleteWrite(proposal, result));
-    }
-
-    void read(ReadBarrier barrier) {
-      effects.accept(new Effect.FailRead(barrier, refusal));
+    while (!retries.isEmpty()) {
+      Late<Proposal> retry = retries.remove();
+      effects.accept(new Effect.CompleteWrite(retry.item, resultAt.apply(retry.offset)));
     }
   }
 }

@@ -212,9 +212,7 @@ public final class OpenTransactions {
       return false;
     }
     if (Operation.isRangeDelete(operation)) {
-      KeySelection.Range range =
-          new KeySelection.Range(Operation.key(operation), Operation.value(operation));
-      return lockAnyOf(KeySelection.of(List.of(range)));
+      return lockAnyOf(KeySelection.of(Operation.range(operation)));
     }
     if (Operation.changesOneKey(operation)) {
       return lock(Operation.key(operation));
@@ -231,10 +229,7 @@ public final class OpenTransactions {
   /** True if an operation concerns only these keys. */
   public static boolean isWithin(byte[] operation, KeySelection keys) {
     if (Operation.isRangeDelete(operation)) {
-      return keys.containsAll(
-          KeySelection.of(
-              List.of(
-                  new KeySelection.Range(Operation.key(operation), Operation.value(operation)))));
+      return keys.containsAll(KeySelection.of(Operation.range(operation)));
     }
     if (Operation.isSystemPut(operation) && kindOf(Operation.key(operation)) == PREPARED) {
       return TransactionPart.of(Operation.value(operation)).isWithin(keys);

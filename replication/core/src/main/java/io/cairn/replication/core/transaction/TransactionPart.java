@@ -89,10 +89,7 @@ public record TransactionPart(List<Key> reads, KeySelection unchanged, List<byte
   /** Returns the ranges that it deletes. */
   KeySelection cleared() {
     return KeySelection.of(
-        writes.stream()
-            .filter(Operation::isRangeDelete)
-            .map(write -> new KeySelection.Range(Operation.key(write), Operation.value(write)))
-            .toList());
+        writes.stream().filter(Operation::isRangeDelete).map(Operation::range).toList());
   }
 
   /** Returns about how much memory this part takes. */

@@ -69,7 +69,7 @@ final class MemoryNode {
     }
     layout = new Layout(metadata);
     metadata.shards().keySet().forEach(number -> shards.put(number, new Shard(number)));
-    shards.values().forEach(shard -> shard.step(new Input.MetadataChanged(metadata, 0, 0)));
+    shards.values().forEach(shard -> shard.step(new Input.MetadataChanged(metadata, 0, 0, 0)));
     runTasks();
   }
 
@@ -98,7 +98,7 @@ final class MemoryNode {
     metadata =
         new ClusterMetadata(
             version, 1, metadata.settings(), metadata.nodes(), all, metadata.forgotten());
-    shard(shard).step(new Input.MetadataChanged(metadata, 0, 0));
+    shard(shard).step(new Input.MetadataChanged(metadata, 0, 0, 0));
     runTasks();
   }
 

@@ -101,8 +101,8 @@ final class MemoryReplica implements FeedSource {
   }
 
   static void apply(NavigableMap<Key, Long> entries, OperationCursor operation) {
-    Key key = new Key(operation.array(), operation.keyPosition(), operation.keyLength());
-    Key end = new Key(operation.array(), operation.valuePosition(), operation.valueLength());
+    Key key = operation.key();
+    Key end = operation.value();
     switch (operation.kind()) {
       case PUT -> entries.put(key, operation.offset());
       case DELETE -> entries.remove(key);

@@ -227,7 +227,7 @@ final class ModelWatch {
 
     @Override
     public void change(OperationCursor change, long modifiedMillis) {
-      Key key = new Key(change.array(), change.keyPosition(), change.keyLength());
+      Key key = change.key();
       int index = indexOf(key, change.offset());
       Integer before = taken.put(key, index + 1);
       if (before != null) {

@@ -205,7 +205,16 @@ class AdoptionTest {
   private List<String> opened(int shard) {
     Start copied =
         new Start(
-            2, 2, 0, List.of(new ReplicaLog.EpochStart(1, 0)), 2, 2, 2, 0, ShardClock.Mark.NONE);
+            2,
+            2,
+            0,
+            List.of(new ReplicaLog.EpochStart(1, 0)),
+            2,
+            2,
+            2,
+            0,
+            ShardClock.Mark.NONE,
+            List.of());
     node.replicas.put(shard, new Replica(SELF, shard, ReplicaOptions.defaults(), copied));
     adoption.onJobEnded(shard);
     return advance(0);
@@ -306,7 +315,7 @@ class AdoptionTest {
     public void tell(int shard, ClusterMetadata metadata) {
       steps.add("tell " + shard + " of " + metadata.version());
       if (replicas.containsKey(shard)) {
-        inputs.add(() -> step(shard, new Input.MetadataChanged(metadata, 0, 0)));
+        inputs.add(() -> step(shard, new Input.MetadataChanged(metadata, 0, 0, 0)));
       }
     }
 

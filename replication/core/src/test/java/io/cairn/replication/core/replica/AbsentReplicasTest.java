@@ -30,7 +30,7 @@ class AbsentReplicasTest {
           ONE,
           0,
           ReplicaOptions.defaults(),
-          new Start(60, 60, 7, HISTORY, 60, 60, 60, 0, ShardClock.Mark.NONE));
+          new Start(60, 60, 7, HISTORY, 60, 60, 60, 0, ShardClock.Mark.NONE, List.of()));
   private final List<Effect> effects = new ArrayList<>();
   private ClusterMetadata metadata =
       TestMetadata.of(1, 2, 1, List.of(ONE, TWO, THREE), List.of(ONE, TWO));
@@ -103,7 +103,7 @@ class AbsentReplicasTest {
 
   @Test
   void aReplicaThatLacksCommittedRecordsIsNotKept() {
-    step(new Input.Received(TWO, new PeerMessage.Join(2, 1, HISTORY, 40, 40, 3)));
+    step(new Input.Received(TWO, new PeerMessage.Join(2, 1, HISTORY, 40, 40, 3, 0)));
     assertThat(proposedWithin(1)).containsExactly(1);
   }
 
@@ -120,7 +120,7 @@ class AbsentReplicasTest {
 
   private void agree(MetadataChange change) {
     metadata = ((ChangeResult.Applied) metadata.apply(change)).metadata();
-    step(new Input.MetadataChanged(metadata, 0, 0));
+    step(new Input.MetadataChanged(metadata, 0, 0, 0));
   }
 
   private void read() {

@@ -54,12 +54,12 @@ class CatchUpTest {
   @Test
   void aFollowerWithAFullDiskFallsBehind() {
     Replica follower = new Replica(TWO, 0, ReplicaOptions.defaults(), Start.empty());
-    step(follower, new Input.MetadataChanged(ledByOne(), 0, 0));
+    step(follower, new Input.MetadataChanged(ledByOne(), 0, 0, 0));
     step(follower, fromOne(new PeerMessage.JoinAnswer(1, 1, 0, false)));
     step(follower, new Input.LogSpaceChanged(LogSpace.EXHAUSTED));
     LogRecord start = epochStart();
     LogRecord data = record(1, start, 10);
-    Input both = fromOne(new PeerMessage.Append(1, List.of(start, data), 0, 1, 0, 0));
+    Input both = fromOne(new PeerMessage.Append(1, List.of(start, data), 0, 1, 0, 0, 0));
     assertThat(step(follower, both)).contains(new Effect.Append(start));
     assertThat(follower.status().logEndOffset()).isEqualTo(1);
     assertThat(step(follower, new Input.Tick(0))).isEmpty();
@@ -74,15 +74,17 @@ class CatchUpTest {
   void aReadThatIsOfNoUseAnyMoreDoesNotEndTheSending() {
     Replica leader = new Replica(ONE, 0, OPTIONS, Start.empty());
     LogRecord first =
-        ((Effect.Append) step(leader, new Input.MetadataChanged(ledByOne(), 0, 0)).get(0)).record();
+        ((Effect.Append) step(leader, new Input.MetadataChanged(ledByOne(), 0, 0, 0)).get(0))
+            .record();
     step(leader, new Input.LogDurable(0, 1, 0));
-    step(leader, fromTwo(new PeerMessage.Join(1, 2, List.of(), 0, 0, 1)));
+    step(leader, fromTwo(new PeerMessage.Join(1, 2, List.of(), 0, 0, 1, 0)));
     step(leader, new Input.LogRead(TWO, 0, List.of(first)));
     step(leader, fromTwo(new PeerMessage.Ack(1, 1, 1, 0, 0, 0)));
     step(leader, new Input.Applied(1));
 
     step(leader, new Input.PeerDisconnected(TWO));
-    List<Effect> onOldJoin = step(leader, fromTwo(new PeerMessage.Join(1, 1, List.of(), 0, 0, 1)));
+    List<Effect> onOldJoin =
+        step(leader, fromTwo(new PeerMessage.Join(1, 1, List.of(), 0, 0, 1, 0)));
     List<Effect> onOldAck = step(leader, fromTwo(new PeerMessage.Ack(1, 0, 0, 1, 0, 0)));
     step(leader, fromTwo(new PeerMessage.Ack(1, 1, 1, 0, 0, 0)));
     step(leader, new Input.LogRead(TWO, 0, List.of(first)));
@@ -112,16 +114,17 @@ class CatchUpTest {
   void recordsAreSentAgainOnlyWhenALaterRoundIsAcknowledgedWithoutThem() {
     Replica leader = new Replica(ONE, 0, OPTIONS, Start.empty());
     LogRecord first =
-        ((Effect.Append) step(leader, new Input.MetadataChanged(ledByOne(), 0, 0)).get(0)).record();
+        ((Effect.Append) step(leader, new Input.MetadataChanged(ledByOne(), 0, 0, 0)).get(0))
+            .record();
     step(leader, new Input.LogDurable(0, 1, 0));
-    step(leader, fromTwo(new PeerMessage.Join(1, 1, List.of(), 0, 0, 1)));
+    step(leader, fromTwo(new PeerMessage.Join(1, 1, List.of(), 0, 0, 1, 0)));
     step(leader, new Input.LogRead(TWO, 0, List.of(first)));
 
     List<Effect> inSilence = new ArrayList<>();
     for (int tick = 0; tick < 3 * OPTIONS.replication().resendTicks(); tick++) {
       inSilence.addAll(step(leader, new Input.Tick(0)));
     }
-    inSilence.addAll(step(leader, fromTwo(new PeerMessage.Join(1, 2, List.of(), 0, 0, 1))));
+    inSilence.addAll(step(leader, fromTwo(new PeerMessage.Join(1, 2, List.of(), 0, 0, 1, 0))));
     inSilence.addAll(step(leader, fromTwo(new PeerMessage.Ack(1, 0, 0, 0, 0, 0))));
     Effect.Send probe = (Effect.Send) inSilence.get(inSilence.size() - 1);
     long round = ((PeerMessage.Append) probe.message()).round();
@@ -136,13 +139,14 @@ class CatchUpTest {
   void aLostConnectionAloneIsNoReasonToSendThemAgain() {
     Replica leader = new Replica(ONE, 0, OPTIONS, Start.empty());
     LogRecord first =
-        ((Effect.Append) step(leader, new Input.MetadataChanged(ledByOne(), 0, 0)).get(0)).record();
+        ((Effect.Append) step(leader, new Input.MetadataChanged(ledByOne(), 0, 0, 0)).get(0))
+            .record();
     step(leader, new Input.LogDurable(0, 1, 0));
-    step(leader, fromTwo(new PeerMessage.Join(1, 1, List.of(), 0, 0, 1)));
+    step(leader, fromTwo(new PeerMessage.Join(1, 1, List.of(), 0, 0, 1, 0)));
     step(leader, new Input.LogRead(TWO, 0, List.of(first)));
 
     step(leader, new Input.PeerDisconnected(TWO));
-    List<Effect> onJoin = step(leader, fromTwo(new PeerMessage.Join(1, 2, List.of(), 0, 0, 1)));
+    List<Effect> onJoin = step(leader, fromTwo(new PeerMessage.Join(1, 2, List.of(), 0, 0, 1, 0)));
     assertThat(onJoin).noneMatch(Effect.ReadLog.class::isInstance);
 
     long round = ((PeerMessage.Append) ((Effect.Send) onJoin.get(1)).message()).round();
@@ -158,8 +162,8 @@ class CatchUpTest {
     Replica leader =
         new Replica(
             ONE, 0, new ReplicaOptions(1_000, 1 << 20, 8, 100, 100, 1, 1, window), Start.empty());
-    step(leader, new Input.MetadataChanged(TestMetadata.of(1, 1, 1, BOTH, List.of(ONE)), 0, 0));
-    step(leader, fromTwo(new PeerMessage.Join(1, 1, List.of(), 0, 0, 1)));
+    step(leader, new Input.MetadataChanged(TestMetadata.of(1, 1, 1, BOTH, List.of(ONE)), 0, 0, 0));
+    step(leader, fromTwo(new PeerMessage.Join(1, 1, List.of(), 0, 0, 1, 0)));
     byte[] write =
         Operation.put(
             Operation.ByteSource.of(new byte[1]),
@@ -193,11 +197,11 @@ class CatchUpTest {
   @Test
   void theAnswerToAnEarlierJoinCountsUntilTheLogChanges() {
     Replica follower = new Replica(TWO, 0, OPTIONS, Start.empty());
-    step(follower, new Input.MetadataChanged(ledByOne(), 0, 0));
+    step(follower, new Input.MetadataChanged(ledByOne(), 0, 0, 0));
     step(follower, new Input.Tick(0)); // the second Join
     step(follower, fromOne(new PeerMessage.JoinAnswer(1, 1, 0, false)));
     step(follower, new Input.PeerConnected(ONE)); // the third
-    step(follower, fromOne(new PeerMessage.Append(1, List.of(epochStart()), 0, 1, 0, 0)));
+    step(follower, fromOne(new PeerMessage.Append(1, List.of(epochStart()), 0, 1, 0, 0, 0)));
 
     assertThat(step(follower, fromOne(new PeerMessage.JoinAnswer(1, 2, 0, false)))).isEmpty();
     assertThat(step(follower, fromOne(new PeerMessage.JoinAnswer(1, 3, 0, false)))).isEmpty();
@@ -211,18 +215,18 @@ class CatchUpTest {
   @Test
   void aFollowerAsksForWhatItHadNoRoomFor() {
     Replica follower = new Replica(TWO, 0, OPTIONS, Start.empty());
-    step(follower, new Input.MetadataChanged(ledByOne(), 0, 0));
+    step(follower, new Input.MetadataChanged(ledByOne(), 0, 0, 0));
     step(follower, fromOne(new PeerMessage.JoinAnswer(1, 1, 0, false)));
     LogRecord first = epochStart();
     LogRecord second = record(1, first, 900);
     LogRecord third = record(2, second, 10);
     PeerMessage.Append append =
-        new PeerMessage.Append(1, List.of(first, second, third), 0, 1, 0, 0);
+        new PeerMessage.Append(1, List.of(first, second, third), 0, 1, 0, 0, 0);
 
     List<Effect> onAppend = step(follower, fromOne(append));
     step(follower, new Input.LogDurable(0, 2, 0));
     List<Effect> whileFull = step(follower, new Input.Tick(0));
-    step(follower, fromOne(new PeerMessage.Append(1, List.of(), 2, 1, 0, 0)));
+    step(follower, fromOne(new PeerMessage.Append(1, List.of(), 2, 1, 0, 0, 0)));
     step(follower, new Input.Applied(2));
     List<Effect> withRoom = step(follower, new Input.Tick(0));
     step(follower, fromOne(new PeerMessage.JoinAnswer(1, 2, 2, false)));
@@ -236,7 +240,7 @@ class CatchUpTest {
         .containsExactly(
             new Effect.Send(
                 ONE,
-                new PeerMessage.Join(1, 2, List.of(new ReplicaLog.EpochStart(1, 0)), 2, 2, 1)));
+                new PeerMessage.Join(1, 2, List.of(new ReplicaLog.EpochStart(1, 0)), 2, 2, 1, 0)));
     assertThat(later).isEmpty();
   }
 
@@ -262,11 +266,14 @@ class CatchUpTest {
   private static Replica opened(int before) {
     List<ReplicaLog.EpochStart> history = List.of(new ReplicaLog.EpochStart(1, 60));
     return new Replica(
-        TWO, 0, OPTIONS, new Start(60, 60, 7, history, 60, 60, 60, before, ShardClock.Mark.NONE));
+        TWO,
+        0,
+        OPTIONS,
+        new Start(60, 60, 7, history, 60, 60, 60, before, ShardClock.Mark.NONE, List.of()));
   }
 
   private PeerMessage.Join join(Replica follower) {
-    List<Effect> effects = step(follower, new Input.MetadataChanged(ledByOne(), 0, 0));
+    List<Effect> effects = step(follower, new Input.MetadataChanged(ledByOne(), 0, 0, 0));
     return (PeerMessage.Join) ((Effect.Send) effects.get(0)).message();
   }
 }

@@ -153,7 +153,7 @@ final class ClusterScenario {
           other.hear(new Input.PeerConnected(node.process));
           node.hear(new Input.PeerConnected(other.process));
         });
-    node.hear(new Input.MetadataChanged(metadata, 0, 0));
+    node.hear(new Input.MetadataChanged(metadata, 0, 0, 0));
     agree(new NodeChange.Ready(node.process.nodeId(), node.process.storeId(), 1, ends()));
   }
 
@@ -223,7 +223,7 @@ final class ClusterScenario {
     }
     for (Node node : nodes.values()) {
       if (!node.isolated) {
-        node.hear(new Input.MetadataChanged(metadata, 0, 0));
+        node.hear(new Input.MetadataChanged(metadata, 0, 0, 0));
       }
     }
   }

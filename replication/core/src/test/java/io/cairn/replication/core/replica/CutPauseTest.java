@@ -18,7 +18,7 @@ class CutPauseTest {
 
   @BeforeEach
   void lead() {
-    step(new Input.MetadataChanged(TestMetadata.of(1, 1, 1, List.of(ONE), List.of(ONE)), 0, 0));
+    step(new Input.MetadataChanged(TestMetadata.of(1, 1, 1, List.of(ONE), List.of(ONE)), 0, 0, 0));
     sync();
     step(new Input.Applied(replica.status().logEndOffset()));
   }

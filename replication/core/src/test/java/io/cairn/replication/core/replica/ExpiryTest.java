@@ -26,7 +26,7 @@ class ExpiryTest {
   private final List<WriteResult> results = new ArrayList<>();
 
   private static Replica replica(ShardClock.Mark mark) {
-    Start start = new Start(0, 0, 0, List.of(), 0, 0, 0, 0, mark);
+    Start start = new Start(0, 0, 0, List.of(), 0, 0, 0, 0, mark, List.of());
     return new Replica(SELF, 0, ReplicaOptions.defaults(), start);
   }
 
@@ -41,7 +41,9 @@ class ExpiryTest {
   }
 
   private void lead(long wallMillis, long atMillis) {
-    step(new Input.MetadataChanged(TestMetadata.alone(SELF, 1), wallMillis, nanos(atMillis)));
+    step(
+        new Input.MetadataChanged(
+            TestMetadata.alone(SELF, 1), wallMillis, wallMillis, nanos(atMillis)));
   }
 
   private void tick(long atMillis) {

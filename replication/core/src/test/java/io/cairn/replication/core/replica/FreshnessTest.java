@@ -50,10 +50,10 @@ class FreshnessTest {
   @Test
   void aFollowerIsAsOldAsTheAnswerThatItsLeaderNames() {
     Replica follower = new Replica(TWO, 0, ReplicaOptions.defaults(), Start.empty());
-    step(follower, new Input.MetadataChanged(TestMetadata.of(1, 1, 1, ALL, ALL), 0, 0));
+    step(follower, new Input.MetadataChanged(TestMetadata.of(1, 1, 1, ALL, ALL), 0, 0, 0));
     step(follower, new Input.Received(ONE, new PeerMessage.JoinAnswer(1, 1, 0, false)));
     tick(follower, 1_000);
-    step(follower, new Input.Received(ONE, new PeerMessage.Append(1, List.of(), 0, 1, 0, 0)));
+    step(follower, new Input.Received(ONE, new PeerMessage.Append(1, List.of(), 0, 1, 0, 0, 0)));
     assertThat(sent(ONE, PeerMessage.Ack.class).tickNanos()).isEqualTo(1_000 * MILLI);
     assertThat(isFresh(follower, 1_000_000, 1_001)).isFalse();
 
@@ -61,7 +61,7 @@ class FreshnessTest {
     step(
         follower,
         new Input.Received(
-            ONE, new PeerMessage.Append(1, List.of(record), 1, 2, 0, 1_000 * MILLI)));
+            ONE, new PeerMessage.Append(1, List.of(record), 1, 2, 0, 1_000 * MILLI, 0)));
     assertThat(isFresh(follower, 1_000_000, 1_001)).as("lacks what is committed").isFalse();
     step(follower, new Input.LogDurable(0, 1, 0));
     assertThat(isFresh(follower, 500, 1_500)).isTrue();
@@ -70,7 +70,7 @@ class FreshnessTest {
 
   private LogRecord firstRecord() {
     Replica leader = new Replica(ONE, 0, ReplicaOptions.defaults(), Start.empty());
-    step(leader, new Input.MetadataChanged(TestMetadata.of(1, 1, 1, ALL, ALL), 0, 0));
+    step(leader, new Input.MetadataChanged(TestMetadata.of(1, 1, 1, ALL, ALL), 0, 0, 0));
     return Effects.appended(effects).get(0);
   }
 
@@ -78,11 +78,11 @@ class FreshnessTest {
   @Test
   void aLeaderNamesAnAnswerOnceItIsSureThatItStillLedThen() {
     Replica leader = new Replica(ONE, 0, ReplicaOptions.defaults(), Start.empty());
-    step(leader, new Input.MetadataChanged(TestMetadata.of(1, 1, 1, ALL, ALL), 0, 0));
+    step(leader, new Input.MetadataChanged(TestMetadata.of(1, 1, 1, ALL, ALL), 0, 0, 0));
     LogRecord first = firstRecord();
     step(leader, new Input.LogDurable(0, 1, 0));
     for (ProcessId other : List.of(TWO, THREE)) {
-      step(leader, new Input.Received(other, new PeerMessage.Join(1, 1, List.of(), 0, 0, 1)));
+      step(leader, new Input.Received(other, new PeerMessage.Join(1, 1, List.of(), 0, 0, 1, 0)));
       step(leader, new Input.LogRead(other, 0, List.of(first)));
       ack(leader, other, 0, other.nodeId() * 1_000L);
     }

@@ -25,7 +25,7 @@ class GuardTest {
   private @Nullable Entry judged;
 
   GuardTest() {
-    step(new Input.MetadataChanged(TestMetadata.alone(SELF, 1), 0, 0));
+    step(new Input.MetadataChanged(TestMetadata.alone(SELF, 1), 0, 0, 0));
     step(new Input.LogDurable(0, 1, 0));
     step(new Input.Applied(1));
   }

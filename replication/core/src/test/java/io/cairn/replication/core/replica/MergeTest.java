@@ -58,7 +58,7 @@ class MergeTest {
 
   /** Gives the replica the current metadata, then reports its whole log as durable and applied. */
   private void agree() {
-    step(new Input.MetadataChanged(metadata, 0, nowNanos));
+    step(new Input.MetadataChanged(metadata, 0, 0, nowNanos));
     long end = replica.status().logEndOffset();
     step(new Input.LogDurable(0, end, 0));
     step(new Input.Applied(end));
@@ -136,14 +136,14 @@ class MergeTest {
     assertThat(put("a", 1, true)).isEmpty();
 
     apply(new MergeChange.PlanMerge(0, null));
-    step(new Input.MetadataChanged(metadata, 0, nowNanos));
+    step(new Input.MetadataChanged(metadata, 0, 0, nowNanos));
     assertThat(mayRead()).isTrue();
 
     apply(new MergeChange.PlanMerge(0, MergePlan.of(shard(0), shard(1), 1_000)));
     ShardMetadata shard = shard(0);
     apply(new MergeChange.Merge(0, 1, shard.epoch(), shard.version(), 1, 2));
     assertThat(metadata.isMerged(0)).isTrue();
-    step(new Input.MetadataChanged(metadata, 0, nowNanos));
+    step(new Input.MetadataChanged(metadata, 0, 0, nowNanos));
     assertThat(replica.status().role()).isEqualTo(Role.FOLLOWER);
     assertThat(replica.status().readRefusalOrNull(Consistency.EVENTUAL))
         .isEqualTo(WriteResult.Refusal.NOT_LEADER);
@@ -231,7 +231,8 @@ class MergeTest {
     long end = replica.status().logEndOffset();
     LogRecord last = log.get(log.size() - 1);
     List<EpochStart> history = List.of(new EpochStart(last.epoch(), 0));
-    Start start = new Start(0, end, last.crc(), history, end, end, end, 0, ShardClock.Mark.NONE);
+    Start start =
+        new Start(0, end, last.crc(), history, end, end, end, 0, ShardClock.Mark.NONE, List.of());
     replica = new Replica(ONE, metadata.nextNumber() - 1, ReplicaOptions.defaults(), start);
     List.copyOf(log).forEach(record -> step(new Input.Recovered(record)));
     agree();

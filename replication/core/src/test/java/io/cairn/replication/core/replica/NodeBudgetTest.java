@@ -148,7 +148,9 @@ class NodeBudgetTest {
       NodeBudget.Account account = budget.open();
       accounts.add(account);
       replicas.add(new Replica(self, 0, ReplicaOptions.defaults(), Start.empty(), account));
-      step(replicas.get(i), new Input.MetadataChanged(TestMetadata.of(1, 1, 1, both, both), 0, 0));
+      step(
+          replicas.get(i),
+          new Input.MetadataChanged(TestMetadata.of(1, 1, 1, both, both), 0, 0, 0));
     }
     return replicas;
   }
@@ -175,7 +177,7 @@ class NodeBudgetTest {
       step(
           follower,
           new Input.Received(
-              ONE, new PeerMessage.Append(1, List.of(record), commits ? offset : 0, 1, 0, 0)));
+              ONE, new PeerMessage.Append(1, List.of(record), commits ? offset : 0, 1, 0, 0, 0)));
     }
   }
 }

@@ -75,7 +75,7 @@ class OffersTest {
   private Replica leader(long epoch, ReplicaOptions options) {
     Replica leader = new Replica(ONE, 0, options, Start.empty());
     ClusterMetadata alone = TestMetadata.of(1, epoch, 1, BOTH, List.of(ONE));
-    appended(step(leader, new Input.MetadataChanged(alone, 0, 0)));
+    appended(step(leader, new Input.MetadataChanged(alone, 0, 0, 0)));
     commit(leader, 1);
     return leader;
   }
@@ -257,7 +257,8 @@ class OffersTest {
     propose(leader, Operation.put(text("b"), text("strong"), Operation.NO_CLIENT, 0));
     appended(
         step(
-            leader, new Input.MetadataChanged(TestMetadata.of(2, 4, 1, BOTH, List.of(ONE)), 0, 0)));
+            leader,
+            new Input.MetadataChanged(TestMetadata.of(2, 4, 1, BOTH, List.of(ONE)), 0, 0, 0)));
     commit(leader, leader.status().logEndOffset());
     assertThat(place(leader, new OfferedWrite(3, 1, put("a", "newer")))).isTrue();
     assertThat(place(leader, new OfferedWrite(3, 2, put("b", "newer")))).isFalse();
@@ -413,16 +414,16 @@ class OffersTest {
   @Test
   void whoLeadsAgainTakesItsOwn() {
     Replica replica = new Replica(ONE, 0, OPTIONS, Start.empty());
-    step(replica, new Input.MetadataChanged(TestMetadata.of(1, 1, 1, BOTH, BOTH), 0, 0));
+    step(replica, new Input.MetadataChanged(TestMetadata.of(1, 1, 1, BOTH, BOTH), 0, 0, 0));
     step(replica, new Input.LogDurable(0, 1, 0));
-    step(replica, new Input.Received(TWO, new PeerMessage.Join(1, 1, List.of(), 0, 0, 1)));
+    step(replica, new Input.Received(TWO, new PeerMessage.Join(1, 1, List.of(), 0, 0, 1, 0)));
     step(replica, new Input.Received(TWO, new PeerMessage.Ack(1, 1, 1, 0, 0, 0)));
     step(replica, new Input.Applied(1));
     propose(replica, put("a", "old"));
     step(replica, new Input.LogDurable(0, 2, 0));
 
     List<Effect> joins =
-        step(replica, new Input.MetadataChanged(TestMetadata.of(2, 2, 2, BOTH, BOTH), 0, 0));
+        step(replica, new Input.MetadataChanged(TestMetadata.of(2, 2, 2, BOTH, BOTH), 0, 0, 0));
     PeerMessage.Join join = (PeerMessage.Join) ((Effect.Send) joins.get(0)).message();
     step(replica, new Input.Received(TWO, new PeerMessage.JoinAnswer(2, join.number(), 1, false)));
     step(replica, new Input.LogDurable(1, 1, 0));
@@ -430,7 +431,7 @@ class OffersTest {
 
     ClusterMetadata again = TestMetadata.of(3, 3, 1, BOTH, List.of(ONE));
     log.clear();
-    appended(step(replica, new Input.MetadataChanged(again, 0, 0)));
+    appended(step(replica, new Input.MetadataChanged(again, 0, 0, 0)));
     step(replica, new Input.LogDurable(1, 2, 0));
     step(replica, new Input.Applied(2));
     step(replica, TICK);

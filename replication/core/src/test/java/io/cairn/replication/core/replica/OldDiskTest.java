@@ -36,11 +36,11 @@ class OldDiskTest {
         process,
         0,
         ReplicaOptions.defaults(),
-        new Start(60, 60, 7, history, 60, 60, 60, 0, ShardClock.Mark.NONE));
+        new Start(60, 60, 7, history, 60, 60, 60, 0, ShardClock.Mark.NONE, List.of()));
   }
 
   private List<Effect> lead(List<ProcessId> isr) {
-    return step(new Input.MetadataChanged(TestMetadata.of(1, 2, 1, ALL, isr), 0, 0));
+    return step(new Input.MetadataChanged(TestMetadata.of(1, 2, 1, ALL, isr), 0, 0, 0));
   }
 
   private List<Effect> step(Input input) {
@@ -50,7 +50,7 @@ class OldDiskTest {
   private List<Effect> join(ProcessId follower, long logEndOffset, long highWatermark) {
     return step(
         new Input.Received(
-            follower, new PeerMessage.Join(2, 1, HISTORY, logEndOffset, highWatermark, 1)));
+            follower, new PeerMessage.Join(2, 1, HISTORY, logEndOffset, highWatermark, 1, 0)));
   }
 
   @Test
@@ -81,9 +81,10 @@ class OldDiskTest {
             new ClusterMetadata(
                 99, FeatureLevel.NEWEST, old.settings(), nodes, old.shards(), old.forgotten()),
             0,
+            0,
             0));
 
-    PeerMessage join = new PeerMessage.Join(2, 1, HISTORY, 100, 90, 99);
+    PeerMessage join = new PeerMessage.Join(2, 1, HISTORY, 100, 90, 99, 0);
     assertThat(Effects.step(upgraded, new Input.Received(three, join)))
         .containsExactly(new Effect.Send(three, new PeerMessage.JoinAnswer(2, 1, 60, false)));
   }
@@ -107,7 +108,8 @@ class OldDiskTest {
     LogRecord record =
         LogRecord.of(LogRecord.Type.DATA, 2, offset, previousCrc, 0, List.of(noOp, noOp));
     Effects.step(
-        follower, new Input.Received(ONE, new PeerMessage.Append(2, List.of(record), 60, 1, 0, 0)));
+        follower,
+        new Input.Received(ONE, new PeerMessage.Append(2, List.of(record), 60, 1, 0, 0, 0)));
     assertThat(follower.status().divergenceOrNull()).isEqualTo(expected);
     assertThat(follower.status().logEndOffset()).isEqualTo(expected == null ? 62 : 60);
   }
@@ -121,7 +123,7 @@ class OldDiskTest {
   private static Replica follower(List<EpochStart> history) {
     Replica follower = replica(THREE, history);
     Effects.step(
-        follower, new Input.MetadataChanged(TestMetadata.of(1, 2, 1, ALL, List.of(ONE)), 0, 0));
+        follower, new Input.MetadataChanged(TestMetadata.of(1, 2, 1, ALL, List.of(ONE)), 0, 0, 0));
     return follower;
   }
 
@@ -144,7 +146,8 @@ class OldDiskTest {
   void whatAReplicaHadBeforeItWasDeletedDoesNotCountForTheNextOneOfItsProcess() {
     lead(List.of(ONE, TWO));
     long secondReplica = 1L << PeerMessage.Join.NUMBER_BITS;
-    step(new Input.Received(TWO, new PeerMessage.Join(2, secondReplica + 1, HISTORY, 60, 60, 1)));
+    step(
+        new Input.Received(TWO, new PeerMessage.Join(2, secondReplica + 1, HISTORY, 60, 60, 1, 0)));
     step(new Input.LogDurable(0, 61, 60));
     step(new Input.Received(TWO, new PeerMessage.Ack(2, 61, 61, 0, 0, 0)));
     assertThat(join(TWO, 60, 60)).isEmpty();

@@ -30,7 +30,7 @@ class OverdueTimeTest {
     clock.trustGuess();
     assertThat(tick(1_000, 1_000, 7)).isZero();
     assertThat(tick(2_000, 2_000, 7)).isZero();
-    status.highWatermark(7);
+    status.highWatermark = 7;
     assertThat(tick(2_499, 2_499, 7)).isEqualTo(1_000);
     assertThat(tick(2_500, 2_500, 7)).isEqualTo(2_000);
   }
@@ -38,10 +38,10 @@ class OverdueTimeTest {
   @Test
   void aReplicaThatIsCutOffHidesNothingNewer() {
     clock.trustGuess();
-    status.isr(List.of(1, 2));
-    status.isolated(true);
+    status.isr = List.of(1, 2);
+    status.isolated = true;
     assertThat(tick(60_000, 1_000, 0)).isEqualTo(1_000);
-    status.isolated(false);
+    status.isolated = false;
     tick(61_000, 1_000, 0);
     assertThat(tick(62_000, 1_000, 0)).isEqualTo(61_000);
   }

@@ -64,11 +64,11 @@ class ReadLeaseTest {
   private Replica leader(List<ProcessId> isr) {
     Replica leader = new Replica(ONE, 0, ReplicaOptions.defaults(), Start.empty());
     tick(leader, 0);
-    step(leader, new Input.MetadataChanged(led(1, ONE, isr), 0, 0));
+    step(leader, new Input.MetadataChanged(led(1, ONE, isr), 0, 0, 0));
     LogRecord first = Effects.appended(effects).get(0);
     step(leader, new Input.LogDurable(0, 1, 0));
     for (ProcessId other : List.of(TWO, THREE)) {
-      step(leader, new Input.Received(other, new PeerMessage.Join(1, 1, List.of(), 0, 0, 1)));
+      step(leader, new Input.Received(other, new PeerMessage.Join(1, 1, List.of(), 0, 0, 1, 0)));
       step(leader, new Input.LogRead(other, 0, List.of(first)));
       ack(leader, other, 1, 0);
     }
@@ -124,7 +124,7 @@ class ReadLeaseTest {
     ack(leader, TWO, 1, round);
     ack(leader, THREE, 1, round);
     assertThat(hasLease(leader, 1_001)).isTrue();
-    step(leader, new Input.MetadataChanged(led(2, TWO, ALL), 0, 0));
+    step(leader, new Input.MetadataChanged(led(2, TWO, ALL), 0, 0, 0));
     assertThat(hasLease(leader, 1_001)).isFalse();
   }
 
@@ -135,13 +135,13 @@ class ReadLeaseTest {
   private Replica next() {
     Replica next = new Replica(TWO, 0, ReplicaOptions.defaults(), Start.empty());
     tick(next, 0);
-    step(next, new Input.MetadataChanged(led(1, ONE, List.of(ONE, TWO)), 0, 0));
+    step(next, new Input.MetadataChanged(led(1, ONE, List.of(ONE, TWO)), 0, 0, 0));
     step(next, new Input.Received(ONE, new PeerMessage.JoinAnswer(1, 1, 0, false)));
     tick(next, 950);
-    step(next, new Input.Received(ONE, new PeerMessage.Append(1, List.of(), 0, 1, 0, 0)));
+    step(next, new Input.Received(ONE, new PeerMessage.Append(1, List.of(), 0, 1, 0, 0, 0)));
     assertThat(effects).anyMatch(Effect.Send.class::isInstance);
     tick(next, 1_000);
-    step(next, new Input.MetadataChanged(led(2, TWO, List.of(TWO)), 0, 0));
+    step(next, new Input.MetadataChanged(led(2, TWO, List.of(TWO)), 0, 0, 0));
     step(
         next,
         new Input.Propose(
@@ -212,9 +212,9 @@ class ReadLeaseTest {
   void itWaitsNoLongerWhenTheOldLeaderFollows() {
     Replica next = next();
     step(next, new Input.LogDurable(0, next.status().logEndOffset(), 0));
-    step(next, new Input.Received(THREE, new PeerMessage.Join(2, 1, List.of(), 0, 0, 1)));
+    step(next, new Input.Received(THREE, new PeerMessage.Join(2, 1, List.of(), 0, 0, 1, 0)));
     assertThat(confirmed()).isFalse();
-    step(next, new Input.Received(ONE, new PeerMessage.Join(2, 1, List.of(), 0, 0, 1)));
+    step(next, new Input.Received(ONE, new PeerMessage.Join(2, 1, List.of(), 0, 0, 1, 0)));
     assertThat(confirmed()).isTrue();
   }
 
@@ -224,7 +224,7 @@ class ReadLeaseTest {
     Replica next = next();
     long end = next.status().logEndOffset();
     step(next, new Input.LogDurable(0, end, 0));
-    step(next, new Input.Received(THREE, new PeerMessage.Join(2, 1, List.of(), 0, 0, 1)));
+    step(next, new Input.Received(THREE, new PeerMessage.Join(2, 1, List.of(), 0, 0, 1, 0)));
     for (long millis = 1_050; millis < 1_000 + WAIT_MILLIS; millis += 50) {
       tick(next, millis);
       assertThat(effects).noneMatch(Effect.ProposeIsr.class::isInstance);
@@ -243,7 +243,7 @@ class ReadLeaseTest {
   void aProcessThatHasJustBegunWaits() {
     Replica next = new Replica(TWO, 0, ReplicaOptions.defaults(), Start.empty());
     tick(next, 5_000);
-    step(next, new Input.MetadataChanged(led(2, TWO, List.of(TWO)), 0, 0));
+    step(next, new Input.MetadataChanged(led(2, TWO, List.of(TWO)), 0, 0, 0));
     step(next, new Input.LogDurable(0, 1, 0));
     tick(next, 5_000 + WAIT_MILLIS - 1);
     assertThat(next.status().highWatermark()).isZero();

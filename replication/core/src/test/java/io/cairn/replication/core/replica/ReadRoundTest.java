@@ -29,11 +29,11 @@ class ReadRoundTest {
 
   @BeforeEach
   void isLeader() {
-    step(new Input.MetadataChanged(TestMetadata.of(1, 1, ONE.nodeId(), ALL, ALL), 0, 0));
+    step(new Input.MetadataChanged(TestMetadata.of(1, 1, ONE.nodeId(), ALL, ALL), 0, 0, 0));
     LogRecord first = Effects.appended(effects).get(0);
     step(new Input.LogDurable(0, 1, 0));
     for (ProcessId other : List.of(TWO, THREE)) {
-      step(new Input.Received(other, new PeerMessage.Join(1, 1, List.of(), 0, 0, 1)));
+      step(new Input.Received(other, new PeerMessage.Join(1, 1, List.of(), 0, 0, 1, 0)));
       step(new Input.LogRead(other, 0, List.of(first)));
       ack(other);
     }
@@ -147,7 +147,7 @@ class ReadRoundTest {
     step(new Input.PeerDisconnected(THREE));
     step(
         new Input.MetadataChanged(
-            TestMetadata.of(2, 1, ONE.nodeId(), ALL, List.of(ONE, TWO)), 0, 0));
+            TestMetadata.of(2, 1, ONE.nodeId(), ALL, List.of(ONE, TWO)), 0, 0, 0));
 
     assertThat(roundsIn(50)).isBetween(10, 11);
   }
@@ -166,7 +166,7 @@ class ReadRoundTest {
     }
     // Otherwise the leader would keep its two silent followers.
     ChangeSetting alone = new ChangeSetting(ClusterSetting.MIN_INSYNC_REPLICAS, 1);
-    step(new Input.MetadataChanged(((ChangeResult.Applied) many.apply(alone)).metadata(), 0, 0));
+    step(new Input.MetadataChanged(((ChangeResult.Applied) many.apply(alone)).metadata(), 0, 0, 0));
     while (effects.stream().noneMatch(Effect.ProposeIsr.class::isInstance)) {
       step(new Input.Tick(++tick * 50_000_000L));
     }
@@ -198,7 +198,7 @@ class ReadRoundTest {
   void aFollowerExpectsTheSilenceOfAShardAtRest() {
     Replica follower = new Replica(TWO, 0, ReplicaOptions.defaults(), Start.empty());
     follower.step(
-        new Input.MetadataChanged(TestMetadata.of(1, 1, ONE.nodeId(), ALL, ALL), 0, 0), e -> {});
+        new Input.MetadataChanged(TestMetadata.of(1, 1, ONE.nodeId(), ALL, ALL), 0, 0, 0), e -> {});
     follower.step(new Input.Received(ONE, new PeerMessage.JoinAnswer(1, 1, 0, false)), e -> {});
     Input rest = new Input.Received(ONE, new PeerMessage.Append(1, List.of(), 0, 1, 0, 0, 100));
     int silence = ReplicaOptions.Replication.defaults().silenceTicks();

@@ -17,7 +17,7 @@ class ReadRuleTest {
 
   ReadRuleTest() {
     status.epoch(EPOCH);
-    status.highWatermark(HIGH_WATERMARK);
+    status.highWatermark = HIGH_WATERMARK;
   }
 
   private boolean mayAnswer(boolean ledAlone, long offset, long nowNanos) {
@@ -49,7 +49,7 @@ class ReadRuleTest {
     status.leaseUntil(LEASE_END_NANOS);
     assertThat(mayAnswer(true, HIGH_WATERMARK, IN_TIME)).isFalse();
     assertThat(mayAnswer(false, HIGH_WATERMARK, IN_TIME)).isFalse();
-    status.highWatermark(HIGH_WATERMARK + 1);
+    status.highWatermark = HIGH_WATERMARK + 1;
     assertThat(mayAnswer(true, HIGH_WATERMARK, IN_TIME)).isTrue();
     assertThat(mayAnswer(false, HIGH_WATERMARK, IN_TIME)).isTrue();
   }

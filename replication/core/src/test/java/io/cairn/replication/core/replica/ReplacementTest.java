@@ -67,7 +67,7 @@ class ReplacementTest {
     for (MetadataChange change : changes) {
       metadata = ((ChangeResult.Applied) metadata.apply(change)).metadata();
     }
-    step(new Input.MetadataChanged(metadata, 0, 0));
+    step(new Input.MetadataChanged(metadata, 0, 0, 0));
   }
 
   private void join(ProcessId follower) {
@@ -76,7 +76,8 @@ class ReplacementTest {
 
   private void join(ProcessId follower, long metadataVersion) {
     step(
-        new Input.Received(follower, new PeerMessage.Join(1, 1, List.of(), 0, 0, metadataVersion)));
+        new Input.Received(
+            follower, new PeerMessage.Join(1, 1, List.of(), 0, 0, metadataVersion, 0)));
     step(new Input.LogRead(follower, 0, List.of(first)));
   }
 

@@ -86,7 +86,7 @@ class ReplicaTest {
         List.of(
             new Input.Recovered(first),
             new Input.Inherited(new RetryWindow(1, 7), new ShardClock(ShardClock.Mark.NONE)),
-            new Input.MetadataChanged(TestMetadata.alone(SELF, 2), 0, 0),
+            new Input.MetadataChanged(TestMetadata.alone(SELF, 2), 0, 0, 0),
             new Input.Propose(List.of(), 0, 0),
             new Input.LogDurable(0, 2, 0),
             new Input.Applied(2),
@@ -113,7 +113,7 @@ class ReplicaTest {
             SELF,
             0,
             ReplicaOptions.defaults(),
-            new Start(0, 1, first.crc(), HISTORY, 0, 0, 1, 0, ShardClock.Mark.NONE));
+            new Start(0, 1, first.crc(), HISTORY, 0, 0, 1, 0, ShardClock.Mark.NONE, List.of()));
     List<Effect> effects = new ArrayList<>();
     for (Input input : inputs) {
       replica.step(input, effects::add);
@@ -143,7 +143,7 @@ class ReplicaTest {
   void aNewLeaderAndReadsOfTheStoreWaitForIt() {
     Replica replica = new Replica(SELF, 0, ReplicaOptions.defaults(), Start.empty());
     assertThat(replica.waitsForStore()).isFalse();
-    replica.step(new Input.MetadataChanged(TestMetadata.alone(SELF, 1), 0, 0), effect -> {});
+    replica.step(new Input.MetadataChanged(TestMetadata.alone(SELF, 1), 0, 0, 0), effect -> {});
     assertThat(replica.waitsForStore()).isTrue();
     replica.step(new Input.LogDurable(0, 1, 0), effect -> {});
     replica.step(new Input.Applied(1), effect -> {});
@@ -210,7 +210,7 @@ class ReplicaTest {
               SELF,
               0,
               ReplicaOptions.defaults(),
-              new Start(0, 3, second.crc(), HISTORY, 0, 0, 3, 0, ShardClock.Mark.NONE));
+              new Start(0, 3, second.crc(), HISTORY, 0, 0, 3, 0, ShardClock.Mark.NONE, List.of()));
       replica.step(new Input.Recovered(first), effect -> {});
       assertThatThrownBy(() -> replica.step(new Input.Recovered(second), effect -> {}))
           .isInstanceOf(Invariant.Violation.class);
@@ -229,7 +229,7 @@ class ReplicaTest {
 
   private static Replica leader(ReplicaOptions options) {
     Replica replica = new Replica(SELF, 0, options, Start.empty());
-    replica.step(new Input.MetadataChanged(TestMetadata.alone(SELF, 1), 0, 0), effect -> {});
+    replica.step(new Input.MetadataChanged(TestMetadata.alone(SELF, 1), 0, 0, 0), effect -> {});
     replica.step(new Input.LogDurable(0, 1, 0), effect -> {});
     replica.step(new Input.Applied(1), effect -> {});
     return replica;

@@ -67,7 +67,7 @@ final class Scenario {
       case "options" -> options(words);
       case "restart" -> restart(words);
       case "lead" ->
-          step(new Input.MetadataChanged(TestMetadata.alone(SELF, number(words[1])), 0, 0));
+          step(new Input.MetadataChanged(TestMetadata.alone(SELF, number(words[1])), 0, 0, 0));
       case "propose" -> step(new Input.Propose(proposals(line.substring(8)), 0, 0));
       case "durable" -> step(new Input.LogDurable(0, number(words[1]), 0));
       case "applied" -> step(new Input.Applied(number(words[1])));
@@ -112,7 +112,17 @@ final class Scenario {
             SELF,
             0,
             options,
-            new Start(logStart, end, crc, history, applied, applied, end, 0, ShardClock.Mark.NONE));
+            new Start(
+                logStart,
+                end,
+                crc,
+                history,
+                applied,
+                applied,
+                end,
+                0,
+                ShardClock.Mark.NONE,
+                List.of()));
     log.clear();
     log.addAll(kept);
     output.add("recover from " + replica.recoverFromOffset());
@@ -223,8 +233,8 @@ final class Scenario {
     text.append(") of epoch ").append(record.epoch()).append(':');
     OperationCursor cursor = new OperationCursor().wrap(record);
     while (cursor.next()) {
-      Key key = new Key(cursor.array(), cursor.keyPosition(), cursor.keyLength());
-      Key value = new Key(cursor.array(), cursor.valuePosition(), cursor.valueLength());
+      Key key = cursor.key();
+      Key value = cursor.value();
       text.append(cursor.offset() == record.baseOffset() ? " " : ", ").append(cursor.kind());
       switch (cursor.kind()) {
         case PUT -> text.append(' ').append(key).append('=').append(value);

@@ -11,9 +11,9 @@ class SessionReadTest {
 
   private static boolean answers(long pendingOffset, Bound... seen) {
     ReplicaStatus status = new ReplicaStatus();
-    status.logEpoch(3);
-    status.logEndOffset(20);
-    status.highWatermark(10);
+    status.logEpoch = 3;
+    status.logEndOffset = 20;
+    status.highWatermark = 10;
     SessionRead read =
         SessionRead.beginOrNull(status, 1, List.of(seen), SessionRead.ANY_AGE, () -> 0);
     return read != null && read.mayAnswer(pendingOffset);

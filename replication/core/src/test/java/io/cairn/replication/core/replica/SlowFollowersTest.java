@@ -33,7 +33,7 @@ class SlowFollowersTest {
           ONE,
           0,
           ReplicaOptions.defaults(),
-          new Start(60, 60, 7, HISTORY, 60, 60, 60, 0, ShardClock.Mark.NONE));
+          new Start(60, 60, 7, HISTORY, 60, 60, 60, 0, ShardClock.Mark.NONE, List.of()));
   private final List<Effect> effects = new ArrayList<>();
   private ClusterMetadata metadata = TestMetadata.of(1, 2, 1, ALL, ALL);
   private long ticks;
@@ -101,7 +101,7 @@ class SlowFollowersTest {
   }
 
   private void join(ProcessId follower) {
-    step(new Input.Received(follower, new PeerMessage.Join(2, 1, HISTORY, 60, 60, 3)));
+    step(new Input.Received(follower, new PeerMessage.Join(2, 1, HISTORY, 60, 60, 3, 0)));
   }
 
   private void acknowledge(ProcessId follower) {
@@ -128,7 +128,7 @@ class SlowFollowersTest {
   private void agree(MetadataChange change) {
     if (metadata.apply(change) instanceof ChangeResult.Applied applied) {
       metadata = applied.metadata();
-      step(new Input.MetadataChanged(metadata, 0, 0));
+      step(new Input.MetadataChanged(metadata, 0, 0, 0));
     }
   }
 

@@ -29,7 +29,7 @@ class WallClockTest {
   private final List<PeerMessage> sent = new ArrayList<>();
 
   private static Replica open(ProcessId self, Mark mark) {
-    Start start = new Start(0, 0, 0, List.of(), 0, 0, 0, 0, mark);
+    Start start = new Start(0, 0, 0, List.of(), 0, 0, 0, 0, mark, List.of());
     return new Replica(self, 0, ReplicaOptions.defaults(), start);
   }
 
@@ -51,13 +51,17 @@ class WallClockTest {
     step(
         replica,
         new Input.MetadataChanged(
-            TestMetadata.of(epoch, epoch, leader, BOTH, BOTH), wallMillis, nanos(atMillis)));
+            TestMetadata.of(epoch, epoch, leader, BOTH, BOTH),
+            wallMillis,
+            wallMillis,
+            nanos(atMillis)));
   }
 
   private void leadAlone(Replica replica, long epoch, long wallMillis, long atMillis) {
     step(
         replica,
-        new Input.MetadataChanged(TestMetadata.alone(ONE, epoch), wallMillis, nanos(atMillis)));
+        new Input.MetadataChanged(
+            TestMetadata.alone(ONE, epoch), wallMillis, wallMillis, nanos(atMillis)));
   }
 
   private PeerMessage lastSent() {
@@ -70,7 +74,8 @@ class WallClockTest {
     agree(follower, 1, 1, WALL, 0);
     long number = ((PeerMessage.Join) lastSent()).number();
     step(follower, new Input.Received(ONE, new PeerMessage.JoinAnswer(1, number, 0, false)));
-    step(follower, new Input.Received(ONE, new PeerMessage.Append(1, List.of(), 0, 1, 6_000, 0)));
+    step(
+        follower, new Input.Received(ONE, new PeerMessage.Append(1, List.of(), 0, 1, 6_000, 0, 0)));
     return follower;
   }
 

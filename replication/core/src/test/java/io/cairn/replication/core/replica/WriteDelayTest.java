@@ -26,7 +26,7 @@ class WriteDelayTest {
     List<WriteDelay> delays = new ArrayList<>();
     leader.status().observeDelays((write, delay) -> delays.add(delay));
     List<ProcessId> both = List.of(ONE, TWO);
-    leader.step(new Input.MetadataChanged(TestMetadata.of(1, 1, 1, both, both), 0, 0), e -> {});
+    leader.step(new Input.MetadataChanged(TestMetadata.of(1, 1, 1, both, both), 0, 0, 0), e -> {});
 
     put(leader, Consistency.STRONG);
     while (budget.usedBytes() < LIMIT * 3 / 4) {

@@ -112,12 +112,17 @@ public final class ClearCall {
   }
 
   /** The range delete on one shard. */
-  private final class Part extends PendingWrite {
+  private final class Part extends PendingWrite implements WriteResult.Handler {
     private final ShardTable.Part part;
 
     Part(ReplyLane lane, ShardTable.Part part) {
       super(lane, caller.arrivedNanos());
       this.part = part;
+    }
+
+    @Override
+    protected void onWriteResult(WriteResult result) {
+      result.handTo(this);
     }
 
     @Override

@@ -23,7 +23,7 @@ import io.cairn.v1.WriteId;
  * A put or delete of one key. The thread that read the request from the network also encodes it and
  * sends the answer. The call holds its share of the node's memory budget until it is answered.
  */
-public abstract class WriteCall<R> extends PendingWrite {
+public abstract class WriteCall<R> extends PendingWrite implements WriteResult.Handler {
   private static final WriteId NO_ID = WriteId.getDefaultInstance();
 
   private final Surroundings around;
@@ -109,6 +109,11 @@ public abstract class WriteCall<R> extends PendingWrite {
             Integer.compareUnsigned(id.getAttempt(), 1) <= 0,
             caller.trace().add(this)),
         lane());
+  }
+
+  @Override
+  protected final void onWriteResult(WriteResult result) {
+    result.handTo(this);
   }
 
   @Override
