@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.io.CleanupMode.ON_SUCCESS;
 
+import io.cairn.backup.files.FakeBucket;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Random;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterEach;
@@ -174,6 +176,43 @@ class ProcedureRehearsals {
     assertKept(counters);
   }
 
+  @Test
+  void aLostSiteIsRestoredFromADistantBucket() throws Exception {
+    startCluster();
+    try (FakeBucket bucket = new FakeBucket(FakeBucket.Conditions.HONOURED)) {
+      List<String> backUp = blocks("docs/run/site-loss.md#back-up-to-the-bucket");
+      type("bucket='" + bucket.address() + "'"); // in place of the first block
+      for (Map.Entry<String, String> credential : FakeBucket.CREDENTIALS.entrySet()) {
+        type("export " + credential.getKey() + "=" + credential.getValue());
+      }
+      long backedUp;
+      Counters counters = startCounters();
+      try (counters) {
+        type(backUp.get(1));
+        counters.assertCounting(); // these writes come after the full copy
+        backedUp = counters.acknowledged();
+        // The next restore point may have been taken already, but not the one after it.
+        long stored = countRestorePoints(bucket);
+        await().atMost(PATIENCE).until(() -> countRestorePoints(bucket) >= stored + 2);
+        type(backUp.get(2));
+      }
+      type("wait; rm -r data? certs");
+
+      List<String> restore = blocks("docs/run/site-loss.md#restore-from-the-bucket");
+      type(restore.get(0));
+      follow(CERTIFICATES);
+      assertThat(type(restore.get(1))).contains("It has no gaps.");
+      assertThat(readCounters()).isBetween(backedUp, counters.acknowledged() + 1);
+      type("cairn put users/2 new-site");
+      assertThat(type("cairn scan --prefix users/"))
+          .isEqualTo("users/1\tactive\nusers/2\tnew-site\n");
+    }
+  }
+
+  private static long countRestorePoints(FakeBucket bucket) {
+    return bucket.objects().keySet().stream().filter(name -> name.endsWith(".cut")).count();
+  }
+
   private void startCluster() throws IOException {
     // The build has already unpacked the distribution, and its class data make commands start fast.
     startCluster("PATH='" + TARGET + "/cairn/bin':$PATH; mkdir shop && cd shop");
@@ -193,11 +232,16 @@ class ProcedureRehearsals {
   }
 
   private void assertKept(Counters counters) throws IOException {
+    assertThat(readCounters() - counters.acknowledged()).isBetween(0L, 1L);
+  }
+
+  /** Returns the value of the two counters, which must be equal. */
+  private long readCounters() throws IOException {
     // A transaction reads both at one moment, even if the last increment is still in flight.
     String read = type("printf 'get a\\nget z\\n' | cairn txn");
     List<String> values = read.lines().map(line -> line.replaceAll("\\D", "")).toList();
     assertThat(values.get(1)).as(read).isEqualTo(values.get(0));
-    assertThat(Long.parseLong(values.get(0)) - counters.acknowledged()).as(read).isBetween(0L, 1L);
+    return Long.parseLong(values.get(0));
   }
 
   /** Types all commands of a section, and returns their output. */
