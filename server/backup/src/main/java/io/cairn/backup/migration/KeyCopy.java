@@ -67,7 +67,6 @@ final class KeyCopy {
   private void put(StoreBatch batch, byte[] key, StoredRecord record) {
     byte[] value = record.value();
     byte[] both = Bytes.concat(key, value);
-    System.arraycopy(value, 0, both, key.length, value.length);
     batch.put(
         both,
         0,
