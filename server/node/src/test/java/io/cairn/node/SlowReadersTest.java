@@ -8,6 +8,7 @@ import com.google.protobuf.ByteString;
 import io.cairn.v1.Change;
 import io.cairn.v1.ChangeFeedGrpc;
 import io.cairn.v1.ChangeType;
+import io.cairn.v1.GetRequest;
 import io.cairn.v1.KeyRange;
 import io.cairn.v1.KvGrpc;
 import io.cairn.v1.PipelineRequest;
@@ -15,11 +16,13 @@ import io.cairn.v1.PipelineResponse;
 import io.cairn.v1.PutRequest;
 import io.cairn.v1.ScanRequest;
 import io.cairn.v1.ScanResponse;
+import io.cairn.v1.TxnRequest;
 import io.cairn.v1.WatchRequest;
 import io.cairn.v1.WatchResponse;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -27,11 +30,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Scans, watches and pipelined streams whose clients read more slowly than the node could send. */
+/** Calls and streams whose clients read more slowly than the node could send. */
 class SlowReadersTest extends OwnNodeTest {
 
   @BeforeEach
@@ -169,6 +173,69 @@ class SlowReadersTest extends OwnNodeTest {
     await().until(() -> TestNodes.metric(node, "cairn_pipelines_open") == 2);
     oldest.request(100);
     await().untilAsserted(() -> assertThat(ends).containsExactly(Status.Code.CANCELLED));
+  }
+
+  @Test
+  void getsThatNobodyReadsRefuseNoPutAndAreResetOnlyForWantOfRoom() {
+    checkUnreadCalls(KvGrpc.getGetMethod(), GetRequest.newBuilder().setKey(bytes("a")).build());
+  }
+
+  @Test
+  void theValuesThatWritesReturnAreCountedUntilTheyAreRead() {
+    checkUnreadCalls(KvGrpc.getTxnMethod(), TxnRequest.newBuilder().addGets(bytes("a")).build());
+  }
+
+  /**
+   * Three of these answers fit into limits.max-in-flight, and unread ones may take as much again.
+   */
+  private <Q, R> void checkUnreadCalls(MethodDescriptor<Q, R> method, Q request) {
+    int valueBytes = 900 << 10;
+    put("a", valueBytes);
+    List<ClientCall<?, ?>> calls = new ArrayList<>();
+    Queue<Status.Code> ends = new ConcurrentLinkedQueue<>();
+    for (int i = 1; i <= 3; i++) {
+      calls.add(unreadCall(method, request, ends));
+      int unreadBytes = i * valueBytes;
+      await().until(() -> TestNodes.inFlightBytes(node) > unreadBytes);
+      await().until(() -> TestNodes.metric(node, "cairn_unread_bytes") > unreadBytes);
+    }
+
+    put("b", 1 << 20);
+
+    Queue<Status.Code> newest = new ConcurrentLinkedQueue<>();
+    calls.add(unreadCall(method, request, newest));
+    await().until(() -> TestNodes.inFlightBytes(node) < 4L * valueBytes);
+    calls.forEach(call -> call.request(1));
+    await().until(() -> ends.size() == 3 && newest.size() == 1);
+    assertThat(ends)
+        .containsExactlyInAnyOrder(Status.Code.CANCELLED, Status.Code.OK, Status.Code.OK);
+    assertThat(newest).containsExactly(Status.Code.OK);
+    await().until(() -> TestNodes.inFlightBytes(node) == 0);
+    await().until(() -> TestNodes.metric(node, "cairn_unread_bytes") == 0);
+  }
+
+  /** Returns when the node has begun to answer. */
+  private <Q, R> ClientCall<Q, R> unreadCall(
+      MethodDescriptor<Q, R> method, Q request, Queue<Status.Code> ends) {
+    AtomicBoolean isAnswered = new AtomicBoolean();
+    ClientCall<Q, R> unread = channel.newCall(method, CallOptions.DEFAULT);
+    unread.start(
+        new ClientCall.Listener<>() {
+          @Override
+          public void onHeaders(Metadata headers) {
+            isAnswered.set(true);
+          }
+
+          @Override
+          public void onClose(Status status, Metadata trailers) {
+            ends.add(status.getCode());
+          }
+        },
+        new Metadata());
+    unread.sendMessage(request);
+    unread.halfClose();
+    await().untilTrue(isAnswered);
+    return unread;
   }
 
   /** Asks for 2.75 MiB, and reads nothing. */

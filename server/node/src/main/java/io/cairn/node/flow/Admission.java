@@ -12,9 +12,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The node's budget of bytes in flight, which bounds all queues that requests pass through. A write
- * holds its bytes until it is answered, a read holds its {@link Share} until the answer has been
- * sent. Any thread.
+ * The node's budget of bytes in flight, which bounds all queues that requests pass through. A call
+ * that returns values holds its {@link Share} until the answer has been sent. Other writes hold
+ * their bytes until they are answered. Any thread.
  */
 public final class Admission {
   /**
@@ -26,7 +26,7 @@ public final class Admission {
   /** If the heap has no room beside the limit, unread results may keep one part in this many. */
   private static final int KEPT_PARTS = 4;
 
-  /** A stream whose results hold bytes of this budget. */
+  /** A call or a stream whose results hold bytes of this budget. */
   public interface Results extends Holder {
     long heldBytes();
   }
@@ -57,6 +57,10 @@ public final class Admission {
    */
   boolean tryTake(long bytes) {
     return heap.tryTake(bytes, unreadBytes);
+  }
+
+  void take(long bytes) {
+    heap.used().addAndGet(bytes);
   }
 
   /**

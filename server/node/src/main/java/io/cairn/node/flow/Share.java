@@ -39,6 +39,17 @@ public final class Share {
     return true;
   }
 
+  /**
+   * Grows to at least this size, even beyond the budget. This is for the answer of a write that has
+   * been applied: it cannot be refused any longer, so later calls are.
+   */
+  public synchronized void cover(long leastBytes) {
+    if (!ended && leastBytes > bytes) {
+      admission.take(leastBytes - bytes);
+      bytes = leastBytes;
+    }
+  }
+
   /** Returns a new, empty share of the same budget, for bytes that the call holds only briefly. */
   public Share another() {
     return new Share(admission, 0);

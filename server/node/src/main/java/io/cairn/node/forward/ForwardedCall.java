@@ -191,12 +191,22 @@ final class ForwardedCall<Q, R> extends FailureFilter<R> implements Runnable {
     }
     if (failure != null) {
       refuse(Forwarder.statusOf(failure), maybeApplied);
-    } else if (share.tryGrowByValue(((MessageLite) answer).getSerializedSize()) || isWrite()) {
+    } else if (tryHold(share, ((MessageLite) answer).getSerializedSize())) {
       caller.answer(answer);
     } else {
       refuse(forwarder.around().answers().notAdmitted(Failure.OVERLOADED), false);
     }
     caller.flush();
+  }
+
+  /** Charges the answer. That of a call that has changed something must not be dropped. */
+  private boolean tryHold(Share share, int answerBytes) {
+    Passage.Ids<Q> ids = passage.ids();
+    if (ids == null ? !isWrite() : !ids.writes().test(request)) {
+      return share.tryGrowByValue(answerBytes);
+    }
+    share.cover(answerBytes);
+    return true;
   }
 
   private boolean isWrite() {

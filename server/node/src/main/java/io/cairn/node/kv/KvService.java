@@ -1,6 +1,7 @@
 package io.cairn.node.kv;
 
 import io.cairn.node.config.NodeConfig;
+import io.cairn.node.flow.Admission;
 import io.cairn.node.forward.Forwarder;
 import io.cairn.node.forward.Forwards;
 import io.cairn.node.forward.Routing;
@@ -30,6 +31,8 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.ServerCalls.ServerStreamingMethod;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongPredicate;
 
 /** The key-value service. Called on event loops; nothing here waits. */
@@ -38,6 +41,9 @@ public final class KvService implements BindableService {
   private final Gate gate;
   private final PipelinePath pipelines;
   private final int scanChunkBytes;
+
+  /** The answers of single calls that have not left yet. */
+  private final Set<Admission.Results> leaving = ConcurrentHashMap.newKeySet();
 
   public KvService(
       Surroundings around,
@@ -52,6 +58,7 @@ public final class KvService implements BindableService {
     gate = new Gate(around.admission(), around.answers());
     pipelines = new PipelinePath(gate, around.answers(), metrics, limits);
     scanChunkBytes = limits.scanChunkBytes();
+    around.admission().watch(leaving);
     around.shards().onTick(pipelines::tick);
     around.shards().onTick(() -> around.admission().onTick(System.nanoTime()));
     around.shards().onTick(metrics::tick);
@@ -109,7 +116,8 @@ public final class KvService implements BindableService {
         (MethodDescriptor<Q, R>) method,
         ServerCalls.asyncUnaryCall(
             (request, observer) ->
-                gate.enterOrShed(call, request, new UnaryCaller<>(observer, call.timer()))));
+                gate.enterOrShed(
+                    call, request, new UnaryCaller<>(observer, call.timer(), leaving))));
   }
 
   /**

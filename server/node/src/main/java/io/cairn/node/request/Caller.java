@@ -32,7 +32,7 @@ public interface Caller<R> extends Refusable {
 
   /**
    * Registers a task that runs when the answer has been sent or the client no longer waits for it.
-   * It may run for both events. Must be called before any code that may answer.
+   * It may run for both events, and runs at once if the call has ended already.
    */
   void whenEnded(Runnable task);
 

@@ -32,6 +32,7 @@ public final class Gate {
     if (caller.isShed(call.access())) {
       answers.refuse(call.access(), caller, SHED);
     } else {
+      caller.listen();
       enter(call, request, caller);
     }
   }

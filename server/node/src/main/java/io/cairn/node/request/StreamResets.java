@@ -1,34 +1,21 @@
 package io.cairn.node.request;
 
 import io.cairn.node.flow.Outflow;
-import io.cairn.v1.ChangeFeedGrpc;
-import io.cairn.v1.KvGrpc;
 import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a server reset its scans, watches and pipelined streams. gRPC resets a stream whose context
- * times out, but gives a service no way to cancel that context. So this puts a context above it
- * that can be cancelled. It also adds the {@link Outflow}, which shows whether the stream moves.
+ * Lets a server reset the calls whose clients do not read. gRPC resets a stream whose context times
+ * out, but gives a service no way to cancel that context. So this puts a context above it that can
+ * be cancelled. It also adds the {@link Outflow}, which shows whether the stream moves.
  */
 public final class StreamResets extends ServerStreamTracer.Factory {
   private static final Context.Key<Context.CancellableContext> PARENT = Context.key("reset");
-  private static final Set<String> METHODS =
-      Set.of(
-          KvGrpc.getScanMethod().getFullMethodName(),
-          KvGrpc.getKeysMethod().getFullMethodName(),
-          KvGrpc.getPipelineMethod().getFullMethodName(),
-          ChangeFeedGrpc.getWatchMethod().getFullMethodName());
-  private static final ServerStreamTracer PLAIN = new ServerStreamTracer() {};
 
   @Override
   public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
-    if (!METHODS.contains(method)) {
-      return PLAIN;
-    }
     Outflow outflow = Outflow.ofNewStream();
     return new ServerStreamTracer() {
       @Override

@@ -1,19 +1,28 @@
 package io.cairn.node.request;
 
+import com.google.protobuf.MessageLite;
 import io.cairn.api.FailureStatus;
 import io.cairn.node.access.Access;
 import io.cairn.node.access.Principals;
+import io.cairn.node.flow.Admission;
 import io.cairn.node.flow.InputWait;
+import io.cairn.node.flow.Outflow;
 import io.cairn.node.trace.Trace;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.micrometer.core.instrument.Timer;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 
-/** Receives the answer to a request that came as a single gRPC call. */
-public final class UnaryCaller<R> implements Caller<R> {
+/**
+ * Receives the answer to a request that came as a single gRPC call. An answer that its client does
+ * not read gives way to other calls, like the results of a stream.
+ */
+public final class UnaryCaller<R> implements Caller<R>, Admission.Results {
   private final ServerCallStreamObserver<R> observer;
   private final Timer timer;
   private final String principal = Principals.current();
@@ -22,10 +31,24 @@ public final class UnaryCaller<R> implements Caller<R> {
   private final long deadlineNanos;
   private final boolean isLate;
   private final boolean isBacklogged;
+  private final Context.@Nullable CancellableContext resets = StreamResets.currentOrNull();
+  private final Outflow outflow = Outflow.ofCurrentCall();
+  private final Set<Admission.Results> leaving;
 
-  public UnaryCaller(StreamObserver<R> observer, Timer timer) {
+  // Guarded by this
+  private @Nullable Runnable onEnd;
+  private boolean ended;
+  private int answerBytes;
+  private int window;
+  private long movedNanos;
+
+  /**
+   * @param leaving contains this call while a large answer is on its way
+   */
+  public UnaryCaller(StreamObserver<R> observer, Timer timer, Set<Admission.Results> leaving) {
     this.observer = (ServerCallStreamObserver<R>) observer;
     this.timer = timer;
+    this.leaving = leaving;
     Deadline deadline = Context.current().getDeadline();
     if (deadline == null) {
       deadlineNanos = Long.MAX_VALUE;
@@ -41,6 +64,15 @@ public final class UnaryCaller<R> implements Caller<R> {
   }
 
   /**
+   * Begins to listen for the call's end. gRPC allows that only until the service's method returns.
+   */
+  void listen() {
+    Runnable end = this::end;
+    observer.setOnCloseHandler(end);
+    observer.setOnCancelHandler(end);
+  }
+
+  /**
    * True if the call is to be refused because of its {@link InputWait}. A standing backlog sheds
    * only work that costs more than a refusal. So a read may still be answered from memory, but has
    * no time left for the disk.
@@ -51,9 +83,44 @@ public final class UnaryCaller<R> implements Caller<R> {
 
   @Override
   public void answer(R response) {
-    timer.record(System.nanoTime() - arrivedNanos, TimeUnit.NANOSECONDS);
+    long nowNanos = System.nanoTime();
+    timer.record(nowNanos - arrivedNanos, TimeUnit.NANOSECONDS);
+    int bytes = ((MessageLite) response).getSerializedSize();
+    if (bytes > Admission.CALL_BYTES) { // smaller ones are not worth watching
+      onLeaving(bytes, nowNanos);
+    }
     observer.onNext(response);
     observer.onCompleted();
+  }
+
+  private synchronized void onLeaving(int bytes, long nowNanos) {
+    if (!ended) {
+      answerBytes = bytes;
+      movedNanos = nowNanos;
+      leaving.add(this);
+    }
+  }
+
+  @Override
+  public synchronized long heldBytes() {
+    return answerBytes;
+  }
+
+  @Override
+  public synchronized long idleNanos(long nowNanos) {
+    int before = window;
+    window = outflow.window().getAsInt();
+    if (window != before) {
+      movedNanos = nowNanos;
+    }
+    return nowNanos - movedNanos;
+  }
+
+  @Override
+  public void evict() {
+    if (resets != null) {
+      resets.cancel(new TimeoutException("Other calls need the memory of its unread answer."));
+    }
   }
 
   @Override
@@ -88,8 +155,27 @@ public final class UnaryCaller<R> implements Caller<R> {
 
   @Override
   public void whenEnded(Runnable task) {
-    observer.setOnCloseHandler(task);
-    observer.setOnCancelHandler(task);
+    synchronized (this) {
+      if (!ended) {
+        onEnd = task;
+        return;
+      }
+    }
+    task.run();
+  }
+
+  private void end() {
+    Runnable task;
+    synchronized (this) {
+      ended = true;
+      task = onEnd;
+      if (answerBytes > 0) {
+        leaving.remove(this);
+      }
+    }
+    if (task != null) {
+      task.run();
+    }
   }
 
   @Override

@@ -6,6 +6,7 @@ import io.cairn.node.flow.InputWait;
 import io.cairn.node.metrics.NodeMetrics;
 import io.grpc.Context;
 import io.grpc.Deadline;
+import java.util.Set;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -34,7 +35,8 @@ class UnaryCallerTest {
         new InputWait(waitedHours * HOUR, formerHours * HOUR)
             .addTo(Context.ROOT)
             .withDeadline(Deadline.after(100, TimeUnit.HOURS, STILL), timer)) {
-      return context.call(() -> new UnaryCaller<>(null, metrics.call(NodeMetrics.Call.GET)));
+      return context.call(
+          () -> new UnaryCaller<>(null, metrics.call(NodeMetrics.Call.GET), Set.of()));
     }
   }
 

@@ -3,6 +3,7 @@ package io.cairn.node.kv.commit;
 import static io.cairn.node.kv.commit.CommandCodec.key;
 import static io.cairn.node.trace.Stage.KEY_LOCK;
 
+import com.google.protobuf.MessageLite;
 import io.cairn.api.Capability;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
@@ -258,7 +259,7 @@ public final class CommandCalls {
     }
   }
 
-  /** One call. It holds its share of the node's memory budget until it is answered. */
+  /** One call. It holds its share of the node's memory budget until its answer needs none. */
   private final class Call<R> extends ShardHost implements WriteResult.Handler, Reply.Handler {
     private final Command command;
     private final Share share;
@@ -353,6 +354,13 @@ public final class CommandCalls {
     }
 
     void answer(R response) {
+      int answerBytes = ((MessageLite) response).getSerializedSize();
+      if (answerBytes > Admission.CALL_BYTES) { // its values take memory until the client has read
+        share.cover(answerBytes);
+        caller.whenEnded(share::end);
+        caller.answer(response);
+        return;
+      }
       try {
         caller.answer(response);
       } finally {
