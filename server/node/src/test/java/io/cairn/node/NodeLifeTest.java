@@ -78,6 +78,7 @@ class NodeLifeTest {
     return Thread.getAllStackTraces().keySet().stream()
         .map(Thread::getName)
         .filter(name -> name.startsWith("cairn"))
+        .filter(name -> !name.equals("cairn-client-retry")) // all clients of a JVM share it
         .toList();
   }
 

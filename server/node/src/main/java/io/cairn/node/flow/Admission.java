@@ -59,8 +59,8 @@ public final class Admission {
     return heap.tryTake(bytes, unreadBytes);
   }
 
-  void take(long bytes) {
-    heap.used().addAndGet(bytes);
+  boolean tryOverdraw(long bytes) {
+    return heap.tryTake(bytes, 2 * mostBytes());
   }
 
   /**

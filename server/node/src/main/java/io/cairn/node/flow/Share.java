@@ -40,14 +40,16 @@ public final class Share {
   }
 
   /**
-   * Grows to at least this size, even beyond the budget. This is for the answer of a write that has
-   * been applied: it cannot be refused any longer, so later calls are.
+   * Grows to at least this size, for the answer of a write that has been applied. Its client should
+   * get that even beyond the budget, so this fails only at three times the limit.
    */
-  public synchronized void cover(long leastBytes) {
-    if (!ended && leastBytes > bytes) {
-      admission.take(leastBytes - bytes);
-      bytes = leastBytes;
+  public synchronized boolean tryCover(long leastBytes) {
+    if (ended || leastBytes <= bytes) {
+      return true;
     }
+    boolean fits = admission.tryOverdraw(leastBytes - bytes);
+    bytes = fits ? leastBytes : bytes;
+    return fits;
   }
 
   /** Returns a new, empty share of the same budget, for bytes that the call holds only briefly. */

@@ -189,24 +189,20 @@ final class ForwardedCall<Q, R> extends FailureFilter<R> implements Runnable {
     if (failure instanceof CancellationException) {
       return; // nobody waits any longer
     }
+    Passage.Ids<Q> ids = passage.ids();
+    boolean isApplied = ids == null ? isWrite() : ids.writes().test(request);
     if (failure != null) {
       refuse(Forwarder.statusOf(failure), maybeApplied);
-    } else if (tryHold(share, ((MessageLite) answer).getSerializedSize())) {
+    } else if (tryHold(share, ((MessageLite) answer).getSerializedSize(), isApplied)) {
       caller.answer(answer);
     } else {
-      refuse(forwarder.around().answers().notAdmitted(Failure.OVERLOADED), false);
+      refuse(forwarder.around().answers().notAdmitted(Failure.OVERLOADED), isApplied);
     }
     caller.flush();
   }
 
-  /** Charges the answer. That of a call that has changed something must not be dropped. */
-  private boolean tryHold(Share share, int answerBytes) {
-    Passage.Ids<Q> ids = passage.ids();
-    if (ids == null ? !isWrite() : !ids.writes().test(request)) {
-      return share.tryGrowByValue(answerBytes);
-    }
-    share.cover(answerBytes);
-    return true;
+  private static boolean tryHold(Share share, int answerBytes, boolean isApplied) {
+    return isApplied ? share.tryCover(answerBytes) : share.tryGrowByValue(answerBytes);
   }
 
   private boolean isWrite() {
