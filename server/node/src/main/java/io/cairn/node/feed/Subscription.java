@@ -36,7 +36,7 @@ final class Subscription extends OpenFeed {
     /** True if its last message ended before the log did. */
     private boolean isBehind;
 
-    /** What is charged for its open log reader. */
+    /** The bytes that are charged for its open log reader. */
     private long readerBytes;
 
     private volatile long sentEndOffset;

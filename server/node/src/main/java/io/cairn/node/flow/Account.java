@@ -4,8 +4,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
- * What one kind of work holds of a resource, such as bytes or slots. It has a reserve that is
- * always there for it, and a maximum. Between the two it gets what other work has left. Any thread.
+ * Counts the bytes or slots that one kind of work holds. That work has a reserve that is always
+ * there for it, and a maximum. Between the two it gets what other work has left. Any thread.
  */
 public final class Account {
   private final long reserved;
