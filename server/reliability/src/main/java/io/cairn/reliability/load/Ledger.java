@@ -106,6 +106,11 @@ public final class Ledger {
     State confirming(Write write) {
       return new State(write, doubtfulBesides(write).toList(), false);
     }
+
+    /** A doubtful write may be found only if it was applied after the confirmed one. */
+    boolean allows(Write write, long version) {
+      return write.version == ANY_VERSION ? version > confirmed.version : version == write.version;
+    }
   }
 
   private final String name;
@@ -313,11 +318,7 @@ public final class Ledger {
     Optional<Write> shown =
         Stream.concat(Stream.of(state.confirmed), state.doubtful.stream())
             .filter(write -> Arrays.equals(write.value(key), value))
-            .filter(
-                write ->
-                    version == ANY_VERSION
-                        || write.version == ANY_VERSION
-                        || write.version == version)
+            .filter(write -> version == ANY_VERSION || state.allows(write, version))
             .findFirst();
     if (shown.isEmpty()) {
       return Optional.of(

@@ -68,6 +68,17 @@ class LedgerTest {
   }
 
   @Test
+  void aFailedWriteDoesNotExcuseTheLossOfALaterConfirmedOne() {
+    ledger = new Ledger("kept/", Integer.MAX_VALUE);
+    Stored failed = write(20, false);
+    Stored confirmed = write(20, true);
+    assertThat(wrongWith(failed)).hasSize(1);
+
+    Stored arrivedLate = new Stored(failed.value(), confirmed.version() + 1);
+    assertThat(wrongWith(arrivedLate)).isEmpty();
+  }
+
+  @Test
   void aKeyThatWasNeverWrittenIsWrongIfItHasTheLedgersName() {
     store.put("other/1", new Stored(new byte[1], 1));
     assertThat(wrongWith(new Stored(new byte[1], 1))).containsExactly(KEY + " was never written");
