@@ -19,8 +19,9 @@ settings=() # further flags of the nodes
 
 finish() {
   local code=$?
-  kill_all
+  kill_all || code=1
   if [ "$code" -eq 0 ]; then rm -rf "$work"; else echo "FAILED. Data and logs are in $work" >&2; fi
+  exit "$code"
 }
 trap finish EXIT
 trap 'exit 130' INT TERM
@@ -88,13 +89,14 @@ start() { # NODE...: returns when they accept calls
 has_begun() { [ -s "$folder.$1.out" ] || ! kill -0 "${pids[$1]}"; }
 runs() { kill -0 "${pids[$1]}" 2>/dev/null || fail "Node $1 has ended: $(tail -n 5 "$folder.$1.log")"; }
 
-stop() { # SIGNAL NAME...: returns when they are gone
-  local name
-  for name in "${@:2}"; do kill -s "$1" "${pids[$name]}" 2>/dev/null || true; done
+stop() { # SIGNAL NAME...: returns when they are gone. Fails if one had already ended by itself.
+  local name ended=
+  for name in "${@:2}"; do kill -s "$1" "${pids[$name]}" 2>/dev/null || ended+=" $name"; done
   for name in "${@:2}"; do
     wait "${pids[$name]}" 2>/dev/null || true
     unset "pids[$name]"
   done
+  [ -z "$ended" ] || { echo "Ended too early:$ended" >&2; return 1; }
 }
 
 kill_all() { stop KILL "${!pids[@]}"; }
