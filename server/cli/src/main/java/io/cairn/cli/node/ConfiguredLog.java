@@ -13,6 +13,8 @@ import ch.qos.logback.core.joran.util.ConfigurationWatchListUtil;
 import ch.qos.logback.core.status.Status;
 import com.google.common.collect.Lists;
 import java.io.File;
+import java.net.URI;
+import java.net.URISyntaxException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -45,9 +47,19 @@ final class ConfiguredLog extends AppenderBase<ILoggingEvent> {
     log.setContext(node);
     log.start();
     node.getLogger(Logger.ROOT_LOGGER_NAME).addAppender(log);
-    log.watch(new File(file.replaceFirst("^file:", "")));
+    log.watch(fileOf(file));
     log.read(true);
     log.scanLater();
+  }
+
+  /** A {@code file:} URL is percent-encoded, and a path is not. */
+  private static File fileOf(String location) {
+    try {
+      return new File(
+          location.startsWith("file:") ? new URI(location).getSchemeSpecificPart() : location);
+    } catch (URISyntaxException reportedByTheReading) {
+      return new File(location);
+    }
   }
 
   private void watch(File used) {

@@ -54,10 +54,14 @@ class NodeLoggingTest {
     System.setErr(realStderr);
   }
 
-  /** Configures the context as Logback does at the start of a node. */
   private void startWith(Path file) throws JoranException {
+    startWith(file.toString());
+  }
+
+  /** Configures the context as Logback does at the start of a node. */
+  private void startWith(String location) throws JoranException {
     LoggerFactory.getILoggerFactory(); // this process's own logging must not see the property
-    System.setProperty(PROPERTY, file.toString());
+    System.setProperty(PROPERTY, location);
     System.setErr(new PrintStream(stderr, true, UTF_8));
     context.setMDCAdapter(new LogbackMDCAdapter());
     new ContextInitializer(context).autoConfig();
@@ -139,6 +143,14 @@ class NodeLoggingTest {
   void aFileThatWasBadAtTheStartIsUsedOnceItIsCorrected() throws Exception {
     startWith(edit(DELETED));
     edit(example());
+    await().until(() -> aClear().contains("formattedMessage"));
+  }
+
+  @Test
+  void aFileThatIsNamedByAPercentEncodedUrlIsUsedOnceItIsCorrected() throws Exception {
+    Path file = folder.resolve("my log+back.xml");
+    startWith(replace(file, "<configuration>").toUri().toString());
+    replace(file, example());
     await().until(() -> aClear().contains("formattedMessage"));
   }
 
