@@ -79,6 +79,13 @@ public final class FeedCursors {
         : new Saved(wire.getClusterId(), new Cursor(wire.getShards(), places));
   }
 
+  /** True if a watch that has failed for this reason can never continue from its cursor. */
+  public static boolean isLost(Failure reason) {
+    return reason == Failure.FEED_TRIMMED
+        || reason == Failure.FEED_DIVERGED
+        || reason == Failure.INVALID_CURSOR;
+  }
+
   /** Returns the keys that a request watches. */
   public static KeySelection watched(WatchRequest request) {
     return request.getRangesCount() == 0

@@ -6,6 +6,7 @@ import io.cairn.replication.core.position.Bound;
 import io.cairn.replication.core.position.Frontier.Span;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection.Range;
+import io.cairn.v1.KeyRange;
 import io.cairn.v1.Seen;
 
 /** Converts positions to and from the wire. Internal: for Cairn's client and node only. */
@@ -21,6 +22,10 @@ public final class Positions {
         .setStart(bytes(span.keys().start()))
         .setEnd(bytes(span.keys().end()))
         .build();
+  }
+
+  public static KeyRange toWire(Range keys) {
+    return KeyRange.newBuilder().setStart(bytes(keys.start())).setEnd(bytes(keys.end())).build();
   }
 
   /** Only for a message that {@linkplain Seen#hasStart names its keys}. */

@@ -1,7 +1,6 @@
 package io.cairn.backup;
 
 import com.google.protobuf.ByteString;
-import io.cairn.api.Failure;
 import io.cairn.api.FeedCursors;
 import io.cairn.backup.files.BadFileException;
 import io.cairn.backup.files.RunWriter;
@@ -74,13 +73,6 @@ final class Recorder implements AutoCloseable {
     start = after.length == 0 ? all.snapshotFirst() : all.from(after);
   }
 
-  /** True if the failure of a step means that only a new run can continue. */
-  private static boolean endsRun(CairnException failure) {
-    return failure.reason() == Failure.FEED_TRIMMED
-        || failure.reason() == Failure.FEED_DIVERGED
-        || failure.reason() == Failure.INVALID_CURSOR;
-  }
-
   /**
    * Stores what has arrived, for some 50 ms at most, and takes a cut if one is due. May be called
    * again after an {@link io.cairn.client.UnavailableException}.
@@ -95,7 +87,7 @@ final class Recorder implements AutoCloseable {
     } catch (BadFileException bad) {
       throw new RunEndedException(bad.getMessage() + ".");
     } catch (CairnException failed) {
-      if (endsRun(failed)) {
+      if (FeedCursors.isLost(failed.reason())) { // only a new run can continue
         throw new RunEndedException(String.valueOf(failed.getMessage()));
       }
       throw failed;

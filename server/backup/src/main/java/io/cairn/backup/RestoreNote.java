@@ -42,13 +42,8 @@ final class RestoreNote {
   RestoreNote(CairnClient client, Restore.Request request) {
     this.client = client;
     this.request = request;
-    Range written = request.moved(request.keys());
-    keys =
-        KeyRange.newBuilder()
-            .setStart(Positions.bytes(written.start()))
-            .setEnd(Positions.bytes(written.end()))
-            .build();
-    planned = send(BackupsRequest.newBuilder()).orElse(BackupStatus.getDefaultInstance());
+    keys = Positions.toWire(request.moved(request.keys()));
+    planned = send(client, BackupsRequest.newBuilder()).orElse(BackupStatus.getDefaultInstance());
   }
 
   /** Returns the unfinished restore that includes all these keys, unless the time differs. */
@@ -82,7 +77,7 @@ final class RestoreNote {
     if (planned.hasStamp()) {
       call.setPlannedStamp(planned.getStamp());
     }
-    BackupStatus status = send(call).orElse(null);
+    BackupStatus status = send(client, call).orElse(null);
     if (status == null) {
       return false;
     }
@@ -112,7 +107,7 @@ final class RestoreNote {
 
   /** Throws a {@link BackupException} if this restore has lost its lease. */
   void checkLease() {
-    if (isLeased && !send(BackupsRequest.newBuilder()).map(this::isHeldIn).orElse(true)) {
+    if (isLeased && !send(client, BackupsRequest.newBuilder()).map(this::isHeldIn).orElse(true)) {
       throw new BackupException(
           "Another restore has taken over some or all of these keys, or this restore was dismissed."
               + " It has stopped writing. `cairn cluster status` shows whether any keys are left"
@@ -129,7 +124,8 @@ final class RestoreNote {
     client.backups(BackupsRequest.newBuilder().setEndRestore(keys).setLease(lease()).build());
   }
 
-  private Optional<BackupStatus> send(BackupsRequest.Builder call) {
+  /** Returns nothing if the cluster is of an earlier release, which keeps no notes. */
+  static Optional<BackupStatus> send(CairnClient client, BackupsRequest.Builder call) {
     try {
       return Optional.of(client.backups(call.build()));
     } catch (CairnException failed) {

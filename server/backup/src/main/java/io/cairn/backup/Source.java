@@ -119,7 +119,7 @@ final class Source {
             .setAgeMillis(Duration.ofNanos(directory.clock().nanos() - cut.takenNanos).toMillis())
             .setIntervalMillis(interval.toMillis());
     try {
-      call(BackupsRequest.newBuilder().setStoredCut(last).build());
+      RestoreNote.send(client, BackupsRequest.newBuilder().setStoredCut(last));
     } catch (CairnException failed) {
       directory
           .listener()
@@ -128,17 +128,7 @@ final class Source {
   }
 
   private BackupStatus notes() {
-    return call(BackupsRequest.getDefaultInstance());
-  }
-
-  private BackupStatus call(BackupsRequest request) {
-    try {
-      return client.backups(request);
-    } catch (CairnException failed) {
-      if (failed.reason() == Failure.UNIMPLEMENTED) {
-        return BackupStatus.getDefaultInstance();
-      }
-      throw failed;
-    }
+    return RestoreNote.send(client, BackupsRequest.newBuilder())
+        .orElse(BackupStatus.getDefaultInstance());
   }
 }

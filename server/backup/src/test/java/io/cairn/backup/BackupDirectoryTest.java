@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.catchIOException;
 
 import io.cairn.backup.files.DirectoryTarget;
 import io.cairn.backup.files.FakeBucket;
+import io.cairn.backup.files.FakeTarget;
 import io.cairn.backup.files.Gap;
 import io.cairn.backup.files.Origin;
 import io.cairn.backup.files.RefusingBucket;
@@ -438,7 +439,7 @@ class BackupDirectoryTest {
   }
 
   /** Has space for a number of files, and deletes none. */
-  private static final class SmallDisk implements Target {
+  private static final class SmallDisk implements FakeTarget {
     private final Target disk;
     private int files;
 

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.api.FeedCursors;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.concurrent.CompletableFuture;
@@ -50,12 +51,7 @@ final class KeptCursor {
   /** Names the key of a cursor that is of no use. While it exists, no watch takes a snapshot. */
   static FailureStatus withAdvice(FailureStatus failure, WatchOptions options) {
     byte[] key = options.cursorKeyOrNull();
-    Failure reason = failure.failure();
-    boolean isOfCursor =
-        reason == Failure.FEED_TRIMMED
-            || reason == Failure.FEED_DIVERGED
-            || reason == Failure.INVALID_CURSOR;
-    return key == null || !isOfCursor
+    return key == null || !FeedCursors.isLost(failure.failure())
         ? failure
         : failure.withMessage(
             failure.message()

@@ -72,11 +72,6 @@ public final class Relay implements AutoCloseable {
   private final ClientState client;
   private final ReadAhead.Budget unreadChanges;
 
-  /** Creates a relay whose watches may hold a sixth of the heap. */
-  public Relay(EmbeddedNode node) {
-    this(node, new AtomicLong(), () -> Runtime.getRuntime().maxMemory() / 6);
-  }
-
   /**
    * The node limits the calls under way, by their bytes.
    *

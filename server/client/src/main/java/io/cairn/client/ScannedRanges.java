@@ -60,12 +60,7 @@ final class ScannedRanges {
    * from the first scan of its new shard on, so it gets no offsets then.
    */
   void addTo(TxnRequest.Builder request) {
-    for (Range range : keys.ranges()) {
-      request
-          .addUnchangedBuilder()
-          .setStart(Positions.bytes(range.start()))
-          .setEnd(Positions.bytes(range.end()));
-    }
+    keys.ranges().forEach(range -> request.addUnchanged(Positions.toWire(range)));
     if (isReadComplete) {
       read.spans().forEach(span -> request.addRead(Positions.toWire(span)));
     }

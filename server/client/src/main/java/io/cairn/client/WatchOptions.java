@@ -1,6 +1,5 @@
 package io.cairn.client;
 
-import com.google.protobuf.ByteString;
 import io.cairn.v1.WatchRequest;
 import java.util.Arrays;
 import java.util.List;
@@ -64,24 +63,13 @@ public final class WatchOptions {
         false);
   }
 
-  private static void requireSome(int count) {
-    if (count == 0) {
-      throw new IllegalArgumentException("nothing to watch: give a key or a range");
-    }
+  private static KeyRange rangeOf(byte[] key) {
+    return KeyRange.between(key, Arrays.copyOf(key, key.length + 1));
   }
 
   /** One key or several. */
   public static WatchOptions key(byte[]... keys) {
-    requireSome(keys.length);
-    WatchRequest.Builder request = WatchRequest.newBuilder();
-    for (byte[] key : keys) {
-      byte[] next = Arrays.copyOf(key, key.length + 1);
-      request.addRanges(
-          io.cairn.v1.KeyRange.newBuilder()
-              .setStart(ByteString.copyFrom(key))
-              .setEnd(ByteString.copyFrom(next)));
-    }
-    return new WatchOptions(request.build(), null, false, null, null, false);
+    return in(Arrays.stream(keys).map(WatchOptions::rangeOf).toArray(KeyRange[]::new));
   }
 
   /** One key or several. */
@@ -101,16 +89,11 @@ public final class WatchOptions {
 
   /** The keys of one range or several. */
   public static WatchOptions in(KeyRange... ranges) {
-    requireSome(ranges.length);
-    return new WatchOptions(
-        WatchRequest.newBuilder()
-            .addAllRanges(Arrays.stream(ranges).map(KeyRange::toWire).toList())
-            .build(),
-        null,
-        false,
-        null,
-        null,
-        false);
+    if (ranges.length == 0) {
+      throw new IllegalArgumentException("nothing to watch: give a key or a range");
+    }
+    List<io.cairn.v1.KeyRange> wire = Arrays.stream(ranges).map(KeyRange::toWire).toList();
+    return all().with(WatchRequest.newBuilder().addAllRanges(wire));
   }
 
   /**

@@ -13,6 +13,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -49,7 +50,9 @@ class SlowLeaderTest {
 
               @Override
               public void close() {}
-            });
+            },
+            new AtomicLong(),
+            () -> Runtime.getRuntime().maxMemory() / 6);
     swap = relay.put(SWAP, TimeUnit.HOURS.toNanos(1));
     unanswered.get();
   }

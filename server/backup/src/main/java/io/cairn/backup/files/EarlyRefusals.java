@@ -36,8 +36,11 @@ import software.amazon.awssdk.http.urlconnection.ProxyConfiguration;
  * bucket does. The JDK's HTTP client drops the text of such an answer, or all of it if it was
  * already sending. So this class sends the request's headers again on a plain socket, and reads the
  * answer. That request can store nothing, because its content never follows.
+ *
+ * @param trust null for Java's own authorities
  */
-final class EarlyRefusals implements SdkHttpClient {
+record EarlyRefusals(SdkHttpClient http, ProxyConfiguration proxy, TrustManager @Nullable [] trust)
+    implements SdkHttpClient {
   private static final int WAIT_MILLIS = 3_000;
   private static final int MOST_ANSWER_BYTES = 64 << 10;
 
@@ -46,19 +49,6 @@ final class EarlyRefusals implements SdkHttpClient {
       "(?s)HTTP/1\\.\\d ([3-5]\\d\\d).*?\r\n\r\n(.*?(?:</Error>|\r\n0\r\n|\\z))";
 
   private static final String CHUNK_SIZES = "(^|\r\n)\\p{XDigit}+\r\n";
-
-  private final SdkHttpClient http;
-  private final ProxyConfiguration proxy;
-  private final TrustManager @Nullable [] trust;
-
-  /**
-   * @param trust null for Java's own authorities
-   */
-  EarlyRefusals(SdkHttpClient http, ProxyConfiguration proxy, TrustManager @Nullable [] trust) {
-    this.http = http;
-    this.proxy = proxy;
-    this.trust = trust;
-  }
 
   @Override
   public ExecutableHttpRequest prepareRequest(HttpExecuteRequest request) {

@@ -19,7 +19,7 @@ import java.util.function.LongConsumer;
  *
  * The chain of checksums reveals files from two copies of a run that were continued separately.
  */
-public final class RunReader {
+public record RunReader(Target target, Run run) {
 
   /**
    * @param cursor the feed's place after the part; empty if the run is not to be continued
@@ -46,14 +46,6 @@ public final class RunReader {
   /** Receives the changes of a run. */
   public interface Sink {
     void accept(StoredChange change) throws IOException, InterruptedException;
-  }
-
-  private final Target target;
-  private final Run run;
-
-  public RunReader(Target target, Run run) {
-    this.target = target;
-    this.run = run;
   }
 
   public Part part(int number) throws IOException {

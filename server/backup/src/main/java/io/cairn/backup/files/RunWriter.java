@@ -112,16 +112,10 @@ public final class RunWriter {
   }
 
   /**
-   * Stores a cut, after all parts. All changes that are in it must have been added.
+   * Stores all changes that were added, and waits for that.
    *
    * @param cursor the feed's place after all changes that were added
    */
-  public void cut(StoredCut cut, byte[] cursor) throws IOException {
-    flush(cursor);
-    cutAfterFlush(cut);
-  }
-
-  /** Stores all changes that were added, and waits for that. */
   public void flush(byte[] cursor) throws IOException {
     endPart(cursor).run(); // also an empty one: a second writer stops at its name
     await(storing);
@@ -179,7 +173,7 @@ public final class RunWriter {
     }
   }
 
-  /** Stores a cut within the parts so far, and reads it back. */
+  /** Stores a cut and reads it back. All changes that are in it must have been flushed. */
   public void cutAfterFlush(StoredCut cut) throws IOException {
     String file = Run.cutName(name, lastPart, cut.timeMillis());
     Envelope.Fields fields =

@@ -9,23 +9,12 @@ import java.util.function.UnaryOperator;
 /**
  * Reduces the changes of one shard at a time to the keys that are left. The run's copy of all keys
  * is in order already, so only the other changes are sorted, and then merged with it. Thread-safe.
+ *
+ * @param threads the number of shards that are read at once, which share the memory
+ * @param onNoScratch is told why a shard is read in {@link KeyPasses} instead
  */
-public final class ShardKeys {
-  private final RunIndex index;
-  private final Path scratch;
-  private final int threads;
-  private final Consumer<IOException> onNoScratch;
-
-  /**
-   * @param threads the number of shards that are read at once, which share the memory
-   * @param onNoScratch is told why a shard is read in {@link KeyPasses} instead
-   */
-  public ShardKeys(RunIndex index, Path scratch, int threads, Consumer<IOException> onNoScratch) {
-    this.index = index;
-    this.scratch = scratch;
-    this.threads = threads;
-    this.onNoScratch = onNoScratch;
-  }
+public record ShardKeys(
+    RunIndex index, Path scratch, int threads, Consumer<IOException> onNoScratch) {
 
   /**
    * Passes on the last put of each key that is left, in key order. Frees its scratch files before

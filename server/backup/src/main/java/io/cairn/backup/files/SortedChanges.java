@@ -112,12 +112,9 @@ public final class SortedChanges implements AutoCloseable {
     drop(merged);
   }
 
-  /** Passes on the last put of each key that is left, in key order. May be called again. */
-  public void read(RunReader.Sink sink) throws IOException, InterruptedException {
-    read(null, sink);
-  }
-
   /**
+   * Passes on the last put of each key that is left, in key order. May be called again.
+   *
    * @param oldest a further layer, which is older than all changes that were added
    */
   void read(@Nullable Cursor oldest, RunReader.Sink sink) throws IOException, InterruptedException {

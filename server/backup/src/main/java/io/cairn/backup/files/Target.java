@@ -7,7 +7,6 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
@@ -69,15 +68,7 @@ public interface Target extends Closeable {
    *
    * @param after empty to begin with the run's first file
    */
-  default NavigableMap<String, Long> list(String run, String after, int limit) throws IOException {
-    NavigableMap<String, Long> sizes = new TreeMap<>();
-    new TreeMap<>(list())
-        .tailMap(after, false).entrySet().stream()
-            .filter(file -> file.getKey().startsWith(run + "/"))
-            .limit(limit)
-            .forEach(file -> sizes.put(file.getKey(), file.getValue()));
-    return sizes;
-  }
+  NavigableMap<String, Long> list(String run, String after, int limit) throws IOException;
 
   /** Deletes a file, if it exists. */
   void delete(String name) throws IOException;

@@ -2,14 +2,13 @@ package io.cairn.backup.migration;
 
 import com.google.common.hash.Hashing;
 import com.google.common.primitives.Bytes;
+import io.cairn.backup.stopped.StoreBatches;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.ScanRange;
 import io.cairn.storage.StoreBatch;
 import io.cairn.storage.StoreCursor;
-import io.cairn.storage.StoreException;
 import io.cairn.storage.StoredRecord;
 import java.io.IOException;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongConsumer;
 
 /**
@@ -18,7 +17,6 @@ import java.util.function.LongConsumer;
  */
 final class KeyCopy {
   private static final long BATCH_BYTES = 4 << 20;
-  private static final long RETRY_NANOS = 20_000_000;
 
   private final long appliedOffset;
   private long keys;
@@ -56,11 +54,11 @@ final class KeyCopy {
         }
         put(batch, key, record);
         if (batch.sizeBytes() >= BATCH_BYTES) {
-          apply(batch, to);
+          StoreBatches.apply(batch, to, appliedOffset);
         }
         onKey.accept(copied);
       }
-      apply(batch, to);
+      StoreBatches.apply(batch, to, appliedOffset);
     }
   }
 
@@ -78,22 +76,6 @@ final class KeyCopy {
         record.expiryMillis());
     keys++;
     hashes += hash(key, record);
-  }
-
-  /** A store is busy until its compactions have caught up. */
-  private void apply(StoreBatch batch, KeyValueStore store) {
-    while (true) {
-      try {
-        store.apply(batch, appliedOffset);
-        batch.clear();
-        return;
-      } catch (StoreException refused) {
-        if (refused.category() != StoreException.Category.BUSY) {
-          throw refused;
-        }
-        LockSupport.parkNanos(RETRY_NANOS);
-      }
-    }
   }
 
   /**

@@ -53,23 +53,14 @@ public final class Migration {
   /** Receives the progress, on the thread that migrates. */
   public interface Listener {
     /** A step begins. */
-    void onStep(String sentence);
+    default void onStep(String sentence) {}
 
     /**
      * @param keys that the step has handled
      * @param total an estimate of all its keys
      */
-    void onKeys(long keys, long total);
+    default void onKeys(long keys, long total) {}
   }
-
-  private static final Listener SILENT =
-      new Listener() {
-        @Override
-        public void onStep(String sentence) {}
-
-        @Override
-        public void onKeys(long keys, long total) {}
-      };
 
   /**
    * @param nodeId of the new directory
@@ -128,7 +119,7 @@ public final class Migration {
    * @param to absent or empty
    */
   public static void createEmpty(Path to, int nodeId, long reachedOffset) throws IOException {
-    Migration migration = new Migration(SILENT);
+    Migration migration = new Migration(new Listener() {});
     migration.startOffset = reachedOffset + LOST_VERSIONS;
     try (NewDirectory target = new NewDirectory(to)) {
       migration.fill(target, nodeId);

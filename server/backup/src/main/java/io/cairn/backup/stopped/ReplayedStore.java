@@ -11,7 +11,6 @@ import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.ScanRange;
 import io.cairn.storage.StoreBatch;
 import io.cairn.storage.StoreCursor;
-import io.cairn.storage.StoreException;
 import io.cairn.storage.StoreRemains;
 import io.cairn.storage.StoredRecord;
 import java.io.IOException;
@@ -20,7 +19,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -33,7 +31,6 @@ final class ReplayedStore {
   private static final long DELETED = -1;
 
   private static final long BATCH_BYTES = 4 << 20;
-  private static final long RETRY_NANOS = 20_000_000;
 
   private final @Nullable StoreRemains base;
   private final KeyValueStore changes;
@@ -59,7 +56,7 @@ final class ReplayedStore {
     }
     try (StoreBatch batch = changes.newBatch()) {
       history.read(from, record -> add(record, batch));
-      apply(batch);
+      StoreBatches.apply(batch, changes, 0);
     }
   }
 
@@ -90,7 +87,7 @@ final class ReplayedStore {
       }
     }
     if (batch.sizeBytes() >= BATCH_BYTES) {
-      apply(batch);
+      StoreBatches.apply(batch, changes, 0);
     }
   }
 
@@ -114,21 +111,6 @@ final class ReplayedStore {
   /** A slice would keep its whole record in memory. */
   private static Key copy(Key slice) {
     return Key.of(slice.toByteArray());
-  }
-
-  private void apply(StoreBatch batch) {
-    while (true) {
-      try {
-        changes.apply(batch, 0);
-        batch.clear();
-        return;
-      } catch (StoreException refused) {
-        if (refused.category() != StoreException.Category.BUSY) {
-          throw refused;
-        }
-        LockSupport.parkNanos(RETRY_NANOS);
-      }
-    }
   }
 
   OpenTransactions transactions() {

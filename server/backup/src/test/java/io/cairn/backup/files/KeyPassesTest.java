@@ -34,7 +34,7 @@ class KeyPassesTest {
         add(passes, part);
 
         List<StoredChange> expected = new ArrayList<>();
-        sorted.read(expected::add);
+        sorted.read(null, expected::add);
         List<StoredChange> found = new ArrayList<>();
         passes.read(found::add);
         assertThat(found).as("part %d", version).isEqualTo(expected);

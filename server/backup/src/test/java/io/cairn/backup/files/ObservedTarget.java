@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /** A directory that tells a test of each read, before the read returns. */
-public record ObservedTarget(Target target, Consumer<byte[]> onRead) implements Target {
+public record ObservedTarget(Target target, Consumer<byte[]> onRead) implements FakeTarget {
   @Override
   public void create(String name, byte[] content) throws IOException {
     target.create(name, content);

@@ -47,7 +47,7 @@ class SortedChangesTest {
         }
         if (step % 20 == 0) {
           List<String> left = new ArrayList<>();
-          sorted.read(put -> left.add(text(put)));
+          sorted.read(null, put -> left.add(text(put)));
           assertThat(left).as("step %d", step).isEqualTo(List.copyOf(model.values()));
         }
       }

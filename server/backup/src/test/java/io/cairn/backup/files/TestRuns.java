@@ -44,9 +44,9 @@ public final class TestRuns {
         List.of(
             new Span(new Range(Key.EMPTY, middle), new Bound(0, 1, low)),
             new Span(new Range(middle, Key.EMPTY), new Bound(1, 1, high)));
-    run.cut(
+    run.flush(RunWriter.NO_CURSOR);
+    run.cutAfterFlush(
         new StoredCut(
-            timeMillis, new Origin("cluster", "", List.of()), Frontier.of(spans), 0, List.of()),
-        RunWriter.NO_CURSOR);
+            timeMillis, new Origin("cluster", "", List.of()), Frontier.of(spans), 0, List.of()));
   }
 }

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.cairn.backup.BackupDirectory;
 import io.cairn.backup.BackupListener;
+import io.cairn.backup.files.FakeTarget;
 import io.cairn.backup.files.StoredCut;
-import io.cairn.backup.files.Target;
 import io.cairn.backup.year.Shelf.State;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * One process of a command: its access to the shelf, and its output. Once killed, it changes no
  * file.
  */
-final class Job implements Target, BackupListener {
+final class Job implements FakeTarget, BackupListener {
 
   /** Unwinds the command of a killed job. */
   static final class Killed extends Error {

@@ -117,9 +117,10 @@ class BackupCommandTest {
   void gapsAreListedAlsoAsJson() throws IOException {
     Frontier bounds = Frontier.of(new Range(Key.EMPTY, Key.EMPTY), new Bound(0, 1, 9));
     Gap gap = new Gap(Gap.Kind.MISSING, new Range(Key.of(new byte[] {'m', 27}), Key.EMPTY));
-    run.cut(
-        new StoredCut(4000, new Origin("shop", "id-of-status", List.of()), bounds, 7, List.of(gap)),
-        RunWriter.NO_CURSOR);
+    run.flush(RunWriter.NO_CURSOR);
+    run.cutAfterFlush(
+        new StoredCut(
+            4000, new Origin("shop", "id-of-status", List.of()), bounds, 7, List.of(gap)));
 
     TestShell.Result result = list("--verify");
     assertThat(result.exitCode()).isEqualTo(ExitCode.UNHEALTHY);

@@ -106,8 +106,9 @@ class CreateAndFollowTest {
     Target target = new DirectoryTarget(backups);
     Run old = runs().get(0);
     RunReader reader = new RunReader(target, old);
-    RunWriter.after(target, old, reader.part(old.lastPart()))
-        .cut(reader.cut(old.cuts().get(0)), new byte[] {1});
+    RunWriter continued = RunWriter.after(target, old, reader.part(old.lastPart()));
+    continued.flush(new byte[] {1});
+    continued.cutAfterFlush(reader.cut(old.cuts().get(0)));
 
     try (FollowThread follow = new FollowThread(shell, backups)) {
       assertThat(follow.awaitCut().run().name()).isNotEqualTo(old.name());

@@ -290,14 +290,14 @@ class RestoreTest {
     run.add(put("b", "1", 1));
     run.add(put("d", "old", 1));
     run.add(put("e", "found", 1));
-    run.cut(
+    run.flush(RunWriter.NO_CURSOR);
+    run.cutAfterFlush(
         new StoredCut(
             1,
             origin,
             Frontier.of(List.of(new Frontier.Span(ALL, new Bound(0, 1, 9)))),
             1,
-            List.of(new Gap(Gap.Kind.MISSING, lost))),
-        RunWriter.NO_CURSOR);
+            List.of(new Gap(Gap.Kind.MISSING, lost))));
   }
 
   @Test
