@@ -1,15 +1,25 @@
 package io.cairn.cli;
 
+import io.cairn.backup.BackupException;
 import io.cairn.cli.node.NodeLogging;
 import io.cairn.cli.shell.BaseCommand;
+import io.cairn.cli.shell.CliException;
+import io.cairn.cli.shell.ClientCommand;
 import io.cairn.cli.shell.DataOut;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.Shell;
 import io.cairn.cli.shell.WindowsConsole;
+import io.cairn.client.CairnException;
+import io.cairn.node.data.NodeStartException;
 import io.cairn.rig.WindowsProcesses;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.NoSuchFileException;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.MissingParameterException;
@@ -102,13 +112,41 @@ public final class Main {
     }
     boolean verbose = commandLine.getCommand() instanceof BaseCommand command && command.verbose;
     boolean stackTrace = verbose || shell.wantsStackTraces();
-    FailureReport failure = FailureReport.of(e);
-    shell.err().println("cairn: " + failure.sentence());
+    String sentence = sentenceOrNull(e);
+    shell.err().println("cairn: " + (sentence == null ? "unexpected " + e : sentence));
     if (stackTrace) {
       e.printStackTrace(shell.err());
-    } else if (failure.unexpected()) {
+    } else if (sentence == null) {
       shell.err().println("This is a bug in Cairn; --verbose shows where it happened.");
     }
-    return failure.exitCode();
+    return e instanceof CliException cli ? cli.exitCode() : ExitCode.FAILED;
+  }
+
+  /** Returns the message, without a stack trace; null if the exception is a bug in Cairn. */
+  private static @Nullable String sentenceOrNull(Exception e) {
+    if (e instanceof CliException
+        || e instanceof NodeStartException
+        || e instanceof BackupException) {
+      return String.valueOf(e.getMessage());
+    }
+    if (e instanceof CairnException cairn) {
+      return ClientCommand.explain(cairn);
+    }
+    return e instanceof IOException io ? describe(io) : null;
+  }
+
+  /** Returns a full sentence, because file system exceptions often contain only the file's name. */
+  private static String describe(IOException e) {
+    String message = String.valueOf(e.getMessage());
+    if (e instanceof NoSuchFileException) {
+      return message + " does not exist.";
+    }
+    if (e instanceof AccessDeniedException) {
+      return message + " cannot be accessed: permission denied.";
+    }
+    if (e instanceof FileAlreadyExistsException) {
+      return message + " is in the way.";
+    }
+    return message + ".";
   }
 }

@@ -43,17 +43,16 @@ final class CreateCommand extends RecordingCommand {
   }
 
   private void print(SingleBackup.Result backup) {
-    shell().out().println(Times.text(backup.timeMillis()));
+    println(Times.text(backup.timeMillis()));
     shell().out().flush();
-    shell()
-        .err()
-        .printf(
-            "backed up: %s (%s stored) in %s, as run %s%n",
-            backup.changes() == 1
-                ? "1 key or change"
-                : Units.count(backup.changes()) + " keys and changes",
-            Units.bytes(backup.storedBytes()),
-            Units.duration(backup.took()),
-            backup.run());
+    say(
+        "backed up: %s (%s stored) in %s, as run %s"
+            .formatted(
+                backup.changes() == 1
+                    ? "1 key or change"
+                    : Units.count(backup.changes()) + " keys and changes",
+                Units.bytes(backup.storedBytes()),
+                Units.duration(backup.took()),
+                backup.run()));
   }
 }

@@ -7,7 +7,6 @@ import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.ClientCommand;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.client.CairnClient;
-import io.cairn.replication.core.record.KeySelection.Range;
 import io.cairn.v1.BackupStatus;
 import io.cairn.v1.BackupsRequest;
 import io.cairn.v1.KeyRange;
@@ -59,9 +58,7 @@ final class DismissCommand extends ClientCommand {
   @Override
   protected int run(CairnClient client) {
     BackupStatus before = client.backups(BackupsRequest.getDefaultInstance());
-    shell()
-        .err()
-        .println(note == Note.CUT ? dismissCut(client, before) : dismissRestores(client, before));
+    say(note == Note.CUT ? dismissCut(client, before) : dismissRestores(client, before));
     return ExitCode.OK;
   }
 
@@ -73,11 +70,7 @@ final class DismissCommand extends ClientCommand {
   }
 
   private String dismissRestores(CairnClient client, BackupStatus before) {
-    Range keys = range.keys(bytes);
-    KeyRange.Builder within =
-        KeyRange.newBuilder()
-            .setStart(Positions.bytes(keys.start()))
-            .setEnd(Positions.bytes(keys.end()));
+    KeyRange within = Positions.toWire(range.keys(bytes));
     BackupStatus after = client.backups(BackupsRequest.newBuilder().setEndRestore(within).build());
     return "Unfinished restores: "
         + before.getUnfinishedRestoresCount()

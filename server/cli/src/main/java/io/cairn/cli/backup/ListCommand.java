@@ -82,21 +82,19 @@ final class ListCommand extends BaseCommand {
       List<String> warnings = new ArrayList<>();
       judge(catalog, problems, warnings);
       if (form == OutputForm.JSON) {
-        shell().out().println(Json.object(json -> write(json, catalog, problems, warnings)));
+        println(Json.object(json -> write(json, catalog, problems, warnings)));
       } else if (all) {
         catalog
             .cuts()
-            .forEach(
-                cut ->
-                    shell().out().println(Times.text(cut.timeMillis()) + "\t" + cut.run().name()));
+            .forEach(cut -> println(Times.text(cut.timeMillis()) + "\t" + cut.run().name()));
       } else {
         printRuns(catalog);
       }
       shell().out().flush();
-      warnings.forEach(warning -> shell().err().println("Warning: " + warning));
-      problems.forEach(problem -> shell().err().println("cairn: " + problem + "."));
+      warnings.forEach(warning -> say("Warning: " + warning));
+      problems.forEach(problem -> say("cairn: " + problem + "."));
       if (verify && problems.isEmpty()) {
-        shell().err().println("All files are intact.");
+        say("All files are intact.");
       }
       return problems.isEmpty() ? ExitCode.OK : ExitCode.UNHEALTHY;
     }

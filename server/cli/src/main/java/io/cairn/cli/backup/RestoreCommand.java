@@ -221,8 +221,4 @@ public final class RestoreCommand extends BulkCommand {
           "The restore is incomplete. " + why + " " + restore.howToRepeat(), failed);
     }
   }
-
-  private void say(String sentence) {
-    shell().err().println(sentence);
-  }
 }

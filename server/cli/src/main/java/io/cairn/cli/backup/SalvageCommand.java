@@ -126,8 +126,4 @@ final class SalvageCommand extends BaseCommand {
   private static String text(Key key) {
     return "'" + Notation.ESCAPED.text(key.toByteArray()) + "'";
   }
-
-  private void say(String sentence) {
-    shell().err().println(sentence);
-  }
 }

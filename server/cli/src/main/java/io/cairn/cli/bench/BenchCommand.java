@@ -6,8 +6,10 @@ import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.Interruption;
 import io.cairn.cli.shell.LevelOption;
 import io.cairn.cli.shell.OutputForm;
+import io.cairn.cli.shell.Progress;
 import io.cairn.cli.shell.Units;
 import io.cairn.client.CairnClient;
+import io.cairn.client.PutAllException;
 import io.cairn.rig.load.LoopClock;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -15,6 +17,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -122,7 +129,7 @@ public final class BenchCommand extends ClientCommand {
     CairnClient client = clients.get(0);
     KeySpace keys = data.keySpace();
     if (load) {
-      new BenchLoad(shell(), keys, data).run(client, consistency.level);
+      loadKeys(client, keys);
     }
     try (ClientTarget target = new ClientTarget(clients, keys, data.scanLength)) {
       BenchRun run =
@@ -134,12 +141,37 @@ public final class BenchCommand extends ClientCommand {
         if (cleanUp) {
           client.clear(keys.all(), consistency.level);
         }
-        return result.windowNanos() > 0 && result.failures().isEmpty()
-            ? ExitCode.OK
-            : ExitCode.FAILED;
+        return result.windowNanos() > 0 && result.areAllAnswered() ? ExitCode.OK : ExitCode.FAILED;
       } finally {
         interruption.end();
       }
+    }
+  }
+
+  /** Loads the benchmark's data by putting each of its keys once. Stops at the first failure. */
+  @SuppressWarnings("StreamToIterable") // putAll iterates once
+  private void loadKeys(CairnClient client, KeySpace keys) throws InterruptedException {
+    ValueSource values = new ValueSource(data.valueSizes(), data.seed);
+    SplittableRandom random = new SplittableRandom(data.seed);
+    try (Progress progress = new Progress(shell(), "load")) {
+      Stream<Map.Entry<byte[], byte[]>> entries =
+          LongStream.range(0, keys.count())
+              .mapToObj(
+                  number -> {
+                    progress.update(number, number, keys.count());
+                    return Map.entry(keys.key(number), values.next(random));
+                  });
+      client.putAll(entries::iterator, consistency.level);
+    } catch (PutAllException failed) {
+      if (Thread.interrupted()) {
+        throw new InterruptedException();
+      }
+      throw CliException.failed(
+          "The load failed after %s keys: %s"
+              .formatted(
+                  Units.count(failed.entriesRead() - failed.failures().size()),
+                  Objects.requireNonNull(failed.getCause()).getMessage()),
+          failed);
     }
   }
 
@@ -157,7 +189,7 @@ public final class BenchCommand extends ClientCommand {
 
   private void report(BenchResult result) throws IOException {
     if (result.windowNanos() == 0) {
-      shell().err().println("cairn: interrupted during the warm-up; nothing was measured.");
+      say("cairn: interrupted during the warm-up; nothing was measured.");
       return;
     }
     List<String> heading =
@@ -172,7 +204,7 @@ public final class BenchCommand extends ClientCommand {
             data.describe(consistency.level));
     BenchReport report = new BenchReport(result, heading);
     if (form == OutputForm.JSON) {
-      shell().out().println(report.json());
+      println(report.json());
     } else {
       report.printText(shell().out());
     }

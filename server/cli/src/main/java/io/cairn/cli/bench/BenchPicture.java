@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Locale;
 
 /** The picture of a result: throughput over time, and latency by percentile. */
-final class BenchPicture {
+record BenchPicture(BenchResult result, SvgCanvas canvas) {
 
   private static final int WIDTH = 1000;
   private static final int HEIGHT = 860;
@@ -24,14 +24,6 @@ final class BenchPicture {
 
   private static final int POINTS_IN_A_DECADE = 40;
   private static final double NANOS_IN_A_MICRO = 1_000;
-
-  private final BenchResult result;
-  private final SvgCanvas canvas;
-
-  private BenchPicture(BenchResult result, SvgCanvas canvas) {
-    this.result = result;
-    this.canvas = canvas;
-  }
 
   /**
    * Draws the picture.

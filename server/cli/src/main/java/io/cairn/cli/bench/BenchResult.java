@@ -2,8 +2,6 @@ package io.cairn.cli.bench;
 
 import io.cairn.rig.load.Latencies;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
@@ -47,15 +45,9 @@ record BenchResult(
         .toList();
   }
 
-  /**
-   * Returns the number of operations without an answer, by reason. Their outcome may be unknown.
-   */
-  Map<String, Long> failures() {
-    Map<String, Long> all = new TreeMap<>();
-    for (Tally tally : tallies) {
-      tally.failures().forEach((reason, count) -> all.merge(reason, count, Long::sum));
-      tally.unknownOutcomes().forEach((reason, count) -> all.merge(reason, count, Long::sum));
-    }
-    return all;
+  /** True if no operation has failed, or has an unknown outcome. */
+  boolean areAllAnswered() {
+    return tallies.stream()
+        .allMatch(tally -> tally.failures().isEmpty() && tally.unknownOutcomes().isEmpty());
   }
 }

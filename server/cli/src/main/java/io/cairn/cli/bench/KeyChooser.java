@@ -1,6 +1,7 @@
 package io.cairn.cli.bench;
 
 import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** Chooses keys by their numbers. For one thread. */
 interface KeyChooser {
@@ -32,30 +33,16 @@ interface KeyChooser {
         yield (kind, random) -> zipfian.rank(random.nextDouble()) * SCATTER % count;
       }
       case LATEST -> new Latest(count);
-      case SEQUENTIAL -> new Sequential(count);
+      case SEQUENTIAL -> {
+        AtomicLong turns = new AtomicLong();
+        yield (kind, random) -> turns.getAndIncrement() % count;
+      }
     };
-  }
-
-  /** Chooses the keys in order, again and again. */
-  final class Sequential implements KeyChooser {
-    private final long count;
-    private long next;
-
-    Sequential(long count) {
-      this.count = count;
-    }
-
-    @Override
-    public long next(OperationKind kind, SplittableRandom random) {
-      long chosen = next;
-      next = (next + 1) % count;
-      return chosen;
-    }
   }
 
   /**
    * Prefers the keys that were put last. Before the first put, the highest key counts as the
-   * newest, as it is after {@link BenchLoad}.
+   * newest, as it is after {@code --load}.
    */
   final class Latest implements KeyChooser {
     private final long count;

@@ -6,21 +6,14 @@ import java.util.Arrays;
 /**
  * The keys that a benchmark uses; it touches no others. Each key consists of a prefix and a number
  * with leading zeros, so keys are ordered by number. Immutable.
+ *
+ * @param count of the keys, at least 1
+ * @param keyBytes at least {@link #smallestKeyBytes}
  */
-final class KeySpace {
+record KeySpace(byte[] prefix, long count, int keyBytes) {
 
-  private final byte[] prefix;
-  private final long count;
-  private final int keyBytes;
-
-  /**
-   * @param count of the keys, at least 1
-   * @param keyBytes at least {@link #smallestKeyBytes}
-   */
-  KeySpace(byte[] prefix, long count, int keyBytes) {
-    this.prefix = prefix.clone();
-    this.count = count;
-    this.keyBytes = keyBytes;
+  KeySpace {
+    prefix = prefix.clone();
     if (keyBytes < smallestKeyBytes(prefix, count)) {
       throw new IllegalArgumentException("The keys do not fit into " + keyBytes + " bytes.");
     }
@@ -29,14 +22,6 @@ final class KeySpace {
   /** Returns the number of bytes that the prefix and the largest number need. */
   static int smallestKeyBytes(byte[] prefix, long count) {
     return prefix.length + Long.toString(count - 1).length();
-  }
-
-  long count() {
-    return count;
-  }
-
-  int keyBytes() {
-    return keyBytes;
   }
 
   /**

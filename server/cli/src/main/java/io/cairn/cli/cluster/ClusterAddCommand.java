@@ -1,6 +1,5 @@
 package io.cairn.cli.cluster;
 
-import io.cairn.client.CairnClient;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -32,7 +31,7 @@ final class ClusterAddCommand extends ClusterCopyCommand {
   int replacing;
 
   @Override
-  protected int run(CairnClient client) throws InterruptedException {
-    return copy(client, nodeId, replacing);
+  int changeCluster() throws InterruptedException {
+    return copy(nodeId, replacing);
   }
 }

@@ -2,9 +2,7 @@ package io.cairn.cli.cluster;
 
 import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.ExitCode;
-import io.cairn.client.CairnClient;
 import io.cairn.v1.ChangeRequest;
-import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.TransferLeadership;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -20,22 +18,18 @@ import picocli.CommandLine.Command;
 final class ClusterBalanceCommand extends ClusterChangeCommand {
 
   @Override
-  protected int run(CairnClient client) throws InterruptedException {
-    DescribeResponse now = client.describe();
-    List<LeaderBalance.Move> moves = LeaderBalance.moves(now);
+  int changeCluster() throws InterruptedException {
+    List<LeaderBalance.Move> moves = LeaderBalance.moves(cluster);
     for (LeaderBalance.Move move : moves) {
-      now =
-          change(
-              client,
-              now,
-              ChangeRequest.newBuilder()
-                  .setTransfer(
-                      TransferLeadership.newBuilder()
-                          .setFrom(move.from())
-                          .setTo(move.to())
-                          .addShards(move.shard())));
+      change(
+          ChangeRequest.newBuilder()
+              .setTransfer(
+                  TransferLeadership.newBuilder()
+                      .setFrom(move.from())
+                      .setTo(move.to())
+                      .addShards(move.shard())));
     }
-    List<Integer> behind = LeaderBalance.tooFarBehind(now);
+    List<Integer> behind = LeaderBalance.tooFarBehind(cluster);
     if (!behind.isEmpty()) {
       throw CliException.failed(
           "The leaders are not spread evenly, because these nodes are not in sync: "

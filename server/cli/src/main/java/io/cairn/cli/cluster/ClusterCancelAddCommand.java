@@ -1,11 +1,8 @@
 package io.cairn.cli.cluster;
 
 import io.cairn.cli.shell.ExitCode;
-import io.cairn.client.CairnClient;
 import io.cairn.v1.CancelAdding;
 import io.cairn.v1.ChangeRequest;
-import io.cairn.v1.DescribeResponse;
-import io.cairn.v1.ShardDescription;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -20,20 +17,12 @@ final class ClusterCancelAddCommand extends ClusterChangeCommand {
   @Mixin ShardsOption shards;
 
   @Override
-  protected int run(CairnClient client) throws InterruptedException {
-    DescribeResponse before = client.describe();
-    List<Integer> copied =
-        shards
-            .of(before)
-            .filter(shard -> shard.getAdding() != 0)
-            .map(ShardDescription::getShard)
-            .toList();
+  int changeCluster() throws InterruptedException {
+    List<Integer> copied = shards.where(cluster, shard -> shard.getAdding() != 0);
     if (copied.isEmpty()) {
       return nothingToDo("No node copies any of these shards.");
     }
     change(
-        client,
-        before,
         ChangeRequest.newBuilder().setCancelAdding(CancelAdding.newBuilder().addAllShards(copied)));
     return ExitCode.OK;
   }

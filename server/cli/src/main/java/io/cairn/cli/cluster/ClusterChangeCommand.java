@@ -17,19 +17,33 @@ abstract class ClusterChangeCommand extends ClientCommand {
 
   private static final long POLL_MILLIS = 100;
 
+  @SuppressWarnings("NullAway.Init") // run sets it first
+  CairnClient client;
+
+  /** The metadata at the start of the command, or after the last change that it has printed. */
+  DescribeResponse cluster = DescribeResponse.getDefaultInstance();
+
+  @Override
+  protected final int run(CairnClient connected) throws InterruptedException {
+    client = connected;
+    cluster = client.describe();
+    return changeCluster();
+  }
+
+  /** Returns the exit code. */
+  abstract int changeCluster() throws InterruptedException;
+
   /**
    * Requests a change and prints what changed, even if the cluster made only part of the change and
    * refused the rest.
    */
-  final DescribeResponse change(
-      CairnClient client, DescribeResponse before, ChangeRequest.Builder request)
-      throws InterruptedException {
+  final void change(ChangeRequest.Builder request) throws InterruptedException {
     try {
       long version = client.change(request.build());
-      return tellAndReturn(before, await(client, now -> now.getVersion() >= version));
+      advanceTo(await(now -> now.getVersion() >= version));
     } catch (CairnException e) {
       if (!e.outcomeUnknown()) {
-        tellAndReturn(before, client.describe());
+        advanceTo(client.describe());
       }
       throw e;
     }
@@ -38,8 +52,7 @@ abstract class ClusterChangeCommand extends ClientCommand {
   /**
    * Waits until the cluster has reached a state. The change continues even if nobody waits for it.
    */
-  final DescribeResponse await(CairnClient client, Predicate<DescribeResponse> reached)
-      throws InterruptedException {
+  final DescribeResponse await(Predicate<DescribeResponse> reached) throws InterruptedException {
     DescribeResponse now = client.describe();
     while (!reached.test(now)) {
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
@@ -48,19 +61,20 @@ abstract class ClusterChangeCommand extends ClientCommand {
     return now;
   }
 
-  final DescribeResponse tellAndReturn(DescribeResponse before, DescribeResponse after) {
-    ClusterDifference.sentences(before, after).forEach(shell().out()::println);
+  /** Prints how newer metadata differs from {@link #cluster}, and replaces it. */
+  final void advanceTo(DescribeResponse newer) {
+    ClusterDifference.sentences(cluster, newer).forEach(this::println);
     shell().out().flush();
-    return after;
+    cluster = newer;
   }
 
   final int nothingToDo(String sentence) {
-    shell().out().println(sentence + " There is nothing to do.");
+    println(sentence + " There is nothing to do.");
     return ExitCode.OK;
   }
 
   /** Refuses a node that has never joined the cluster. */
-  static void known(DescribeResponse cluster, int nodeId) {
+  final void known(int nodeId) {
     List<Integer> nodes = cluster.getNodesList().stream().map(NodeDescription::getNodeId).toList();
     if (!nodes.contains(nodeId)) {
       throw CliException.failed(

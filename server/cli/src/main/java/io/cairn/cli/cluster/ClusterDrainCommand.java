@@ -2,7 +2,6 @@ package io.cairn.cli.cluster;
 
 import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.ExitCode;
-import io.cairn.client.CairnClient;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.DrainNode;
@@ -44,47 +43,36 @@ final class ClusterDrainCommand extends ClusterChangeCommand {
   boolean noWait;
 
   @Override
-  protected int run(CairnClient client) throws InterruptedException {
-    DescribeResponse now = client.describe();
-    known(now, nodeId);
-    if (isLeaving(now) == cancel) {
-      now =
-          change(
-              client,
-              now,
-              ChangeRequest.newBuilder()
-                  .setDrainNode(DrainNode.newBuilder().setNodeId(nodeId).setCancel(cancel)));
+  int changeCluster() throws InterruptedException {
+    known(nodeId);
+    if (isLeaving() == cancel) {
+      change(
+          ChangeRequest.newBuilder()
+              .setDrainNode(DrainNode.newBuilder().setNodeId(nodeId).setCancel(cancel)));
     }
     if (cancel || noWait) {
       return ExitCode.OK;
     }
-    while (!held(now).isEmpty()) {
-      if (!isLeaving(now)) {
+    while (!held(cluster).isEmpty()) {
+      if (!isLeaving()) {
         throw CliException.failed("Node " + nodeId + " keeps its shards: the drain was cancelled.");
       }
-      now = tellAndReturn(now, awaitNews(client, now));
+      advanceTo(await(this::hasNews));
     }
-    shell().out().println("Node " + nodeId + " holds no shard.");
+    println("Node " + nodeId + " holds no shard.");
     return ExitCode.OK;
   }
 
   /**
-   * Waits until the metadata changes. Fails if the controller reports that it cannot move the
+   * True if the metadata has changed. Fails if the controller reports that it cannot move the
    * node's replicas.
    */
-  private DescribeResponse awaitNews(CairnClient client, DescribeResponse before)
-      throws InterruptedException {
-    return await(
-        client,
-        now -> {
-          boolean moves =
-              now.getVersion() > before.getVersion()
-                  || held(now).stream().anyMatch(shard -> shard.getRemoving() == nodeId);
-          if (!moves) {
-            refuseObstacles(now);
-          }
-          return now.getVersion() > before.getVersion();
-        });
+  private boolean hasNews(DescribeResponse now) {
+    boolean isNewer = now.getVersion() > cluster.getVersion();
+    if (!isNewer && held(now).stream().noneMatch(shard -> shard.getRemoving() == nodeId)) {
+      refuseObstacles(now);
+    }
+    return isNewer;
   }
 
   private void refuseObstacles(DescribeResponse now) {
@@ -101,13 +89,13 @@ final class ClusterDrainCommand extends ClusterChangeCommand {
     }
   }
 
-  private boolean isLeaving(DescribeResponse cluster) {
+  private boolean isLeaving() {
     return cluster.getNodesList().stream()
         .anyMatch(node -> node.getNodeId() == nodeId && node.getLeaving());
   }
 
-  private List<ShardDescription> held(DescribeResponse cluster) {
-    return cluster.getShardsList().stream()
+  private List<ShardDescription> held(DescribeResponse now) {
+    return now.getShardsList().stream()
         .filter(shard -> shard.getReplicasList().contains(nodeId))
         .toList();
   }

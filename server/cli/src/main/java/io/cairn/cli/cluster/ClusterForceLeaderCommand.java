@@ -2,9 +2,7 @@ package io.cairn.cli.cluster;
 
 import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.ExitCode;
-import io.cairn.client.CairnClient;
 import io.cairn.v1.ChangeRequest;
-import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.ForceLeader;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -49,13 +47,10 @@ final class ClusterForceLeaderCommand extends ClusterChangeCommand {
   }
 
   @Override
-  protected int run(CairnClient client) throws InterruptedException {
-    DescribeResponse before = client.describe();
-    known(before, nodeId);
-    ShardsOption.known(before, shard);
+  int changeCluster() throws InterruptedException {
+    known(nodeId);
+    ShardsOption.known(cluster, shard);
     change(
-        client,
-        before,
         ChangeRequest.newBuilder()
             .setForceLeader(
                 ForceLeader.newBuilder()

@@ -1,9 +1,7 @@
 package io.cairn.cli.cluster;
 
 import io.cairn.cli.shell.ExitCode;
-import io.cairn.client.CairnClient;
 import io.cairn.v1.ChangeRequest;
-import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.RemoveNode;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -20,13 +18,9 @@ final class ClusterForgetCommand extends ClusterChangeCommand {
   int nodeId;
 
   @Override
-  protected int run(CairnClient client) throws InterruptedException {
-    DescribeResponse before = client.describe();
-    known(before, nodeId);
-    change(
-        client,
-        before,
-        ChangeRequest.newBuilder().setRemoveNode(RemoveNode.newBuilder().setNodeId(nodeId)));
+  int changeCluster() throws InterruptedException {
+    known(nodeId);
+    change(ChangeRequest.newBuilder().setRemoveNode(RemoveNode.newBuilder().setNodeId(nodeId)));
     return ExitCode.OK;
   }
 }

@@ -1,11 +1,8 @@
 package io.cairn.cli.cluster;
 
 import io.cairn.cli.shell.ExitCode;
-import io.cairn.client.CairnClient;
 import io.cairn.v1.ChangeRequest;
-import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.RemoveReplicas;
-import io.cairn.v1.ShardDescription;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -31,21 +28,13 @@ final class ClusterRemoveCommand extends ClusterChangeCommand {
   @Mixin ShardsOption shards;
 
   @Override
-  protected int run(CairnClient client) throws InterruptedException {
-    DescribeResponse before = client.describe();
-    known(before, nodeId);
-    List<Integer> held =
-        shards
-            .of(before)
-            .filter(shard -> shard.getReplicasList().contains(nodeId))
-            .map(ShardDescription::getShard)
-            .toList();
+  int changeCluster() throws InterruptedException {
+    known(nodeId);
+    List<Integer> held = shards.where(cluster, shard -> shard.getReplicasList().contains(nodeId));
     if (held.isEmpty()) {
       return nothingToDo("Node " + nodeId + " holds none of these shards.");
     }
     change(
-        client,
-        before,
         ChangeRequest.newBuilder()
             .setRemoveReplicas(RemoveReplicas.newBuilder().setNodeId(nodeId).addAllShards(held)));
     return ExitCode.OK;

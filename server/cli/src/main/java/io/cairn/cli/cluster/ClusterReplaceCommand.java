@@ -1,6 +1,5 @@
 package io.cairn.cli.cluster;
 
-import io.cairn.client.CairnClient;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -24,7 +23,7 @@ final class ClusterReplaceCommand extends ClusterCopyCommand {
   int nodeId;
 
   @Override
-  protected int run(CairnClient client) throws InterruptedException {
-    return copy(client, nodeId, old);
+  int changeCluster() throws InterruptedException {
+    return copy(nodeId, old);
   }
 }

@@ -117,7 +117,7 @@ public final class ClusterReport {
         diagnosis.verdict(),
         StatusScreen.verdict(diagnosis, agreed.getShardsCount()),
         diagnosis.problems().stream()
-            .map(one -> new Problem(one.cause(), one.effects(), Remedies.of(one)))
+            .map(one -> new Problem(one.cause(), one.effects(), one.kind().remedy))
             .toList(),
         diagnosis.advice(),
         backups.hasLastCut() ? backups.getLastCut().getAgeMillis() : null,

@@ -4,12 +4,10 @@ import io.cairn.api.Capability;
 import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.Table;
-import io.cairn.client.CairnClient;
 import io.cairn.v1.ChangeRequest;
-import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.SetSetting;
 import io.cairn.v1.Setting;
-import java.util.stream.Collectors;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -55,45 +53,37 @@ final class ClusterSetCommand extends ClusterChangeCommand {
   }
 
   @Override
-  protected int run(CairnClient client) throws InterruptedException {
-    DescribeResponse before = client.describe();
-    if (!Capability.of(before).contains(Capability.CLUSTER_CHANGES)) {
+  int changeCluster() throws InterruptedException {
+    if (!Capability.of(cluster).contains(Capability.CLUSTER_CHANGES)) {
       throw CliException.failed(
           "`cluster set` needs a newer node. Upgrade the cluster first, or use `cluster"
               + " set-min-insync` and `cluster set-read-lease`.");
     }
     if (name == null || value == null) {
       Table table = new Table("setting", "value", "meaning");
-      before
+      cluster
           .getSettingsList()
           .forEach(each -> table.row(each.getName(), each.getValue(), each.getMeaning()));
       table.print(shell().out());
       return ExitCode.OK;
     }
-    if (value.equals(setting(before, name).getValue())) {
+    if (value.equals(setting(name).getValue())) {
       return nothingToDo("It is " + value + " already.");
     }
     change(
-        client,
-        before,
         ChangeRequest.newBuilder()
             .setSetSetting(SetSetting.newBuilder().setName(name).setValue(value)));
     return ExitCode.OK;
   }
 
-  private static Setting setting(DescribeResponse cluster, String name) {
-    return cluster.getSettingsList().stream()
-        .filter(each -> each.getName().equals(name))
-        .findFirst()
-        .orElseThrow(
-            () ->
-                CliException.usage(
-                    "There is no setting "
-                        + name
-                        + ", only "
-                        + cluster.getSettingsList().stream()
-                            .map(Setting::getName)
-                            .collect(Collectors.joining(", "))
-                        + "."));
+  private Setting setting(String wanted) {
+    for (Setting each : cluster.getSettingsList()) {
+      if (each.getName().equals(wanted)) {
+        return each;
+      }
+    }
+    List<String> names = cluster.getSettingsList().stream().map(Setting::getName).toList();
+    throw CliException.usage(
+        "There is no setting " + wanted + ", only " + String.join(", ", names) + ".");
   }
 }

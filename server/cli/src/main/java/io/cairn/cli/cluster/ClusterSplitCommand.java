@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import io.cairn.cli.shell.BytesOption;
 import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.ExitCode;
-import io.cairn.client.CairnClient;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.SplitShard;
@@ -53,13 +52,12 @@ final class ClusterSplitCommand extends ClusterChangeCommand {
   }
 
   @Override
-  protected int run(CairnClient client) throws InterruptedException {
+  int changeCluster() throws InterruptedException {
     ByteString key = key();
-    DescribeResponse before = client.describe();
     boolean done =
         cancel
-            ? before.getShardsList().stream().allMatch(shard -> shard.getSplitAt().isEmpty())
-            : hasShardFrom(before, key);
+            ? cluster.getShardsList().stream().allMatch(shard -> shard.getSplitAt().isEmpty())
+            : hasShardFrom(cluster, key);
     if (done) {
       return nothingToDo(cancel ? "No division is pending." : "A shard begins with this key.");
     }
@@ -67,11 +65,10 @@ final class ClusterSplitCommand extends ClusterChangeCommand {
         client.change(
             ChangeRequest.newBuilder().setSplitShard(SplitShard.newBuilder().setAt(key)).build());
     if (!cancel) {
-      DescribeResponse after =
+      advanceTo(
           await(
-              client,
-              now -> hasShardFrom(now, key) || (now.getVersion() >= version && !plans(now, key)));
-      if (!hasShardFrom(tellAndReturn(before, after), key)) {
+              now -> hasShardFrom(now, key) || (now.getVersion() >= version && !plans(now, key))));
+      if (!hasShardFrom(cluster, key)) {
         throw CliException.failed("The shard was not split: the split was cancelled or replaced.");
       }
     }

@@ -68,7 +68,7 @@ final class ClusterStatusCommand extends ClientCommand {
     ClusterView view = ClusterView.ask(agreed, this::connectOnce).withUnregistered(client);
     Diagnosis diagnosis = ClusterProblems.of(view);
     if (json || form == OutputForm.JSON) {
-      shell().out().println(json(view, diagnosis));
+      println(json(view, diagnosis));
     } else {
       new StatusScreen(shell().out(), all).print(view, diagnosis, shards);
     }

@@ -2,7 +2,6 @@ package io.cairn.cli.cluster;
 
 import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.ExitCode;
-import io.cairn.client.CairnClient;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.ShardDescription;
@@ -56,18 +55,15 @@ final class ClusterTransferCommand extends ClusterChangeCommand {
   }
 
   @Override
-  protected int run(CairnClient client) throws InterruptedException {
-    DescribeResponse before = client.describe();
+  int changeCluster() throws InterruptedException {
     for (int node : new int[] {from, to}) {
       if (node != 0) {
-        known(before, node);
+        known(node);
       }
     }
-    Plan plan = plan(before, shards.of(before).toList(), from, to, !shards.isEmpty());
+    Plan plan = plan(cluster, shards.of(cluster).toList(), from, to, !shards.isEmpty());
     if (!plan.possible.isEmpty()) {
       change(
-          client,
-          before,
           ChangeRequest.newBuilder()
               .setTransfer(
                   TransferLeadership.newBuilder()

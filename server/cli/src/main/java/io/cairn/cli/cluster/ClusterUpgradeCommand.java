@@ -3,7 +3,6 @@ package io.cairn.cli.cluster;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.Table;
 import io.cairn.cli.shell.Units;
-import io.cairn.client.CairnClient;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.NodeDescription;
@@ -42,8 +41,7 @@ final class ClusterUpgradeCommand extends ClusterChangeCommand {
   @Nullable Action action;
 
   @Override
-  protected int run(CairnClient client) throws InterruptedException {
-    DescribeResponse cluster = client.describe();
+  int changeCluster() throws InterruptedException {
     if (action == Action.FINISH) {
       if (!isUnderWay(cluster)) {
         return nothingToDo("No node knows a higher level than " + cluster.getLevel() + ".");
@@ -51,21 +49,18 @@ final class ClusterUpgradeCommand extends ClusterChangeCommand {
       int level = cluster.getLevel();
       do { // an upgrade that skips releases may have several levels to rise
         RaiseLevel raise = RaiseLevel.newBuilder().setLevel(++level).build();
-        cluster = change(client, cluster, ChangeRequest.newBuilder().setRaiseLevel(raise));
-      } while (allKnow(cluster, level + 1));
+        change(ChangeRequest.newBuilder().setRaiseLevel(raise));
+      } while (allKnow(level + 1));
     } else if (action == Action.HOLD) {
-      cluster =
-          change(
-              client,
-              cluster,
-              ChangeRequest.newBuilder()
-                  .setSetSetting(SetSetting.newBuilder().setName("upgrade-hold").setValue("on")));
+      change(
+          ChangeRequest.newBuilder()
+              .setSetSetting(SetSetting.newBuilder().setName("upgrade-hold").setValue("on")));
     }
-    print(cluster);
+    print();
     return ExitCode.OK;
   }
 
-  private void print(DescribeResponse cluster) {
+  private void print() {
     Table table = new Table("node", "state", "version", "knows levels");
     ClusterView view = ClusterView.ask(cluster, this::connectOnce);
     for (NodeDescription node : cluster.getNodesList()) {
@@ -76,8 +71,8 @@ final class ClusterUpgradeCommand extends ClusterChangeCommand {
           node.getOldestLevel() + " to " + node.getNewestLevel());
     }
     table.print(shell().out());
-    shell().out().println("");
-    shell().out().println(state(cluster));
+    println("");
+    println(state(cluster));
   }
 
   /** Describes the cluster's feature level, and what must happen before it can rise. */
@@ -109,7 +104,7 @@ final class ClusterUpgradeCommand extends ClusterChangeCommand {
                 + " cluster upgrade finish");
   }
 
-  private static boolean allKnow(DescribeResponse cluster, int level) {
+  private boolean allKnow(int level) {
     return cluster.getNodesList().stream().allMatch(node -> node.getNewestLevel() >= level);
   }
 

@@ -81,10 +81,10 @@ final class ClusterVerifyCommand extends ClientCommand {
       channels.values().forEach(ManagedChannel::shutdownNow);
     }
     if (faulty + incomplete == 0) {
-      say("All replicas are sound and equal.");
+      printVerdict("All replicas are sound and equal.");
       return ofMetadata;
     }
-    say(
+    printVerdict(
         "Shards with a fault: "
             + faulty
             + ". Not fully verified: "
@@ -127,7 +127,7 @@ final class ClusterVerifyCommand extends ClientCommand {
     if (!sound.isEmpty()) {
       parts.add(0, "sound on " + nodes(sound));
     }
-    say("Metadata: " + String.join("; ", parts) + ".");
+    printVerdict("Metadata: " + String.join("; ", parts) + ".");
     return isDamaged ? ExitCode.UNHEALTHY : isComplete ? ExitCode.OK : ExitCode.FAILED;
   }
 
@@ -145,7 +145,7 @@ final class ClusterVerifyCommand extends ClientCommand {
               .findAny()
               .orElse(null);
       if (shard == null) {
-        say("Shard " + number + ": merged into another shard meanwhile.");
+        printVerdict("Shard " + number + ": merged into another shard meanwhile.");
         return;
       }
       long offset = committedOffset(cluster, shard) + ahead;
@@ -250,7 +250,7 @@ final class ClusterVerifyCommand extends ClientCommand {
     }
     parts.addAll(faults);
     parts.addAll(gaps);
-    say("Shard " + shard.getShard() + ": " + String.join("; ", parts) + ".");
+    printVerdict("Shard " + shard.getShard() + ": " + String.join("; ", parts) + ".");
     faulty += faults.isEmpty() ? 0 : 1;
     incomplete += faults.isEmpty() && !gaps.isEmpty() ? 1 : 0;
   }
@@ -283,13 +283,13 @@ final class ClusterVerifyCommand extends ClientCommand {
       shell().redraw(progress);
     } else if (System.nanoTime() - lastLineNanos > BETWEEN_LINES.toNanos()) {
       lastLineNanos = System.nanoTime();
-      shell().err().println(progress);
+      say(progress);
     }
   }
 
-  private void say(String line) {
+  private void printVerdict(String line) {
     shell().eraseLine();
-    shell().out().println(line);
+    println(line);
     shell().out().flush();
     lastLineNanos = System.nanoTime();
   }

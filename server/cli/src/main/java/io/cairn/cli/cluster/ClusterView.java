@@ -2,6 +2,7 @@ package io.cairn.cli.cluster;
 
 import com.google.protobuf.ByteString;
 import io.cairn.cli.rows.Notation;
+import io.cairn.cli.shell.Table;
 import io.cairn.cli.shell.Units;
 import io.cairn.client.CairnClient;
 import io.cairn.v1.AsideReason;
@@ -40,31 +41,29 @@ public record ClusterView(
       return leader.getShard();
     }
 
+    /** Returns how many operations are in the leader's log, but not yet on the follower's disk. */
     long behindOperations() {
-      return behind(leader, status);
+      return Math.max(0, leader.getLogEndOffset() - status.getAckedOffset());
     }
 
+    /** Returns for example "120 operations, 40 ms"; "-" if the follower has caught up. */
     String lag() {
-      return ClusterView.lag(leader, status);
+      long operations = behindOperations();
+      return operations == 0
+          ? "-"
+          : Units.count(operations) + " operations, " + status.getLagMillis() + " ms";
+    }
+
+    void addTo(Table followers) {
+      String inSync = status.getInSync() ? "yes" : "no";
+      followers.row(
+          status.getNodeId(), shard(), inSync, status.getConnected() ? "yes" : "no", lag());
     }
   }
 
   /** Returns a key as the other commands print it. */
   static String text(ByteString key) {
     return Notation.ESCAPED.text(key.toByteArray());
-  }
-
-  /** Returns how many operations are in the leader's log, but not yet on the follower's disk. */
-  private static long behind(ShardStatus leader, FollowerStatus follower) {
-    return Math.max(0, leader.getLogEndOffset() - follower.getAckedOffset());
-  }
-
-  /** Returns for example "120 operations, 40 ms"; "-" if the follower has caught up. */
-  static String lag(ShardStatus leader, FollowerStatus follower) {
-    long operations = behind(leader, follower);
-    return operations == 0
-        ? "-"
-        : Units.count(operations) + " operations, " + follower.getLagMillis() + " ms";
   }
 
   /**

@@ -3,9 +3,7 @@ package io.cairn.cli.cluster;
 import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.DurationConverter;
 import io.cairn.cli.shell.ExitCode;
-import io.cairn.client.CairnClient;
 import io.cairn.v1.ChangeRequest;
-import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.SetMinInsyncReplicas;
 import io.cairn.v1.SetReadLease;
 import java.time.Duration;
@@ -19,11 +17,9 @@ import picocli.CommandLine.Parameters;
 abstract class FormerSetCommand extends ClusterChangeCommand {
 
   final void warn(String setting, String value) {
-    shell()
-        .err()
-        .println(
-            "cairn: `cluster %s` is deprecated: use `cairn cluster set %s %s`."
-                .formatted(spec.name(), setting, value));
+    say(
+        "cairn: `cluster %s` is deprecated: use `cairn cluster set %s %s`."
+            .formatted(spec.name(), setting, value));
   }
 
   @Command(
@@ -45,14 +41,11 @@ abstract class FormerSetCommand extends ClusterChangeCommand {
     }
 
     @Override
-    protected int run(CairnClient client) throws InterruptedException {
-      DescribeResponse before = client.describe();
-      if (before.getMinInsyncReplicas() == replicas) {
+    int changeCluster() throws InterruptedException {
+      if (cluster.getMinInsyncReplicas() == replicas) {
         return nothingToDo("It is " + replicas + " already.");
       }
       change(
-          client,
-          before,
           ChangeRequest.newBuilder()
               .setSetMinInsyncReplicas(SetMinInsyncReplicas.newBuilder().setReplicas(replicas)));
       return ExitCode.OK;
@@ -82,15 +75,12 @@ abstract class FormerSetCommand extends ClusterChangeCommand {
     }
 
     @Override
-    protected int run(CairnClient client) throws InterruptedException {
-      DescribeResponse before = client.describe();
+    int changeCluster() throws InterruptedException {
       int millis = (int) lease.toMillis();
-      if (before.getReadLeaseMillis() == millis) {
+      if (cluster.getReadLeaseMillis() == millis) {
         return nothingToDo("It is " + millis + " ms already.");
       }
       change(
-          client,
-          before,
           ChangeRequest.newBuilder().setSetReadLease(SetReadLease.newBuilder().setMillis(millis)));
       return ExitCode.OK;
     }

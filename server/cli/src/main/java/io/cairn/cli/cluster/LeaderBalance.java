@@ -3,7 +3,6 @@ package io.cairn.cli.cluster;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.NodeDescription;
 import io.cairn.v1.ShardDescription;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -45,11 +44,9 @@ final class LeaderBalance {
 
   static List<Move> moves(DescribeResponse cluster) {
     LeaderBalance balance = new LeaderBalance(cluster);
-    List<Move> moves = new ArrayList<>();
     Optional<Move> next = balance.best();
     while (next.isPresent()) {
       Move move = next.get();
-      moves.add(move);
       balance.leaders.put(move.shard(), move.to());
       balance.led.merge(move.from(), -1, Integer::sum);
       balance.led.merge(move.to(), 1, Integer::sum);
@@ -57,7 +54,6 @@ final class LeaderBalance {
     }
     // A shard that moved several times goes directly to its last leader.
     return cluster.getShardsList().stream()
-        .filter(shard -> moves.stream().anyMatch(move -> move.shard() == shard.getShard()))
         .map(shard -> new Move(shard.getShard(), shard.getLeader(), balance.leader(shard)))
         .filter(move -> move.from() != move.to())
         .toList();

@@ -5,6 +5,7 @@ import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.ShardDescription;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import picocli.CommandLine.Option;
 
@@ -29,6 +30,11 @@ final class ShardsOption {
     numbers.forEach(shard -> known(cluster, shard));
     return cluster.getShardsList().stream()
         .filter(shard -> isEmpty() || numbers.contains(shard.getShard()));
+  }
+
+  /** Returns the numbers of those chosen shards that meet a condition. */
+  List<Integer> where(DescribeResponse cluster, Predicate<ShardDescription> condition) {
+    return of(cluster).filter(condition).map(ShardDescription::getShard).toList();
   }
 
   /** Refuses a shard that the cluster does not have. */

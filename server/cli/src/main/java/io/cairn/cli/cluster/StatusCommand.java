@@ -67,7 +67,7 @@ public final class StatusCommand extends ClientCommand {
           exitCode = ExitCode.UNHEALTHY;
         }
       } catch (CairnException e) {
-        shell().err().println("cairn: " + explain(e));
+        say("cairn: " + explain(e));
         exitCode = ExitCode.UNHEALTHY;
       }
     }
@@ -178,12 +178,7 @@ public final class StatusCommand extends ClientCommand {
           Units.bytes(shard.getLogBytes()),
           Units.bytes(shard.getStoreBytes()));
       for (FollowerStatus follower : shard.getFollowersList()) {
-        followers.row(
-            follower.getNodeId(),
-            shard.getShard(),
-            follower.getInSync() ? "yes" : "no",
-            follower.getConnected() ? "yes" : "no",
-            ClusterView.lag(shard, follower));
+        new ClusterView.Follower(shard, follower).addTo(followers);
       }
     }
     shards.print(out);

@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
  * Shows a cluster and its {@link Diagnosis} as text, the verdict first. Unless all is asked for,
  * the length does not depend on the number of shards.
  */
-final class StatusScreen {
+record StatusScreen(DataOut out, boolean all) {
   /** A list of up to this many shards is shown whole. */
   static final int FEW_SHARDS = 8;
 
@@ -31,14 +31,6 @@ final class StatusScreen {
   private static final int MOST_NODES = 12;
   private static final int MOST_TROUBLED_SHARDS = 3;
   private static final String ALWAYS_SHOWN = "min-insync-replicas";
-
-  private final DataOut out;
-  private final boolean all;
-
-  StatusScreen(DataOut out, boolean all) {
-    this.out = out;
-    this.all = all;
-  }
 
   /**
    * @param named the shards to list; if it is empty, the screen chooses
@@ -111,8 +103,8 @@ final class StatusScreen {
     for (Diagnosis.Problem problem : some(problems, MOST_PROBLEMS)) {
       out.println(indent + "problem: " + problem.cause());
       printSome(indent + "         ", problem.effects(), MOST_EFFECTS);
-      if (Remedies.isPrinted(problem.kind())) {
-        out.println(indent + "         " + Remedies.of(problem));
+      if (problem.kind().printsRemedy()) {
+        out.println(indent + "         " + problem.kind().remedy);
       }
     }
     printRest(indent + "problem: ", problems, MOST_PROBLEMS);
@@ -232,14 +224,7 @@ final class StatusScreen {
     List<ClusterView.Follower> followers =
         view.followers().stream().filter(one -> shown.contains(one.shard())).toList();
     Table table = new Table("follower", "of shard", "in sync", "connected", "behind its leader");
-    for (ClusterView.Follower follower : followers) {
-      table.row(
-          follower.status().getNodeId(),
-          follower.shard(),
-          follower.status().getInSync() ? "yes" : "no",
-          follower.status().getConnected() ? "yes" : "no",
-          follower.lag());
-    }
+    followers.forEach(follower -> follower.addTo(table));
     if (!followers.isEmpty()) {
       out.println("");
     }

@@ -64,13 +64,13 @@ public final class ClearCommand extends ClientCommand {
   protected int run(CairnClient client) throws IOException {
     range.refusePrinted(client, bytes, consistency.level);
     if (!yes && !confirmed(client)) {
-      shell().err().println("Nothing was deleted.");
+      say("Nothing was deleted.");
       return ExitCode.FAILED;
     }
     KeyRange keys = range.range(bytes);
     boolean wasEmpty = RangeOptions.isEmpty(client, keys, consistency.level);
     client.clear(keys, consistency.level);
-    shell().err().println(wasEmpty ? "There was no such key." : "Cleared.");
+    say(wasEmpty ? "There was no such key." : "Cleared.");
     return ExitCode.OK;
   }
 

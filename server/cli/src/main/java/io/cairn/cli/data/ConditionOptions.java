@@ -2,11 +2,8 @@ package io.cairn.cli.data;
 
 import io.cairn.cli.shell.BytesOption;
 import io.cairn.cli.shell.CliException;
-import io.cairn.cli.shell.ExitCode;
-import io.cairn.cli.shell.Shell;
 import io.cairn.client.Condition;
 import io.cairn.client.ConsistencyLevel;
-import io.cairn.client.Written;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -57,18 +54,5 @@ final class ConditionOptions {
       return Condition.value(notation.parse("OLD", value));
     }
     return absent ? Condition.absent() : present ? Condition.present() : null;
-  }
-
-  /** Reports that nothing was written. */
-  static int notMet(Shell shell, Written result) {
-    shell
-        .err()
-        .println(
-            "Nothing is written: "
-                + (result.found() == null
-                    ? "the key does not exist."
-                    : "the key has version " + result.found().version() + "."));
-    shell.err().flush();
-    return ExitCode.FAILED;
   }
 }

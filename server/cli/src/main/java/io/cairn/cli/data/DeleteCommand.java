@@ -1,12 +1,9 @@
 package io.cairn.cli.data;
 
-import io.cairn.cli.shell.ClientCommand;
 import io.cairn.cli.shell.ExitCode;
-import io.cairn.cli.shell.Json;
 import io.cairn.cli.shell.LevelOption;
 import io.cairn.client.CairnClient;
 import io.cairn.client.Condition;
-import io.cairn.client.Written;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -23,42 +20,31 @@ import picocli.CommandLine.Mixin;
       "  cairn delete --hex 00ff",
       "  cairn clear --prefix user/                many keys at once: see `cairn clear --help`"
     })
-public final class DeleteCommand extends ClientCommand {
+public final class DeleteCommand extends KeyCommand {
 
-  @Mixin KeyArgument key;
   @Mixin ConditionOptions conditions;
-  @Mixin DataFormat format;
   @Mixin LevelOption consistency;
 
   @Override
   protected void checkArguments() {
-    key.check();
+    super.checkArguments();
     conditions.check(consistency.level);
   }
 
   @Override
   protected int run(CairnClient client) {
-    byte[] keyBytes = key.bytes(client, consistency.level);
-    Condition condition = conditions.conditionOrNull(key.notation);
+    byte[] keyBytes = keyBytes(client, consistency.level);
+    Condition condition = conditions.conditionOrNull(notation);
     if (condition != null) {
-      Written result = client.deleteIf(keyBytes, condition);
-      if (!result.done()) {
-        return ConditionOptions.notMet(shell(), result);
-      }
-      shell().out().println(PutCommand.versionLine(result.version(), format));
-      return ExitCode.OK;
+      return report(client.deleteIf(keyBytes, condition));
     }
     // A separate request asks whether the key exists. A delete does not read the key, so that it is
     // as cheap as a put.
     boolean existed = client.exists(keyBytes, consistency.level);
     long version = client.delete(keyBytes, consistency.level);
-    shell()
-        .out()
-        .println(
-            format.isJson()
-                ? Json.object(
-                    json -> json.name("version").value(version).name("existed").value(existed))
-                : existed ? "ok, version " + version : "there was no such key, version " + version);
+    print(
+        json -> json.name("version").value(version).name("existed").value(existed),
+        existed ? "ok, version " + version : "there was no such key, version " + version);
     return ExitCode.OK;
   }
 }

@@ -1,8 +1,6 @@
 package io.cairn.cli.data;
 
-import io.cairn.cli.shell.ClientCommand;
 import io.cairn.cli.shell.ExitCode;
-import io.cairn.cli.shell.Json;
 import io.cairn.cli.shell.ReadLevelOption;
 import io.cairn.client.CairnClient;
 import java.time.Duration;
@@ -17,15 +15,13 @@ import picocli.CommandLine.Mixin;
       "  cairn exists greeting",
       "  if cairn exists greeting > /dev/null; then echo yes; fi"
     })
-public final class ExistsCommand extends ClientCommand {
+public final class ExistsCommand extends KeyCommand {
 
-  @Mixin KeyArgument key;
-  @Mixin DataFormat format;
   @Mixin ReadLevelOption consistency;
 
   @Override
   protected void checkArguments() {
-    key.check();
+    super.checkArguments();
     consistency.check();
   }
 
@@ -36,13 +32,8 @@ public final class ExistsCommand extends ClientCommand {
 
   @Override
   protected int run(CairnClient client) {
-    boolean exists = client.exists(key.bytes(client, consistency.level()), consistency.level());
-    shell()
-        .out()
-        .println(
-            format.isJson()
-                ? Json.object(json -> json.name("exists").value(exists))
-                : String.valueOf(exists));
+    boolean exists = client.exists(keyBytes(client, consistency.level()), consistency.level());
+    print(json -> json.name("exists").value(exists), String.valueOf(exists));
     return exists ? ExitCode.OK : ExitCode.FAILED;
   }
 }

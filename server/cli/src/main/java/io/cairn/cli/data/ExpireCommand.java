@@ -1,17 +1,13 @@
 package io.cairn.cli.data;
 
 import io.cairn.cli.shell.CliException;
-import io.cairn.cli.shell.ClientCommand;
 import io.cairn.cli.shell.DurationConverter;
-import io.cairn.cli.shell.ExitCode;
 import io.cairn.client.CairnClient;
 import io.cairn.client.Condition;
 import io.cairn.client.ConsistencyLevel;
-import io.cairn.client.Written;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -26,9 +22,7 @@ import picocli.CommandLine.Parameters;
       "  cairn expire session/7 30m",
       "  cairn expire session/7 --never            makes the key permanent"
     })
-public final class ExpireCommand extends ClientCommand {
-
-  @Mixin KeyArgument key;
+public final class ExpireCommand extends KeyCommand {
 
   @Parameters(
       index = "1",
@@ -41,11 +35,9 @@ public final class ExpireCommand extends ClientCommand {
   @Option(names = "--never", description = "Remove the time to live.")
   boolean never;
 
-  @Mixin DataFormat format;
-
   @Override
   protected void checkArguments() {
-    key.check();
+    super.checkArguments();
     if (never == (ttl != null)) {
       throw CliException.usage("Give either a time, such as 30m, or --never.");
     }
@@ -53,12 +45,7 @@ public final class ExpireCommand extends ClientCommand {
 
   @Override
   protected int run(CairnClient client) {
-    Written result =
-        client.setExpiryIf(key.bytes(client, ConsistencyLevel.STRONG), ttl, Condition.present());
-    if (!result.done()) {
-      return ConditionOptions.notMet(shell(), result);
-    }
-    shell().out().println(PutCommand.versionLine(result.version(), format));
-    return ExitCode.OK;
+    return report(
+        client.setExpiryIf(keyBytes(client, ConsistencyLevel.STRONG), ttl, Condition.present()));
   }
 }

@@ -125,37 +125,27 @@ public final class ExportCommand extends BulkCommand {
               ? write(client, shell().out(), progress)
               : writeFile(client, Path.of(file).toAbsolutePath(), progress);
       progress.erase();
-      shell()
-          .err()
-          .printf(
-              "exported: %s (%s) in %s, %s%n",
-              Units.count(totals.rows, "row"),
-              Units.bytes(totals.bytes),
-              Units.duration(Duration.ofNanos(progress.nanos())),
-              Units.rate(totals.rows, progress.nanos()));
+      say(
+          "exported: %s (%s) in %s, %s"
+              .formatted(
+                  Units.count(totals.rows, "row"),
+                  Units.bytes(totals.bytes),
+                  Units.duration(Duration.ofNanos(progress.nanos())),
+                  Units.rate(totals.rows, progress.nanos())));
       if (totals.expiring > 0 && format().isTable()) {
-        shell()
-            .err()
-            .printf(
-                "%s of the keys expire, which a %s file cannot store: use --format jsonl to keep"
-                    + " that.%n",
-                Units.count(totals.expiring), format());
+        say(
+            "%s of the keys expire, which a %s file cannot store: use --format jsonl to keep that."
+                .formatted(Units.count(totals.expiring), format()));
       }
       if (totals.formulas > 0) {
-        shell()
-            .err()
-            .printf(
-                "%s a cell that a spreadsheet would run as a formula; --escape-formulas"
-                    + " keeps it text.%n",
-                totals.formulas == 1 ? "1 row has" : Units.count(totals.formulas) + " rows have");
+        say(
+            (totals.formulas == 1 ? "1 row has" : Units.count(totals.formulas) + " rows have")
+                + " a cell that a spreadsheet would run as a formula; --escape-formulas keeps it text.");
       }
       if (totals.marked > 0) {
-        shell()
-            .err()
-            .printf(
-                "%s written as in TSV, with 'escaped' in a third column; import reads"
-                    + " that back.%n",
-                totals.marked == 1 ? "1 row is" : Units.count(totals.marked) + " rows are");
+        say(
+            (totals.marked == 1 ? "1 row is" : Units.count(totals.marked) + " rows are")
+                + " written as in TSV, with 'escaped' in a third column; import reads that back.");
       }
     }
     return ExitCode.OK;

@@ -3,7 +3,6 @@ package io.cairn.cli.data;
 import io.cairn.api.Printable;
 import io.cairn.cli.rows.Notation;
 import io.cairn.cli.rows.Text;
-import io.cairn.cli.shell.ClientCommand;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.Json;
 import io.cairn.cli.shell.ReadLevelOption;
@@ -29,9 +28,7 @@ import picocli.CommandLine.Option;
       "  cairn get --hex 00ff                      a key that is not text",
       "  cairn get --max-staleness 2s greeting     from any replica, at most this old"
     })
-public final class GetCommand extends ClientCommand {
-
-  @Mixin KeyArgument key;
+public final class GetCommand extends KeyCommand {
 
   @Option(
       names = "--raw",
@@ -39,12 +36,11 @@ public final class GetCommand extends ClientCommand {
       description = "Print the bytes unchanged, also to a terminal, and no line feed.")
   boolean raw;
 
-  @Mixin DataFormat format;
   @Mixin ReadLevelOption consistency;
 
   @Override
   protected void checkArguments() {
-    key.check();
+    super.checkArguments();
     consistency.check();
   }
 
@@ -55,17 +51,17 @@ public final class GetCommand extends ClientCommand {
 
   @Override
   protected int run(CairnClient client) {
-    byte[] keyBytes = key.bytes(client, consistency.level());
+    byte[] keyBytes = keyBytes(client, consistency.level());
     @Nullable VersionedValue value = client.get(keyBytes, consistency.level());
     if (value == null) {
-      shell().err().println("cairn: there is no key '" + Printable.line(key.text) + "'.");
+      say("cairn: there is no key '" + Printable.line(key) + "'.");
       return ExitCode.FAILED;
     }
     if (format.isJson()) {
-      shell().out().println(Json.entry(keyBytes, value));
+      println(Json.entry(keyBytes, value));
       return ExitCode.OK;
     }
-    byte[] shown = key.notation.format(value.value());
+    byte[] shown = notation.format(value.value());
     if (raw || !shell().outputIsTerminal()) {
       shell().out().write(shown);
     } else {

@@ -203,17 +203,16 @@ public final class ImportCommand extends BulkCommand {
 
   private void tell(ImportRun.Summary summary, long nanos) {
     if (summary.failure() != null) {
-      shell().err().println("cairn: " + summary.failure());
+      say("cairn: " + summary.failure());
     }
-    shell()
-        .err()
-        .printf(
-            "%s: %s (%s) in %s, %s; %s%n",
-            summary.failure() == null ? "imported" : "stopped after",
-            Units.count(summary.rows(), "row"),
-            Units.bytes(summary.bytes()),
-            Units.duration(Duration.ofNanos(nanos)),
-            Units.rate(summary.rows(), nanos),
-            Units.count(summary.badRows(), "bad row"));
+    say(
+        "%s: %s (%s) in %s, %s; %s"
+            .formatted(
+                summary.failure() == null ? "imported" : "stopped after",
+                Units.count(summary.rows(), "row"),
+                Units.bytes(summary.bytes()),
+                Units.duration(Duration.ofNanos(nanos)),
+                Units.rate(summary.rows(), nanos),
+                Units.count(summary.badRows(), "bad row")));
   }
 }

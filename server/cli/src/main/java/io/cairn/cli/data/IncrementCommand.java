@@ -1,8 +1,6 @@
 package io.cairn.cli.data;
 
-import io.cairn.cli.shell.ClientCommand;
 import io.cairn.cli.shell.ExitCode;
-import io.cairn.cli.shell.Json;
 import io.cairn.client.CairnClient;
 import io.cairn.client.ConsistencyLevel;
 import picocli.CommandLine.Command;
@@ -22,9 +20,7 @@ import picocli.CommandLine.Parameters;
       "  cairn increment calls/ann --ttl 1m        a new count each minute",
       "  cairn increment stock -- -3               after --, nothing is an option"
     })
-public final class IncrementCommand extends ClientCommand {
-
-  @Mixin KeyArgument key;
+public final class IncrementCommand extends KeyCommand {
 
   @Parameters(
       index = "1",
@@ -35,19 +31,11 @@ public final class IncrementCommand extends ClientCommand {
   long delta;
 
   @Mixin TtlOption ttl;
-  @Mixin DataFormat format;
-
-  @Override
-  protected void checkArguments() {
-    key.check();
-  }
 
   @Override
   protected int run(CairnClient client) {
-    long sum = client.increment(key.bytes(client, ConsistencyLevel.STRONG), delta, ttl.with());
-    shell()
-        .out()
-        .println(format.isJson() ? Json.object(json -> json.name("value").value(sum)) : sum + "");
+    long sum = client.increment(keyBytes(client, ConsistencyLevel.STRONG), delta, ttl.with());
+    print(json -> json.name("value").value(sum), Long.toString(sum));
     return ExitCode.OK;
   }
 }

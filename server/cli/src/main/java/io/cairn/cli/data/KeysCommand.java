@@ -1,15 +1,12 @@
 package io.cairn.cli.data;
 
 import io.cairn.cli.rows.JsonLinesCodec;
-import io.cairn.cli.shell.ClientCommand;
 import io.cairn.cli.shell.DataOut;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.Json;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CloseableIterator;
-import java.time.Duration;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
 /** {@code cairn keys}. */
 @Command(
@@ -25,31 +22,18 @@ import picocli.CommandLine.Mixin;
       "  cairn keys --hex --reverse",
       "  cairn keys | while IFS= read -r key; do cairn get --escaped \"$key\"; done"
     })
-public final class KeysCommand extends ClientCommand {
-
-  @Mixin ScanSelection selection;
-  @Mixin DataFormat format;
-
-  @Override
-  protected void checkArguments() {
-    selection.check();
-  }
-
-  @Override
-  protected Duration maxStaleness() {
-    return selection.consistency.maxStaleness();
-  }
+public final class KeysCommand extends ListingCommand {
 
   @Override
   protected int run(CairnClient client) {
     DataOut out = shell().out();
-    try (CloseableIterator<byte[]> keys = client.keys(selection.options(client))) {
+    try (CloseableIterator<byte[]> keys = client.keys(options(client))) {
       while (keys.hasNext()) {
         byte[] key = keys.next();
         if (format.isJson()) {
           out.println(Json.object(json -> JsonLinesCodec.writeBytes(json, "key", key)));
         } else {
-          out.write(selection.bytes.formatOnOneLine(key));
+          out.write(bytes.formatOnOneLine(key));
           out.write('\n');
         }
       }

@@ -92,7 +92,7 @@ public final class LockCommand extends ClientCommand {
       // A wrong address fails now, and connecting does not use up the wait.
       String holder = holderOrNull(client, key);
       if (holder != null && (wait == null || !wait.isZero())) {
-        shell().err().println("cairn: waiting for the lock " + name + ", held by " + holder + ".");
+        say("cairn: waiting for the lock " + name + ", held by " + holder + ".");
       }
       try (Lock lock = client.tryLock(key, ttl, wait == null ? FOREVER : wait)) {
         if (lock == null) {
@@ -142,7 +142,7 @@ public final class LockCommand extends ClientCommand {
       if (exit.isDone()) {
         return exit.join().exitValue();
       }
-      shell().err().println("cairn: the lock " + name + " is lost, so the command is ended.");
+      say("cairn: the lock " + name + " is lost, so the command is ended.");
       process.end(patience(8)); // the next holder may begin after the last eighth
       return ExitCode.FAILED;
     }

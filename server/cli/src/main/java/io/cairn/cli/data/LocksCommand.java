@@ -77,7 +77,7 @@ public final class LocksCommand extends ClientCommand {
     if (format.isJson()) {
       locks.forEach(this::printJson);
     } else if (locks.isEmpty()) {
-      shell().err().println("cairn: no lock is held" + (range.isEverything() ? "." : " there."));
+      say("cairn: no lock is held" + (range.isEverything() ? "." : " there."));
     } else {
       printTable();
     }
@@ -136,6 +136,6 @@ public final class LocksCommand extends ClientCommand {
           json.name("queued").value(queued(lock));
           json.name("candidate").value(holder.candidate());
         };
-    shell().out().println(Json.object(fields));
+    println(Json.object(fields));
   }
 }

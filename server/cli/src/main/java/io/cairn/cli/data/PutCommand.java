@@ -1,13 +1,9 @@
 package io.cairn.cli.data;
 
 import io.cairn.cli.shell.CliException;
-import io.cairn.cli.shell.ClientCommand;
-import io.cairn.cli.shell.ExitCode;
-import io.cairn.cli.shell.Json;
 import io.cairn.cli.shell.LevelOption;
 import io.cairn.client.CairnClient;
 import io.cairn.client.Condition;
-import io.cairn.client.Written;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -31,14 +27,12 @@ import picocli.CommandLine.Parameters;
       "  cairn put session/7 ann --ttl 30m         it expires after half an hour",
       "  cairn put --consistency eventual greeting hello"
     })
-public final class PutCommand extends ClientCommand {
+public final class PutCommand extends KeyCommand {
 
   /**
    * The most bytes read as a value: far above any sensible value limit, and well within the heap.
    */
   private static final int MAX_INPUT_BYTES = 64 << 20;
-
-  @Mixin KeyArgument key;
 
   @Parameters(
       index = "1",
@@ -48,35 +42,25 @@ public final class PutCommand extends ClientCommand {
 
   @Mixin ConditionOptions conditions;
   @Mixin TtlOption ttl;
-  @Mixin DataFormat format;
   @Mixin LevelOption consistency;
 
   @Override
   protected void checkArguments() {
-    key.check();
+    super.checkArguments();
     conditions.check(consistency.level);
     if (!value.equals("-")) {
-      key.notation.parse("VALUE", value);
+      notation.parse("VALUE", value);
     }
   }
 
   @Override
   protected int run(CairnClient client) throws IOException {
-    byte[] valueBytes = value.equals("-") ? readInput() : key.notation.parse("VALUE", value);
-    byte[] keyBytes = key.bytes(client, consistency.level);
-    Condition condition = conditions.conditionOrNull(key.notation);
-    long version;
-    if (condition == null) {
-      version = client.put(keyBytes, valueBytes, ttl.with(consistency.level));
-    } else {
-      Written result = client.putIf(keyBytes, valueBytes, condition, ttl.with());
-      if (!result.done()) {
-        return ConditionOptions.notMet(shell(), result);
-      }
-      version = result.version();
-    }
-    shell().out().println(versionLine(version, format));
-    return ExitCode.OK;
+    byte[] valueBytes = value.equals("-") ? readInput() : notation.parse("VALUE", value);
+    byte[] keyBytes = keyBytes(client, consistency.level);
+    Condition condition = conditions.conditionOrNull(notation);
+    return condition == null
+        ? reportVersion(client.put(keyBytes, valueBytes, ttl.with(consistency.level)))
+        : report(client.putIf(keyBytes, valueBytes, condition, ttl.with()));
   }
 
   private byte[] readInput() throws IOException {
@@ -85,11 +69,5 @@ public final class PutCommand extends ClientCommand {
       throw CliException.failed("The value on stdin is larger than 64 MiB; nothing was written.");
     }
     return input;
-  }
-
-  static String versionLine(long version, DataFormat format) {
-    return format.isJson()
-        ? Json.object(json -> json.name("version").value(version))
-        : "ok, version " + version;
   }
 }

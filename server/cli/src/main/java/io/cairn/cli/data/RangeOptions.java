@@ -10,6 +10,7 @@ import io.cairn.client.KeyRange;
 import io.cairn.client.ScanOptions;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection.Range;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -61,20 +62,10 @@ public final class RangeOptions {
    * Refuses keys that were copied from escaped output, as {@link BytesOption#refusePrinted} does.
    */
   void refusePrinted(CairnClient client, BytesOption bytes, ConsistencyLevel level) {
-    refusePrinted("--prefix", prefix, client, bytes, level);
-    refusePrinted("--from", from, client, bytes, level);
-    refusePrinted("--to", to, client, bytes, level);
-  }
-
-  private static void refusePrinted(
-      String option,
-      @Nullable String key,
-      CairnClient client,
-      BytesOption bytes,
-      ConsistencyLevel level) {
-    if (key != null) {
-      bytes.refusePrinted(option, key, start -> !isEmpty(client, KeyRange.prefix(start), level));
-    }
+    Predicate<byte[]> isThere = start -> !isEmpty(client, KeyRange.prefix(start), level);
+    bytes.refusePrinted("--prefix", prefix, isThere);
+    bytes.refusePrinted("--from", from, isThere);
+    bytes.refusePrinted("--to", to, isThere);
   }
 
   /** True if a range has no key. */

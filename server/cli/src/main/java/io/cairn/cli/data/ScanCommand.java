@@ -1,15 +1,12 @@
 package io.cairn.cli.data;
 
-import io.cairn.cli.shell.ClientCommand;
 import io.cairn.cli.shell.DataOut;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.Json;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CloseableIterator;
 import io.cairn.client.KeyValue;
-import java.time.Duration;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
 /** {@code cairn scan}. */
 @Command(
@@ -26,33 +23,20 @@ import picocli.CommandLine.Mixin;
       "  cairn scan --reverse --limit 1            the last key",
       "  cairn scan -o json                        with versions, one object per line"
     })
-public final class ScanCommand extends ClientCommand {
-
-  @Mixin ScanSelection selection;
-  @Mixin DataFormat format;
-
-  @Override
-  protected void checkArguments() {
-    selection.check();
-  }
-
-  @Override
-  protected Duration maxStaleness() {
-    return selection.consistency.maxStaleness();
-  }
+public final class ScanCommand extends ListingCommand {
 
   @Override
   protected int run(CairnClient client) {
     DataOut out = shell().out();
-    try (CloseableIterator<KeyValue> entries = client.scan(selection.options(client))) {
+    try (CloseableIterator<KeyValue> entries = client.scan(options(client))) {
       while (entries.hasNext()) {
         KeyValue entry = entries.next();
         if (format.isJson()) {
           out.println(Json.entry(entry.key(), entry.value()));
         } else {
-          out.write(selection.bytes.formatOnOneLine(entry.key()));
+          out.write(bytes.formatOnOneLine(entry.key()));
           out.write('\t');
-          out.write(selection.bytes.formatOnOneLine(entry.value().value()));
+          out.write(bytes.formatOnOneLine(entry.value().value()));
           out.write('\n');
         }
       }

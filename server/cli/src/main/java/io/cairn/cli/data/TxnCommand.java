@@ -174,7 +174,7 @@ public final class TxnCommand extends ClientCommand {
       return ExitCode.OK;
     }
     shell().out().flush();
-    shell().err().println("Nothing is written: " + why(result));
+    say("Nothing is written: " + why(result));
     return ExitCode.FAILED;
   }
 
@@ -183,7 +183,7 @@ public final class TxnCommand extends ClientCommand {
       return;
     }
     if (format.isJson()) {
-      shell().out().println(Json.entry(key, value));
+      println(Json.entry(key, value));
     } else {
       shell().out().write(Notation.ESCAPED.write(key));
       shell().out().write('\t');

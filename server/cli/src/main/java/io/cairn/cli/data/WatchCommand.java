@@ -1,6 +1,6 @@
 package io.cairn.cli.data;
 
-import io.cairn.api.Failure;
+import io.cairn.api.FeedCursors;
 import io.cairn.cli.rows.JsonLinesCodec;
 import io.cairn.cli.shell.BytesOption;
 import io.cairn.cli.shell.CliException;
@@ -152,11 +152,8 @@ public final class WatchCommand extends ClientCommand {
     try (Changes changes = client.watch(options)) {
       return printUntilSignal(changes);
     } catch (CairnException e) {
-      boolean isOfCursor =
-          e.reason() == Failure.FEED_TRIMMED
-              || e.reason() == Failure.FEED_DIVERGED
-              || e.reason() == Failure.INVALID_CURSOR;
-      if (isOfCursor && cursorFile != null) { // the client names the key of a cursor itself
+      // The client names the key of a cursor itself.
+      if (FeedCursors.isLost(e.reason()) && cursorFile != null) {
         throw CliException.failed(
             e.getMessage() + " Delete " + cursorFile + ", and begin again with --snapshot.", e);
       }
@@ -193,10 +190,8 @@ public final class WatchCommand extends ClientCommand {
         } else if (some.size() <= maxBatch) {
           return false;
         } else {
-          shell()
-              .err()
-              .println(
-                  "This prints more than --limit: the node runs an older release, which has no cursor in between.");
+          say(
+              "This prints more than --limit: the node runs an older release, which has no cursor in between.");
         }
       }
       some.forEach(change -> print(change, out));

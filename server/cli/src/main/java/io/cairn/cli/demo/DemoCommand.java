@@ -1,5 +1,7 @@
 package io.cairn.cli.demo;
 
+import static io.cairn.cli.demo.DemoNodes.PATIENCE;
+
 import io.cairn.cli.shell.BaseCommand;
 import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.DataOut;
@@ -44,7 +46,6 @@ import picocli.CommandLine.Option;
     })
 public final class DemoCommand extends BaseCommand {
 
-  private static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final Duration SHORTEST = Duration.ofSeconds(3);
   private static final int VALUE_BYTES = 128;
   private static final int LARGE_VALUE_BYTES = 1_024;
@@ -162,14 +163,14 @@ public final class DemoCommand extends BaseCommand {
       if (grow) {
         DemoLoad load =
             new DemoLoad(client.async(), ConsistencyLevel.STRONG, LARGE_VALUE_BYTES, rate);
-        DemoGrowth growth = new DemoGrowth(cluster, observer, load, story, PATIENCE);
+        DemoGrowth growth = new DemoGrowth(cluster, observer, load, story);
         growth.playFor(writing);
         return growth.check();
       }
       DemoLoad strong = new DemoLoad(client.async(), ConsistencyLevel.STRONG, VALUE_BYTES, rate);
       DemoLoad eventual =
           new DemoLoad(client.async(), ConsistencyLevel.EVENTUAL, VALUE_BYTES, rate);
-      DemoPlay play = new DemoPlay(cluster, observer, strong, eventual, story, PATIENCE);
+      DemoPlay play = new DemoPlay(cluster, observer, strong, eventual, story);
       play.awaitServing();
       strong.start();
       eventual.start();

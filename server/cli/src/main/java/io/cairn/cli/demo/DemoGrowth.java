@@ -36,21 +36,14 @@ final class DemoGrowth {
   private final CairnClient observer;
   private final DemoLoad load;
   private final DemoStory story;
-  private final Duration patience;
   private int told;
   private long toldNanos = System.nanoTime();
 
-  DemoGrowth(
-      LocalCluster cluster,
-      CairnClient observer,
-      DemoLoad load,
-      DemoStory story,
-      Duration patience) {
+  DemoGrowth(LocalCluster cluster, CairnClient observer, DemoLoad load, DemoStory story) {
     this.cluster = cluster;
     this.observer = observer;
     this.load = load;
     this.story = story;
-    this.patience = patience;
   }
 
   /** Runs the scenario for about this duration, or longer if replicas are still moving. */
@@ -168,7 +161,7 @@ final class DemoGrowth {
   }
 
   private void await(String what, Predicate<DescribeResponse> reached) {
-    DemoNodes.await(observer, patience, what, reached);
+    DemoNodes.await(observer, what, reached);
   }
 
   /**

@@ -19,6 +19,7 @@ import java.util.function.Predicate;
 public final class DemoNodes {
   static final int SIZE = 3;
   static final long POLL_MILLIS = 20;
+  static final Duration PATIENCE = Duration.ofMinutes(2);
 
   /**
    * Settings for small files, because all nodes share one disk and allocate their logs in advance.
@@ -52,15 +53,15 @@ public final class DemoNodes {
 
   /** Waits until the client sees the cluster in a state, and returns that state. */
   static DescribeResponse await(
-      CairnClient client, Duration limit, String what, Predicate<DescribeResponse> reached) {
+      CairnClient client, String what, Predicate<DescribeResponse> reached) {
     DescribeResponse[] last = new DescribeResponse[1];
     BooleanSupplier isReached =
         () -> {
           last[0] = client.describe();
           return reached.test(last[0]);
         };
-    if (!Waits.until(limit, POLL_MILLIS, isReached)) {
-      throw CliException.failed("Waited " + limit.toSeconds() + " s in vain for " + what + ".");
+    if (!Waits.until(PATIENCE, POLL_MILLIS, isReached)) {
+      throw CliException.failed("Waited " + PATIENCE.toSeconds() + " s in vain for " + what + ".");
     }
     return last[0];
   }

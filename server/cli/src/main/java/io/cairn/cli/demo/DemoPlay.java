@@ -1,5 +1,7 @@
 package io.cairn.cli.demo;
 
+import static io.cairn.cli.demo.DemoNodes.PATIENCE;
+
 import io.cairn.cli.cluster.ClusterView;
 import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.Units;
@@ -33,7 +35,6 @@ final class DemoPlay {
   private final DemoLoad strong;
   private final DemoLoad eventual;
   private final DemoStory story;
-  private final Duration patience;
 
   private int strongTold;
   private int eventualTold;
@@ -47,14 +48,12 @@ final class DemoPlay {
       CairnClient observer,
       DemoLoad strong,
       DemoLoad eventual,
-      DemoStory story,
-      Duration patience) {
+      DemoStory story) {
     this.cluster = cluster;
     this.observer = observer;
     this.strong = strong;
     this.eventual = eventual;
     this.story = story;
-    this.patience = patience;
   }
 
   /** Returns when all three nodes are in sync. */
@@ -141,7 +140,6 @@ final class DemoPlay {
         DemoNodes.shard(
             DemoNodes.await(
                 observer,
-                patience,
                 "another leader",
                 now ->
                     DemoNodes.shard(now).getLeader() != 0
@@ -166,9 +164,9 @@ final class DemoPlay {
   }
 
   private void awaitWrites(BooleanSupplier areConfirmed) {
-    if (!Waits.until(patience, POLL_MILLIS, areConfirmed)) {
+    if (!Waits.until(PATIENCE, POLL_MILLIS, areConfirmed)) {
       throw CliException.failed(
-          "Writes were not confirmed for " + patience.toSeconds() + " s. " + strong.firstFailure());
+          "Writes were not confirmed for " + PATIENCE.toSeconds() + " s. " + strong.firstFailure());
     }
   }
 
@@ -188,10 +186,7 @@ final class DemoPlay {
 
   private DescribeResponse awaitAllInSync() {
     return DemoNodes.await(
-        observer,
-        patience,
-        "three nodes in sync",
-        now -> LocalCluster.isInSync(now, DemoNodes.SIZE));
+        observer, "three nodes in sync", now -> LocalCluster.isInSync(now, DemoNodes.SIZE));
   }
 
   /**

@@ -50,23 +50,21 @@ final class LogDumpCommand extends BaseCommand implements LogInspector.Visitor {
     return logs.inspect(
         shell().out(),
         (shard, log) -> {
-          shell().out().println("shard " + shard + ": " + log);
+          println("shard " + shard + ": " + log);
           return this;
         });
   }
 
   @Override
   public void onSegment(LogInspector.SegmentFound segment) {
-    shell()
-        .out()
-        .println(
-            String.format(
-                Locale.ROOT,
-                "segment %s: epoch %d, from offset %d, %s",
-                segment.name(),
-                segment.epoch(),
-                segment.baseOffset(),
-                segment.sealed() ? "sealed at " + segment.endOffset() : "not sealed"));
+    println(
+        String.format(
+            Locale.ROOT,
+            "segment %s: epoch %d, from offset %d, %s",
+            segment.name(),
+            segment.epoch(),
+            segment.baseOffset(),
+            segment.sealed() ? "sealed at " + segment.endOffset() : "not sealed"));
   }
 
   @Override
@@ -75,20 +73,18 @@ final class LogDumpCommand extends BaseCommand implements LogInspector.Visitor {
     if (record.endOffset() <= from) {
       return;
     }
-    shell()
-        .out()
-        .println(
-            String.format(
-                Locale.ROOT,
-                "  record at byte %d: offsets [%d, %d), epoch %d, %s, %d bytes, crc %08x, %s",
-                found.position(),
-                record.baseOffset(),
-                record.endOffset(),
-                record.epoch(),
-                lower(record.type()),
-                record.lengthBytes(),
-                record.crc(),
-                Instant.ofEpochMilli(record.timestampMillis())));
+    println(
+        String.format(
+            Locale.ROOT,
+            "  record at byte %d: offsets [%d, %d), epoch %d, %s, %d bytes, crc %08x, %s",
+            found.position(),
+            record.baseOffset(),
+            record.endOffset(),
+            record.epoch(),
+            lower(record.type()),
+            record.lengthBytes(),
+            record.crc(),
+            Instant.ofEpochMilli(record.timestampMillis())));
     if (keys) {
       printOperations(record);
     }
@@ -111,7 +107,7 @@ final class LogDumpCommand extends BaseCommand implements LogInspector.Visitor {
 
   @Override
   public void onProblem(LogInspector.Problem problem) {
-    shell().out().println(line(problem));
+    println(line(problem));
   }
 
   static String line(LogInspector.Problem problem) {

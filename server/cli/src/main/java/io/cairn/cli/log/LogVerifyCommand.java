@@ -24,7 +24,7 @@ final class LogVerifyCommand extends BaseCommand {
         new LogInspector.Visitor() {
           @Override
           public void onProblem(LogInspector.Problem problem) {
-            shell().out().println(LogDumpCommand.line(problem));
+            println(LogDumpCommand.line(problem));
           }
         };
     return logs.inspect(shell().out(), (shard, log) -> problems);

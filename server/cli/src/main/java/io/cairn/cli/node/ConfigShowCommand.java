@@ -43,26 +43,24 @@ final class ConfigShowCommand extends BaseCommand {
   @Override
   public Integer call() {
     LoadedConfig loaded = NodeSettings.load(spec, shell(), config);
-    loaded.warnings().forEach(warning -> shell().err().println("cairn: " + warning));
+    loaded.warnings().forEach(warning -> say("cairn: " + warning));
     String row = "%-28s %-24s %s";
     if (form == OutputForm.TABLE) {
-      shell().out().println(row.formatted("setting", "value", "from"));
+      println(row.formatted("setting", "value", "from"));
     }
     for (LoadedConfig.Value value : loaded.values()) {
-      shell()
-          .out()
-          .println(
-              form == OutputForm.TABLE
-                  ? row.formatted(
-                      value.setting().key(),
-                      value.value().isEmpty() ? "-" : value.value(),
-                      value.source())
-                  : Json.object(
-                      json -> {
-                        json.name("setting").value(value.setting().key());
-                        json.name("value").value(value.value());
-                        json.name("source").value(value.source());
-                      }));
+      println(
+          form == OutputForm.TABLE
+              ? row.formatted(
+                  value.setting().key(),
+                  value.value().isEmpty() ? "-" : value.value(),
+                  value.source())
+              : Json.object(
+                  json -> {
+                    json.name("setting").value(value.setting().key());
+                    json.name("value").value(value.value());
+                    json.name("source").value(value.source());
+                  }));
     }
     return ExitCode.OK;
   }

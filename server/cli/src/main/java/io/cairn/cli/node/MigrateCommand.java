@@ -58,24 +58,20 @@ public final class MigrateCommand extends BaseCommand {
     try (Steps steps = new Steps()) {
       result = Migration.run(from, Set.copyOf(lost), to, steps);
     }
-    shell().out().println("Migrated and verified " + Units.count(result.keys(), "key") + ".");
-    shell()
-        .out()
-        .println(
-            result.wasCluster()
-                ? "Start node "
-                    + result.nodeId()
-                    + " with --data-dir "
-                    + to
-                    + ", and all other nodes on empty directories."
-                : "Start the node with --data-dir " + to + ".");
+    println("Migrated and verified " + Units.count(result.keys(), "key") + ".");
+    println(
+        result.wasCluster()
+            ? "Start node "
+                + result.nodeId()
+                + " with --data-dir "
+                + to
+                + ", and all other nodes on empty directories."
+            : "Start the node with --data-dir " + to + ".");
     for (ClusterSetting setting : ClusterSetting.values()) {
       int value = result.settings().get(setting);
       if (value != 0) {
         String unit = setting.unit() == ClusterSetting.Unit.MILLIS ? "ms" : "";
-        shell()
-            .out()
-            .println("Then set again: cairn cluster set " + setting.title() + " " + value + unit);
+        println("Then set again: cairn cluster set " + setting.title() + " " + value + unit);
       }
     }
     return ExitCode.OK;
@@ -88,7 +84,7 @@ public final class MigrateCommand extends BaseCommand {
     @Override
     public void onStep(String sentence) {
       progress.close();
-      shell().err().println(sentence);
+      say(sentence);
       progress = new Progress(shell(), "migrate");
     }
 

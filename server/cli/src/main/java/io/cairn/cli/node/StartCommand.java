@@ -3,9 +3,11 @@ package io.cairn.cli.node;
 import io.cairn.cli.shell.BaseCommand;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.node.CairnNode;
+import io.cairn.node.config.Address;
 import io.cairn.node.config.LoadedConfig;
 import io.cairn.node.config.NodeConfig;
 import java.io.IOException;
+import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.security.Security;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +38,9 @@ public final class StartCommand extends BaseCommand {
 
   private static final String NAME_SECONDS = "networkaddress.cache.ttl";
 
+  private static final long LOOKUP_PAUSE_MILLIS = 500;
+  private static final int LOOKUPS_PER_LINE = 60;
+
   @Option(
       names = "--config",
       order = 0,
@@ -46,18 +51,14 @@ public final class StartCommand extends BaseCommand {
   @Override
   public Integer call() throws InterruptedException {
     LoadedConfig loaded = NodeSettings.load(spec, shell(), config);
-    loaded.warnings().forEach(warning -> shell().err().println("cairn: " + warning));
+    loaded.warnings().forEach(warning -> say("cairn: " + warning));
     followNames();
     NodeLogging.on();
     NodeConfig.Cluster cluster = loaded.config().cluster();
     if (cluster != null) {
-      OwnNames.await(
-          loaded.config(),
-          cluster,
-          line -> {
-            shell().err().println("cairn: " + line);
-            shell().err().flush();
-          });
+      awaitName("peer-listen", cluster.peerListen());
+      awaitName("listen", loaded.config().network().listen());
+      awaitName("metrics-listen", loaded.config().network().metricsListen());
     }
     CairnNode node = CairnNode.start(loaded.config());
     Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(node), "cairn-stop"));
@@ -68,8 +69,28 @@ public final class StartCommand extends BaseCommand {
     if (failure == null) {
       return ExitCode.OK;
     }
-    shell().err().println("cairn: The node has stopped: " + failure);
+    say("cairn: The node has stopped: " + failure);
     return ExitCode.FAILED;
+  }
+
+  /**
+   * Waits until a host name on which the node listens resolves, and reports now and then that it
+   * does not. After a boot that may take a while.
+   */
+  private void awaitName(String setting, @Nullable Address address) throws InterruptedException {
+    for (long lookups = 0; address != null; lookups++) {
+      try {
+        address.resolve();
+        return;
+      } catch (UnknownHostException notYet) {
+        if (lookups % LOOKUPS_PER_LINE == 0) {
+          say(
+              "cairn: The node waits for its address %s (%s): %s yet. If the name is wrong, correct it and start again."
+                  .formatted(setting, address, notYet.getMessage()));
+        }
+        Thread.sleep(LOOKUP_PAUSE_MILLIS);
+      }
+    }
   }
 
   /**

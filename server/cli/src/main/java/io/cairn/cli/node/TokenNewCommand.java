@@ -37,11 +37,11 @@ final class TokenNewCommand extends BaseCommand {
   public Integer call() {
     String token = Tokens.create();
     if (file == null) {
-      shell().out().println(token);
+      println(token);
     } else {
       write(file, token);
     }
-    shell().out().println(Tokens.hash(token));
+    println(Tokens.hash(token));
     return ExitCode.OK;
   }
 

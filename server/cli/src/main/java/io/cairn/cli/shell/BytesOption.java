@@ -6,6 +6,7 @@ import io.cairn.cli.rows.Text;
 import java.util.Arrays;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The options for the notation of keys and values in arguments, files and output. */
@@ -75,10 +76,11 @@ public final class BytesOption {
    * Refuses an argument that was probably copied from the output of `keys` or `scan`, where a
    * backslash is written twice. Such an argument matches no key as it is, but does with --escaped.
    *
+   * @param argument null if the option is not given
    * @param isThere returns true if a key matches the bytes
    */
-  public void refusePrinted(String what, String argument, Predicate<byte[]> isThere) {
-    if (notation() != Notation.PLAIN || argument.indexOf('\\') < 0) {
+  public void refusePrinted(String what, @Nullable String argument, Predicate<byte[]> isThere) {
+    if (argument == null || notation() != Notation.PLAIN || argument.indexOf('\\') < 0) {
       return;
     }
     byte[] asGiven = parse(what, argument);

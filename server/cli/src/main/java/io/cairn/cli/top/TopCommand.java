@@ -85,12 +85,12 @@ public final class TopCommand extends ClientCommand {
             this::channelTo);
     TopReport report = new TopReport(sample, delimiters, limit);
     if (form == OutputForm.JSON) {
-      shell().out().println(report.json());
+      println(report.json());
     } else {
       report.print(shell().out());
     }
     shell().out().flush();
-    sample.missing().values().forEach(reason -> shell().err().println(Printable.line(reason)));
+    sample.missing().values().forEach(reason -> say(Printable.line(reason)));
     return sample.missing().isEmpty() ? ExitCode.OK : ExitCode.UNHEALTHY;
   }
 }

@@ -2,6 +2,7 @@ package io.cairn.cli.ui;
 
 import com.google.gson.stream.JsonWriter;
 import io.cairn.api.KeyRanges;
+import io.cairn.api.Positions;
 import io.cairn.cli.rows.BadRowException;
 import io.cairn.cli.rows.Notation;
 import io.cairn.cli.shell.Json;
@@ -11,6 +12,8 @@ import io.cairn.client.KeyRange;
 import io.cairn.client.KeyValue;
 import io.cairn.client.ScanOptions;
 import io.cairn.client.VersionedValue;
+import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.KeySelection.Range;
 import io.cairn.v1.DescribeResponse;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -24,17 +27,11 @@ import java.util.Map;
  * Reads keys and values for the page. They are escaped as by {@code cairn scan}, and long ones are
  * cut. The page refers to a key by its id, which is the whole key in Base64.
  */
-final class KeyBrowser {
+record KeyBrowser(CairnClient client) {
   static final int PAGE_KEYS = 20;
 
   private static final int LISTED_BYTES = 256;
   private static final int OPENED_BYTES = 64 * 1024;
-
-  private final CairnClient client;
-
-  KeyBrowser(CairnClient client) {
-    this.client = client;
-  }
 
   /**
    * Returns one page of the keys that the user may read.
@@ -79,21 +76,15 @@ final class KeyBrowser {
     if (!cluster.hasReadable()) {
       return List.of(KeyRange.between(start, end));
     }
+    Range wanted = new Range(Key.of(start), Key.of(end));
     List<KeyRange> parts = new ArrayList<>();
     for (var right : cluster.getReadable().getRangesList()) {
-      byte[] from = right.getStart().toByteArray();
-      byte[] before = right.getEnd().toByteArray();
-      from = Arrays.compareUnsigned(from, start) > 0 ? from : start;
-      before = before.length > 0 && isBefore(before, end) ? before : end;
-      if (isBefore(from, before)) {
-        parts.add(KeyRange.between(from, before));
+      Range part = Positions.range(right.getStart(), right.getEnd()).and(wanted);
+      if (!part.isEmpty()) {
+        parts.add(KeyRange.between(part.start().toByteArray(), part.end().toByteArray()));
       }
     }
     return parts;
-  }
-
-  private static boolean isBefore(byte[] key, byte[] end) {
-    return end.length == 0 || Arrays.compareUnsigned(key, end) < 0;
   }
 
   /** Returns the entry with the {@code id} of the query; an empty object if there is none. */

@@ -41,9 +41,9 @@ public final class UiCommand extends ClientCommand {
   protected int run(CairnClient client) throws InterruptedException {
     client.describe(); // a wrong address or certificate is reported in the terminal
     try (PageServer server = PageServer.start(port, client, this::connectOnce, this::channelTo)) {
-      shell().out().println(server.address());
+      println(server.address());
       shell().out().flush();
-      shell().err().println("Open this address in a browser. Ctrl-C ends the page.");
+      say("Open this address in a browser. Ctrl-C ends the page.");
       new CountDownLatch(1).await();
     }
     return ExitCode.OK;

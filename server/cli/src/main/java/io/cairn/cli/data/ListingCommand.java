@@ -2,14 +2,16 @@ package io.cairn.cli.data;
 
 import io.cairn.cli.shell.BytesOption;
 import io.cairn.cli.shell.CliException;
+import io.cairn.cli.shell.ClientCommand;
 import io.cairn.cli.shell.ReadLevelOption;
 import io.cairn.client.CairnClient;
 import io.cairn.client.ScanOptions;
+import java.time.Duration;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The options that select what {@code scan} and {@code keys} print, and how it is written. */
-final class ScanSelection {
+/** A command that prints a range of keys: {@code scan} or {@code keys}. */
+abstract class ListingCommand extends ClientCommand {
 
   @Mixin RangeOptions range;
 
@@ -26,16 +28,22 @@ final class ScanSelection {
   @Mixin BytesOption bytes;
   @Mixin ReadLevelOption consistency;
   @Mixin MomentOption moment;
+  @Mixin DataFormat format;
 
-  /** Refuses invalid options, before any node is asked. */
-  void check() {
+  @Override
+  protected final void checkArguments() {
     bytes.check();
     consistency.check();
     options();
   }
 
+  @Override
+  protected final Duration maxStaleness() {
+    return consistency.maxStaleness();
+  }
+
   /** Returns the scan, unless {@link BytesOption#refusePrinted} refuses a key of its range. */
-  ScanOptions options(CairnClient client) {
+  final ScanOptions options(CairnClient client) {
     range.refusePrinted(client, bytes, consistency.level());
     return options();
   }
