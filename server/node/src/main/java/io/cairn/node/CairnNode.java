@@ -1,7 +1,6 @@
 package io.cairn.node;
 
 import io.cairn.api.FailureStatus;
-import io.cairn.node.access.Sampler;
 import io.cairn.node.access.Security;
 import io.cairn.node.admin.ClusterService;
 import io.cairn.node.cluster.ClusterNode;
@@ -32,10 +31,7 @@ import io.cairn.node.thread.NodeThread;
 import io.cairn.node.tls.TlsFiles;
 import io.cairn.node.transport.NettyTransport;
 import io.cairn.node.upkeep.Upkeep;
-import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.storage.StoreException;
-import io.cairn.v1.NodeHealth;
-import io.cairn.v1.SecurityStatus;
 import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannel;
 import java.io.IOException;
@@ -161,7 +157,7 @@ public final class CairnNode implements AutoCloseable {
     warnings.forEach(LOG::warn);
     startMetricsServer();
     ClusterNode joined =
-        ClusterNode.open(heap, opened, secured.tlsOrNull(), secured.access(), failStop);
+        new ClusterNode(heap, opened, secured.tlsOrNull(), secured.access(), failStop);
     parts.add(joined::close);
     Engines disk = engines.apply(opened, config);
     disk.holdCompactions(true); // until the upkeep sees that the start is over
@@ -262,19 +258,7 @@ public final class CairnNode implements AutoCloseable {
 
   /** Returns the credentials with which this node calls others. They follow each renewal. */
   ChannelCredentials credentials() {
-    return TlsFiles.ofCalls(tlsOrNull());
-  }
-
-  Sampler sampler() {
-    return view().security().access().sampler();
-  }
-
-  @Nullable TlsFiles tlsOrNull() {
-    return view().security().tlsOrNull();
-  }
-
-  public SecurityStatus securityStatus() {
-    return view().security().status();
+    return TlsFiles.ofCalls(view().security().tlsOrNull());
   }
 
   /** Waits until the node is closed or has failed. */
@@ -362,15 +346,6 @@ public final class CairnNode implements AutoCloseable {
     return view().cluster();
   }
 
-  /** The metadata on which the cluster has agreed. */
-  public MetadataQuorum metadataQuorum() {
-    return cluster().quorum();
-  }
-
-  public NodeHealth health() {
-    return healthBoard.health();
-  }
-
   /** The present problems, one sentence each. */
   public List<String> problems() {
     return findProblems().all();
@@ -380,7 +355,7 @@ public final class CairnNode implements AutoCloseable {
     return view().findProblems();
   }
 
-  private NodeView view() {
+  NodeView view() {
     return Objects.requireNonNull(view, "the shards are not open yet");
   }
 }

@@ -92,7 +92,7 @@ final class NodeServices {
                 shards.damage()::othersServe));
     SlowCalls slowCalls = security.access().slowCalls();
     parts.add(watch(slowCalls.pauses(), shards.rest())::close);
-    Commits commits = Commits.start(around, pool, config, cluster.commitLinks(), slowCalls);
+    Commits commits = new Commits(around, pool, config, cluster.commitLinks(), slowCalls);
     parts.add(commits::close);
     Forwarder.Self self =
         new Forwarder.Self(
@@ -105,7 +105,7 @@ final class NodeServices {
             around, pool, metrics, config, commits, forwarder, cluster.backupNotes()::holdsLease);
     ChangeFeedService feed =
         new ChangeFeedService(around, node.identity(), config, metrics, failStop);
-    parts.add(Expiry.start(shards, metrics)::close);
+    parts.add(new Expiry(shards, metrics)::close);
     ClusterService service = new ClusterService(node, transport.lanes(), metrics);
     parts.add(service::close);
     upkeep.startScrub();

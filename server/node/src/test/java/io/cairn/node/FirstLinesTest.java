@@ -9,8 +9,8 @@ class FirstLinesTest {
 
   @Test
   void theClusterHasTheIdOfTheHeadersAndItsRandomIdIsCalledSo() {
-    assertThat(FirstLines.cluster(new NodeIdentity("aa", "", 1, "s", 1))).isEqualTo("aa");
-    assertThat(FirstLines.cluster(new NodeIdentity("aa", "shop", 1, "s", 1)))
+    assertThat(FirstLines.cluster(new NodeIdentity("aa", "", 1, "s", 1, ""))).isEqualTo("aa");
+    assertThat(FirstLines.cluster(new NodeIdentity("aa", "shop", 1, "s", 1, "")))
         .isEqualTo("aa ('shop')");
     assertThat(FirstLines.cluster(new NodeIdentity("aa", "shop", 1, "s", 1, "bb")))
         .isEqualTo("aa ('shop', random id bb)");

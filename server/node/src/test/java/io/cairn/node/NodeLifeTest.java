@@ -51,7 +51,7 @@ class NodeLifeTest {
   void aNewStandaloneNodeBeginsAtTheNewestFeatureLevel() {
     try (CairnNode node = TestNodes.start(directory)) {
       assertThat(node.identity().level()).isEqualTo(FeatureLevel.NEWEST);
-      assertThat(FeatureLevel.canRise(node.metadataQuorum().current())).isFalse();
+      assertThat(FeatureLevel.canRise(node.cluster().quorum().current())).isFalse();
     }
   }
 
@@ -122,7 +122,7 @@ class NodeLifeTest {
       stopped.checkShard(1);
     }
     try (CairnNode node = TestNodes.start(data)) {
-      assertThat(node.health()).isEqualTo(NodeHealth.NODE_HEALTH_SERVING);
+      assertThat(node.view().healthBoard().health()).isEqualTo(NodeHealth.NODE_HEALTH_SERVING);
     }
   }
 

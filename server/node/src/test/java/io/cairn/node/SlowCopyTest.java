@@ -72,7 +72,7 @@ class SlowCopyTest extends OwnNodeTest {
             number -> History.NONE,
             () -> {
               metadataGate.join();
-              return node.metadataQuorum().current();
+              return node.cluster().quorum().current();
             },
             copies,
             1 << 30,

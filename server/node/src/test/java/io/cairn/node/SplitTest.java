@@ -18,11 +18,12 @@ import org.junit.jupiter.api.Timeout;
 class SplitTest extends OwnNodeTest {
 
   private static void split(CairnNode node, int shard, String at) {
-    int before = node.metadataQuorum().current().shards().size();
-    node.metadataQuorum()
+    int before = node.cluster().quorum().current().shards().size();
+    node.cluster()
+        .quorum()
         .propose(new SplitChange.PlanSplit(shard, Key.of(at.getBytes(UTF_8))))
         .join();
-    await().until(() -> node.metadataQuorum().current().shards().size() > before);
+    await().until(() -> node.cluster().quorum().current().shards().size() > before);
   }
 
   @Test

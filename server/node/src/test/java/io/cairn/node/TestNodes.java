@@ -15,6 +15,7 @@ import io.cairn.node.tls.TlsFiles;
 import io.cairn.v1.GetRequest;
 import io.cairn.v1.KvGrpc;
 import io.cairn.v1.PutRequest;
+import io.cairn.v1.SecurityStatus;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -25,9 +26,11 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 
 /** Small nodes on ports that the system chooses, and a channel to each. */
@@ -36,11 +39,22 @@ public final class TestNodes {
   private TestNodes() {}
 
   public static TlsFiles tls(CairnNode node) {
-    return Objects.requireNonNull(node.tlsOrNull());
+    return Objects.requireNonNull(node.view().security().tlsOrNull());
+  }
+
+  public static SecurityStatus securityStatus(CairnNode node) {
+    return node.view().security().status();
+  }
+
+  /** The problems of a node in its cluster, including the nodes that it cannot reach. */
+  public static List<String> clusterProblems(CairnNode node) {
+    return Stream.concat(
+            node.cluster().ownProblems().stream(), node.cluster().unreachable().keySet().stream())
+        .toList();
   }
 
   public static Sampler sampler(CairnNode node) {
-    return node.sampler();
+    return node.view().security().access().sampler();
   }
 
   /** Opens the channel that a program has to the node that it embeds. */

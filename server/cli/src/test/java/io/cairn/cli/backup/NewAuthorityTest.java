@@ -8,6 +8,7 @@ import io.cairn.api.Tokens;
 import io.cairn.cli.TestShell;
 import io.cairn.client.CairnClient;
 import io.cairn.node.CairnNode;
+import io.cairn.node.TestNodes;
 import io.cairn.node.cluster.TestCluster;
 import io.cairn.node.tls.TestCertificate;
 import io.cairn.v1.TlsStatus;
@@ -100,7 +101,7 @@ class NewAuthorityTest {
       CompletableFuture<Long> counted =
           CompletableFuture.supplyAsync(() -> count(program), task -> new Thread(task).start());
       String run = follow.awaitCut().run().name();
-      String old = cluster.node(1).securityStatus().getTls().getIssuerFingerprint();
+      String old = TestNodes.securityStatus(cluster.node(1)).getTls().getIssuerFingerprint();
       TestCertificate nodes = TestCertificate.authority("nodes");
       TestCertificate people = TestCertificate.authority("people");
 
@@ -154,7 +155,7 @@ class NewAuthorityTest {
   }
 
   private void awaitTls(Predicate<TlsStatus> done) {
-    awaitAll(node -> done.test(node.securityStatus().getTls()));
+    awaitAll(node -> done.test(TestNodes.securityStatus(node).getTls()));
   }
 
   private void awaitAll(Predicate<CairnNode> done) {

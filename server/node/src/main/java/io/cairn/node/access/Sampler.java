@@ -1,6 +1,7 @@
 package io.cairn.node.access;
 
 import com.google.protobuf.ByteString;
+import io.cairn.api.TxnKeys;
 import io.cairn.v1.ClearRequest;
 import io.cairn.v1.DeleteRequest;
 import io.cairn.v1.Entry;
@@ -123,15 +124,7 @@ public final class Sampler {
       txn.getChecksList().forEach(check -> read(origin, check.getKey(), 0));
       read(origin, txn.getGetsList(), found);
       for (TxnWrite write : txn.getWritesList()) {
-        ByteString key =
-            switch (write.getWriteCase()) {
-              case PUT -> write.getPut().getKey();
-              case DELETE -> write.getDelete();
-              case INCREMENT -> write.getIncrement().getKey();
-              case CLEAR -> start(write.getClear());
-              case WRITE_NOT_SET -> ByteString.EMPTY;
-            };
-        write(origin, key, write.getPut().getValue().size());
+        write(origin, TxnKeys.of(write), write.getPut().getValue().size());
       }
     }
 

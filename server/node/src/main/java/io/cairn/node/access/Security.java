@@ -44,15 +44,13 @@ public final class Security implements AutoCloseable {
         "cairn.certificate.expiry",
         "seconds",
         "Time until the node's certificate or a required CA certificate expires; NaN without TLS",
-        this,
-        Security::secondsLeft);
+        this::secondsLeft);
     metrics.gauge(
         "cairn.certificate.ending",
         "",
         "1 if a required certificate has expired, or is in both the last third and the"
             + " last 14 days of its lifetime",
-        this,
-        it -> it.endingOrNull() == null ? 0 : 1);
+        () -> endingOrNull() == null ? 0 : 1);
     metrics.counter(
         "cairn.tls.handshakes.failed",
         "TLS handshakes that failed at the node's ports",

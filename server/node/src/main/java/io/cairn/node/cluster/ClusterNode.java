@@ -84,7 +84,8 @@ public final class ClusterNode implements AutoCloseable {
   private volatile @Nullable SizeWatch sizes;
   private @Nullable SnapshotSource snapshots;
 
-  private ClusterNode(
+  /** Opens the metadata; nothing is sent or registered yet. */
+  public ClusterNode(
       HeapAccount heap,
       DataDirectory directory,
       @Nullable TlsFiles tls,
@@ -100,7 +101,7 @@ public final class ClusterNode implements AutoCloseable {
     NodeConfig.Cluster cluster = config.cluster();
     try {
       MetadataQuorum plain;
-      PeerNetwork peers =
+      network =
           cluster == null
               ? null
               : new PeerNetwork(
@@ -111,8 +112,7 @@ public final class ClusterNode implements AutoCloseable {
                   failStop,
                   heap.of(HeapAccount.Use.PEER_BACKLOG),
                   router);
-      network = peers;
-      if (cluster == null || peers == null) {
+      if (cluster == null || network == null) {
         member = null;
         client = null;
         SoleMetadata own =
@@ -122,27 +122,27 @@ public final class ClusterNode implements AutoCloseable {
       } else if (cluster.memberOrNull(directory.identity().nodeId()) != null) {
         client = null;
         member =
-            QuorumMember.open(
-                config, directory, tls, hello, peers::newChannel, quorumThread, failStop);
+            new QuorumMember(
+                config, directory, tls, hello, network::newChannel, quorumThread, failStop);
         plain = member.metadata();
         scrub = new MetadataScrub(member::check);
       } else {
         member = null;
         client =
-            new MetadataClient(directory, cluster.members(), peers::newChannel, timer, failStop);
+            new MetadataClient(directory, cluster.members(), network::newChannel, timer, failStop);
         plain = client.metadata();
         scrub = new MetadataScrub(client::check);
       }
       quorum =
           new NodeQuorum(
-              plain, hello.getNodeId(), hello.getClusterId(), peers, () -> shards, timer);
-      notes = new NoteExchange(directory, quorum, peers, quorumThread);
-      accessFiles = new AccessExchange(access, directory.identity(), quorum, peers);
+              plain, hello.getNodeId(), hello.getClusterId(), network, () -> shards, timer);
+      notes = new NoteExchange(directory, quorum, network, quorumThread);
+      accessFiles = new AccessExchange(access, directory.identity(), quorum, network);
       long reserveBytes = config.log().diskReserveBytes();
       objections =
           new Objections(
-              directory, reserveBytes, quorum::current, () -> shards, peers, quorumThread);
-      router.attach(peers, member);
+              directory, reserveBytes, quorum::current, () -> shards, network, quorumThread);
+      router.attach(network, member);
     } catch (IOException | RuntimeException failed) {
       timer.shutdownNow();
       if (failed instanceof NodeStartException refused) {
@@ -170,16 +170,6 @@ public final class ClusterNode implements AutoCloseable {
       return (node != null && node.storeId().equals(disk.storeId()))
           || (member != null && member.knows(disk));
     }
-  }
-
-  /** Opens the metadata; nothing is sent or registered yet. */
-  public static ClusterNode open(
-      HeapAccount heap,
-      DataDirectory directory,
-      @Nullable TlsFiles tls,
-      Access access,
-      FailStop failStop) {
-    return new ClusterNode(heap, directory, tls, access, failStop);
   }
 
   /**
@@ -233,25 +223,20 @@ public final class ClusterNode implements AutoCloseable {
     router.attach(opened);
     router.attach(commits);
     String peerAddress = "";
-    PeerNetwork peers = network;
     NodeConfig.Cluster cluster = config.cluster();
-    if (peers != null && cluster != null) {
-      SnapshotSource source =
+    if (network != null && cluster != null) {
+      snapshots =
           new SnapshotSource(
               opened,
               directory.path().resolve("snapshots"),
               config.replication().snapshotBytesPerSecond(),
               failStop);
-      snapshots = source;
       SnapshotFetcher copies =
           new SnapshotFetcher(
               directory,
-              nodeId -> {
-                String address = peers.addressOrNull(nodeId);
-                return address == null ? null : peers.newChannel(address);
-              },
+              network::newChannelOrNull,
               quorum,
-              new CopiedReplicas(opened, this::onReopened),
+              new CopiedReplicas(opened, router::onReopened),
               failStop,
               hello,
               new SnapshotFetcher.Limits(
@@ -261,19 +246,19 @@ public final class ClusterNode implements AutoCloseable {
       PeerService service =
           new PeerService(
               directory,
-              peers::hello,
+              network::hello,
               router,
               quorum,
               member == null ? null : member.answers(),
-              source,
+              snapshots,
               new PeerService.Exchanges(notes, accessFiles, objections));
-      Address listening = peers.listen(cluster.peerListen(), service);
+      Address listening = network.listen(cluster.peerListen(), service);
       if (member != null) {
         opened.onTick(member.answers()::tick);
       }
       NodeConfig.Member configured = cluster.memberOrNull(directory.identity().nodeId());
       Address called = configured == null ? listening : configured.peer();
-      peers.introduce(called, configured == null ? 0 : configured.metadataPort());
+      network.introduce(called, configured == null ? 0 : configured.metadataPort());
       peerAddress = called.toString();
     }
     Membership started =
@@ -282,7 +267,7 @@ public final class ClusterNode implements AutoCloseable {
             directory,
             List.of(peerAddress, clientAddress),
             StandaloneFile.firstStarts(config, directory),
-            new Membership.Surroundings(quorum, peers, opened, upkeep, failStop, timer, router));
+            new Membership.Surroundings(quorum, network, opened, upkeep, failStop, timer, router));
     membership = started;
     router.attach(started);
     SizeWatch watch = new SizeWatch(hello.getNodeId(), opened, upkeep, started::propose);
@@ -298,13 +283,6 @@ public final class ClusterNode implements AutoCloseable {
     notes.start();
     accessFiles.start(timer);
     scrub.start(quorumThread, config.storage().scrubEveryMillis());
-  }
-
-  private void onReopened() {
-    Membership started = membership;
-    if (started != null) {
-      started.onReopened();
-    }
   }
 
   /** Checks and repairs this node's files of the metadata, and names the damaged ones. Blocks. */
@@ -384,13 +362,6 @@ public final class ClusterNode implements AutoCloseable {
     return 2 * refusals.size() > cluster.members().size() ? refusals.get(0) : null;
   }
 
-  /** The problems of this node in its cluster, one sentence each. */
-  public List<String> problems() {
-    List<String> problems = new ArrayList<>(ownProblems());
-    problems.addAll(unreachable().keySet());
-    return problems;
-  }
-
   /** The problems that hinder nothing yet, one sentence each. */
   public List<String> risks() {
     SizeWatch watch = sizes;
@@ -402,7 +373,7 @@ public final class ClusterNode implements AutoCloseable {
     return network == null ? Map.of() : network.unreachable();
   }
 
-  /** Like {@link #problems}, without those of {@link #unreachable}. */
+  /** The problems of this node in its cluster, one sentence each, except {@link #unreachable}. */
   public List<String> ownProblems() {
     List<String> problems = new ArrayList<>(member == null ? List.of() : member.problems());
     Membership started = membership;
@@ -435,12 +406,11 @@ public final class ClusterNode implements AutoCloseable {
    */
   public List<String> waitedForBecause(boolean isStrict) {
     NodeConfig.Cluster cluster = config.cluster();
-    PeerNetwork peers = network;
-    if (cluster == null || peers == null) {
+    if (cluster == null || network == null) {
       return List.of();
     }
     // A node that calls this one is running, even if this one cannot call it back.
-    Set<Integer> absent = peers.absent();
+    Set<Integer> absent = network.absent();
     absent.removeAll(router.callers());
     if (isStrict || (member != null && member.isLate())) {
       absent.clear();
@@ -466,7 +436,7 @@ public final class ClusterNode implements AutoCloseable {
       problems.addAll(member.problems());
     }
     if (!problems.isEmpty()) {
-      problems.addAll(peers.unreachable().keySet());
+      problems.addAll(network.unreachable().keySet());
     }
     return problems;
   }
@@ -515,9 +485,8 @@ public final class ClusterNode implements AutoCloseable {
     }
     // First, or a controller would take the connections that it closes for failures of other nodes.
     timer.shutdown();
-    PeerNetwork peers = network;
-    if (peers != null) {
-      peers.close();
+    if (network != null) {
+      network.close();
     }
     timer.shutdownNow();
     NodeThread.end(timer, 5);

@@ -2,7 +2,6 @@ package io.cairn.node.cluster;
 
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
-import io.cairn.node.thread.FailStop;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import java.util.concurrent.TimeUnit;
@@ -12,18 +11,8 @@ import java.util.function.Predicate;
  * Waits until the cluster no longer needs this node, which is stopping. Its replicas keep working
  * meanwhile, because no write is committed without a replica that still counts as in sync.
  */
-final class HandOver {
+record HandOver(int self, Shards shards) {
   private static final long CHECK_MILLIS = 10;
-
-  private final int self;
-  private final Shards shards;
-  private final FailStop failStop;
-
-  HandOver(int self, Shards shards, FailStop failStop) {
-    this.self = self;
-    this.shards = shards;
-    this.failStop = failStop;
-  }
 
   /** Waits until everything in the logs that this node leads is committed, or the timeout ends. */
   void awaitCommitted(long timeoutMillis) throws InterruptedException {
@@ -49,7 +38,7 @@ final class HandOver {
     long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
     while (shards.all().stream().map(Shard::status).anyMatch(condition)
         && System.nanoTime() - deadline < 0
-        && !failStop.hasFailed()) {
+        && !shards.failStop().hasFailed()) {
       Thread.sleep(CHECK_MILLIS);
     }
   }

@@ -22,7 +22,7 @@ final class IncomingStreams {
   private static final Logger LOG = LoggerFactory.getLogger(IncomingStreams.class);
 
   private final Supplier<Hello> ownHello;
-  private final PeerService.Inbox inbox;
+  private final PeerRouter router;
   private final Function<Hello, @Nullable String> refusal;
   private final Set<Incoming> open = ConcurrentHashMap.newKeySet();
 
@@ -30,11 +30,9 @@ final class IncomingStreams {
    * @param refusal gives the reason why the sender of a Hello is refused, or null
    */
   IncomingStreams(
-      Supplier<Hello> ownHello,
-      PeerService.Inbox inbox,
-      Function<Hello, @Nullable String> refusal) {
+      Supplier<Hello> ownHello, PeerRouter router, Function<Hello, @Nullable String> refusal) {
     this.ownHello = ownHello;
-    this.inbox = inbox;
+    this.router = router;
     this.refusal = refusal;
   }
 
@@ -86,7 +84,7 @@ final class IncomingStreams {
         answers.onNext(Hello.newBuilder().setEchoNanos(message.getProbe().getSentNanos()).build());
       }
       if (!message.hasHeartbeat()) {
-        inbox.onMessage(sender, message);
+        router.onMessage(sender, message);
         return;
       }
       if (!message.getHeartbeat().getUnchanged()) {
@@ -95,7 +93,7 @@ final class IncomingStreams {
       if (heartbeat == null) {
         throw new CorruptRecordException("it repeats a heartbeat that was never sent");
       }
-      inbox.onHeartbeat(sender, heartbeat);
+      router.onHeartbeat(sender, heartbeat);
     }
 
     private void greet(PeerMessage message) {
@@ -120,7 +118,7 @@ final class IncomingStreams {
       }
       open.add(this);
       answers.onNext(ownHello.get());
-      inbox.onHello(hello);
+      router.onHello(hello);
     }
 
     @Override
@@ -137,7 +135,7 @@ final class IncomingStreams {
     private void end() {
       ended = true;
       if (open.remove(this) && from != null) {
-        inbox.onDisconnected(from);
+        router.onDisconnected(from);
       }
     }
   }

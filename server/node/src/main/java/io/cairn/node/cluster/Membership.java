@@ -465,7 +465,7 @@ final class Membership {
     if (network == null) {
       return; // nobody else can lead
     }
-    HandOver handOver = new HandOver(self.nodeId(), shards, failStop);
+    HandOver handOver = new HandOver(self.nodeId(), shards);
     handOver.awaitCommitted(Math.min(COMMIT_MILLIS, timeoutMillis));
     leaving = true;
     thread.execute(member::leave);

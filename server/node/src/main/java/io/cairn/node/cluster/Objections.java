@@ -32,41 +32,22 @@ import org.jspecify.annotations.Nullable;
  * Asks the nodes that would have to carry out an operator's change whether their disks allow it,
  * which the metadata cannot tell. A node objects to leading a shard of which it has no store, and
  * to a split that does not fit on its disk. Nodes of older releases never object. Any thread.
+ *
+ * @param reserveBytes the free space below which this node refuses puts
+ * @param shards gives null until they are open
+ * @param network null for a standalone node
  */
-public final class Objections {
+public record Objections(
+    DataDirectory directory,
+    long reserveBytes,
+    Supplier<ClusterMetadata> metadata,
+    Supplier<@Nullable Shards> shards,
+    @Nullable PeerNetwork network,
+    Executor diskThread) {
   private static final long TIMEOUT_MILLIS = 2_000;
 
   /** The answer of a node that does not object. */
   private static final String NONE = "";
-
-  private final DataDirectory directory;
-  private final int self;
-  private final long reserveBytes;
-  private final Supplier<ClusterMetadata> metadata;
-  private final Supplier<@Nullable Shards> shards;
-  private final @Nullable PeerNetwork network;
-  private final Executor diskThread;
-
-  /**
-   * @param reserveBytes the free space below which this node refuses puts
-   * @param shards gives null until they are open
-   * @param network null for a standalone node
-   */
-  Objections(
-      DataDirectory directory,
-      long reserveBytes,
-      Supplier<ClusterMetadata> metadata,
-      Supplier<@Nullable Shards> shards,
-      @Nullable PeerNetwork network,
-      Executor diskThread) {
-    this.directory = directory;
-    self = directory.identity().nodeId();
-    this.reserveBytes = reserveBytes;
-    this.metadata = metadata;
-    this.shards = shards;
-    this.network = network;
-    this.diskThread = diskThread;
-  }
 
   // Asking
 
@@ -96,6 +77,10 @@ public final class Objections {
                     .ifPresentOrElse(answer -> otherwise.accept(refusal(answer)), then));
   }
 
+  private int self() {
+    return directory.identity().nodeId();
+  }
+
   private static boolean isAlive(@Nullable NodeMetadata node) {
     return node != null && node.alive();
   }
@@ -119,13 +104,13 @@ public final class Objections {
             ? "Node " + nodeId + " does not say whether it has the shard: try again."
             : NONE;
     CompletableFuture<String> answer = new CompletableFuture<>();
-    if (nodeId == self) {
+    if (nodeId == self()) {
       diskThread.execute(() -> answer.complete(objection(change)));
     } else {
       AccessQuestion question =
           AccessQuestion.newBuilder()
               .setClusterId(directory.identity().clusterId())
-              .setFromNodeId(self)
+              .setFromNodeId(self())
               .setChange(change)
               .build();
       PeerCalls.<AccessAnswer>call(
@@ -186,7 +171,7 @@ public final class Objections {
     return Files.exists(directory.store(shard).resolve("CURRENT"))
         ? NONE
         : "Node "
-            + self
+            + self()
             + " cannot lead shard "
             + shard
             + ", because it has no store of it and still waits for a copy. Start a node that has"
@@ -210,7 +195,7 @@ public final class Objections {
           : "Shard "
               + number
               + " cannot be split there, because the disk of node "
-              + self
+              + self()
               + " lacks at least "
               + ((lackingBytes >> 20) + 1)
               + " MiB for the files that both parts must rewrite. Enlarge the volume, or free"

@@ -39,8 +39,7 @@ import org.slf4j.LoggerFactory;
  * <p>Replicas exist before the node joins its cluster. So each destination is attached when it is
  * ready. Until then, messages and events for it are dropped.
  */
-final class PeerRouter
-    implements ReplicaLinks, Repairer.Links, PeerNetwork.Listener, PeerService.Inbox {
+final class PeerRouter implements ReplicaLinks, Repairer.Links, PeerNetwork.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(PeerRouter.class);
 
   private volatile @Nullable PeerNetwork network;
@@ -135,10 +134,7 @@ final class PeerRouter
     if (isNew(change.shard(), change.isr())) {
       LOG.info("Shard {}: proposes the in-sync replicas {}", change.shard(), change.isr());
     }
-    Membership started = membership;
-    if (started != null) {
-      started.proposeIsr(change);
-    }
+    tellMembership(started -> started.proposeIsr(change));
   }
 
   @Override
@@ -183,10 +179,7 @@ final class PeerRouter
   }
 
   private void proposeToQuorum(int shard, MetadataChange change) {
-    Membership started = membership;
-    if (started != null) {
-      started.propose(shard, change);
-    }
+    tellMembership(started -> started.propose(shard, change));
   }
 
   @Override
@@ -230,17 +223,12 @@ final class PeerRouter
 
   // Events of the other nodes
 
-  @Override
-  public void onHeartbeat(ProcessId from, HeartbeatMessage heartbeat) {
+  void onHeartbeat(ProcessId from, HeartbeatMessage heartbeat) {
     callers.add(from.nodeId());
-    Membership started = membership;
-    if (started != null) {
-      started.onHeartbeat(from, heartbeat);
-    }
+    tellMembership(started -> started.onHeartbeat(from, heartbeat));
   }
 
-  @Override
-  public void onMessage(ProcessId from, io.cairn.peer.v1.PeerMessage message) {
+  void onMessage(ProcessId from, io.cairn.peer.v1.PeerMessage message) {
     if (message.hasCommit()) {
       Commits started = commits;
       if (started != null) {
@@ -272,6 +260,7 @@ final class PeerRouter
     }
   }
 
+  /** A stream from or to this process has ended. */
   @Override
   public void onDisconnected(ProcessId from) {
     callers.remove(from.nodeId());
@@ -281,18 +270,12 @@ final class PeerRouter
     if (atWork != null) {
       atWork.onLost(from.nodeId());
     }
-    Membership started = membership;
-    if (started != null) {
-      started.onLost(from);
-    }
+    tellMembership(started -> started.onLost(from));
   }
 
-  @Override
-  public void onHello(Hello caller) {
-    Membership started = membership;
-    if (started != null) {
-      started.onTold(caller.getNodeId(), caller.getPeerAddress());
-    }
+  /** Another node has called. */
+  void onHello(Hello caller) {
+    tellMembership(started -> started.onTold(caller.getNodeId(), caller.getPeerAddress()));
   }
 
   @Override
@@ -306,9 +289,18 @@ final class PeerRouter
 
   @Override
   public void onUnreachable(int nodeId) {
+    tellMembership(started -> started.onUnreachable(nodeId));
+  }
+
+  /** Tells the membership that a shard was reopened, after a copy or an attempt at one. */
+  void onReopened() {
+    tellMembership(Membership::onReopened);
+  }
+
+  private void tellMembership(Consumer<Membership> event) {
     Membership started = membership;
     if (started != null) {
-      started.onUnreachable(nodeId);
+      event.accept(started);
     }
   }
 

@@ -29,24 +29,12 @@ import io.cairn.replication.core.metadata.Release;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Answers the calls of other nodes. Runs on the threads of the network and never waits. */
 final class PeerService extends PeerGrpc.PeerImplBase {
-
-  /** Receives the messages of other nodes. */
-  interface Inbox {
-    /** Another node has called. */
-    void onHello(Hello hello);
-
-    void onMessage(ProcessId from, PeerMessage message);
-
-    void onHeartbeat(ProcessId from, HeartbeatMessage heartbeat);
-
-    /** The stream from this process ended. */
-    void onDisconnected(ProcessId from);
-  }
 
   /** The parts that compare what nodes keep outside the metadata. */
   record Exchanges(NoteExchange notes, AccessExchange access, Objections objections) {}
@@ -57,9 +45,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
   private final NodeQuorum metadata;
   private final @Nullable QuorumAnswers quorum;
   private final SnapshotSource snapshots;
-  private final NoteExchange notes;
-  private final AccessExchange access;
-  private final Objections objections;
+  private final Exchanges exchanges;
 
   /**
    * @param quorum null if this node is not a member of the metadata quorum
@@ -67,20 +53,18 @@ final class PeerService extends PeerGrpc.PeerImplBase {
   PeerService(
       DataDirectory directory,
       Supplier<Hello> ownHello,
-      Inbox inbox,
+      PeerRouter router,
       NodeQuorum metadata,
       @Nullable QuorumAnswers quorum,
       SnapshotSource snapshots,
       Exchanges exchanges) {
     this.clusterId = directory.identity().clusterId();
     this.self = directory.process();
-    streams = new IncomingStreams(ownHello, inbox, this::problemOrNull);
+    streams = new IncomingStreams(ownHello, router, this::problemOrNull);
     this.metadata = metadata;
     this.quorum = quorum;
     this.snapshots = snapshots;
-    notes = exchanges.notes();
-    access = exchanges.access();
-    objections = exchanges.objections();
+    this.exchanges = exchanges;
   }
 
   @Override
@@ -146,43 +130,39 @@ final class PeerService extends PeerGrpc.PeerImplBase {
 
   @Override
   public void propose(ProposeRequest request, StreamObserver<ProposeResponse> observer) {
-    QuorumAnswers quorum = quorumOrNull(clusterProblemOrNull(request.getClusterId()), observer);
-    if (quorum != null) {
-      quorum.propose(request, observer);
-    }
+    passToQuorum(
+        clusterProblemOrNull(request.getClusterId()),
+        observer,
+        member -> member.propose(request, observer));
   }
 
   @Override
   public void watchMetadata(
       WatchMetadataRequest request, StreamObserver<MetadataVersion> observer) {
-    QuorumAnswers quorum = quorumOrNull(clusterProblemOrNull(request.getClusterId()), observer);
-    if (quorum != null) {
-      quorum.watchMetadata(observer);
-    }
+    passToQuorum(
+        clusterProblemOrNull(request.getClusterId()),
+        observer,
+        member -> member.watchMetadata(observer));
   }
 
   @Override
   public void askFounding(FoundingRequest request, StreamObserver<FoundingAnswer> observer) {
-    QuorumAnswers quorum = quorumOrNull(identityProblemOrNull(request.getFrom()), observer);
-    if (quorum != null) {
-      quorum.askFounding(request, observer);
-    }
+    passToQuorum(
+        identityProblemOrNull(request.getFrom()),
+        observer,
+        member -> member.askFounding(request, observer));
   }
 
   @Override
   public void vacateSeat(SeatRequest request, StreamObserver<SeatAnswer> observer) {
-    QuorumAnswers quorum = quorumOrNull(problemOrNull(request.getFrom()), observer);
-    if (quorum != null) {
-      quorum.vacateSeat(request, observer);
-    }
+    passToQuorum(
+        problemOrNull(request.getFrom()), observer, member -> member.vacateSeat(request, observer));
   }
 
   @Override
   public void takeSeat(SeatRequest request, StreamObserver<SeatAnswer> observer) {
-    QuorumAnswers quorum = quorumOrNull(problemOrNull(request.getFrom()), observer);
-    if (quorum != null) {
-      quorum.takeSeat(request, observer);
-    }
+    passToQuorum(
+        problemOrNull(request.getFrom()), observer, member -> member.takeSeat(request, observer));
   }
 
   private @Nullable String clusterProblemOrNull(String otherCluster) {
@@ -192,23 +172,20 @@ final class PeerService extends PeerGrpc.PeerImplBase {
   }
 
   /**
-   * Returns the handler of quorum calls, or refuses the call and returns null. A node outside the
-   * quorum does not forward the call, because two such nodes could forward it back and forth
-   * forever.
+   * Passes a call to this member of the quorum, or refuses it. A node outside the quorum does not
+   * forward the call, because two such nodes could forward it back and forth forever.
    *
    * @param problem why the caller is refused, or null
    */
-  private @Nullable QuorumAnswers quorumOrNull(
-      @Nullable String problem, StreamObserver<?> observer) {
+  private void passToQuorum(
+      @Nullable String problem, StreamObserver<?> observer, Consumer<QuorumAnswers> call) {
     if (quorum == null) {
       refuse("node " + self.nodeId() + " is not a member of the metadata quorum.", observer);
-      return null;
-    }
-    if (problem != null) {
+    } else if (problem != null) {
       refuse(problem, observer);
-      return null;
+    } else {
+      call.accept(quorum);
     }
-    return quorum;
   }
 
   static void refuse(String problem, StreamObserver<?> observer) {
@@ -243,7 +220,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
   @Override
   public void exchangeBackupNotes(BackupNoteList request, StreamObserver<BackupNoteList> observer) {
     if (admits(request.getClusterId(), observer)) {
-      notes.onNotes(request, observer);
+      exchanges.notes.onNotes(request, observer);
     }
   }
 
@@ -253,9 +230,9 @@ final class PeerService extends PeerGrpc.PeerImplBase {
       return;
     }
     if (Objections.isFor(request)) {
-      objections.answer(request, objection -> answer(objection, observer));
+      exchanges.objections.answer(request, objection -> answer(objection, observer));
     } else {
-      answer(access.answer(request), observer);
+      answer(exchanges.access.answer(request), observer);
     }
   }
 

@@ -10,14 +10,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the settings that make a node part of a cluster. */
-final class ClusterReader {
+record ClusterReader(List<String> problems) {
   private static final Pattern MEMBER = Pattern.compile("(\\d{1,5})=(.+):(\\d{1,5})/(\\d{1,5})");
-
-  private final List<String> problems;
-
-  ClusterReader(List<String> problems) {
-    this.problems = problems;
-  }
 
   NodeConfig.@Nullable Cluster clusterOrNull(ConfigReader reader, int nodeId) {
     String text = reader.text(Settings.CLUSTER_MEMBERS);

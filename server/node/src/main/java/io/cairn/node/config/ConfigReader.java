@@ -3,7 +3,6 @@ package io.cairn.node.config;
 import io.cairn.node.config.Setting.Kind;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -11,18 +10,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Converts texts into a configuration. Collects all problems before it throws. */
-final class ConfigReader {
+record ConfigReader(Map<String, LoadedConfig.Value> values, List<String> problems) {
   private static final int MAX_SPLIT_KEYS = 1_000;
-
-  private final Map<Setting, LoadedConfig.Value> values = new HashMap<>();
-  private final List<String> problems;
-
-  ConfigReader(List<LoadedConfig.Value> values, List<String> problems) {
-    for (LoadedConfig.Value value : values) {
-      this.values.put(value.setting(), value);
-    }
-    this.problems = problems;
-  }
 
   NodeConfig read() {
     NodeConfig.Network network =
@@ -68,7 +57,12 @@ final class ConfigReader {
             number(Settings.SCRUB_EVERY),
             number(Settings.SCRUB_RATE),
             integer(Settings.READ_THREADS));
-    NodeConfig.Replication replication = replication();
+    NodeConfig.Replication replication =
+        new NodeConfig.Replication(
+            number(Settings.FAILURE_TIMEOUT),
+            number(Settings.LAG_TIMEOUT),
+            number(Settings.REPLICATION_IN_FLIGHT),
+            number(Settings.SNAPSHOT_RATE));
     NodeConfig.Feed feed =
         new NodeConfig.Feed(
             integer(Settings.MAX_SUBSCRIPTIONS),
@@ -116,14 +110,6 @@ final class ConfigReader {
     return keys;
   }
 
-  private NodeConfig.Replication replication() {
-    return new NodeConfig.Replication(
-        number(Settings.FAILURE_TIMEOUT),
-        number(Settings.LAG_TIMEOUT),
-        number(Settings.REPLICATION_IN_FLIGHT),
-        number(Settings.SNAPSHOT_RATE));
-  }
-
   private NodeConfig.@Nullable Tls tlsOrNull() {
     Path certificate = pathOrNull(Settings.TLS_CERTIFICATE);
     Path key = pathOrNull(Settings.TLS_KEY);
@@ -159,7 +145,7 @@ final class ConfigReader {
   }
 
   String text(Setting setting) {
-    return Objects.requireNonNull(values.get(setting)).value().trim();
+    return Objects.requireNonNull(values.get(setting.key())).value().trim();
   }
 
   private @Nullable Path pathOrNull(Setting setting) {
@@ -234,7 +220,7 @@ final class ConfigReader {
             + " ("
             + text(setting)
             + ", from "
-            + Objects.requireNonNull(values.get(setting)).source()
+            + Objects.requireNonNull(values.get(setting.key())).source()
             + ") "
             + what
             + ".");

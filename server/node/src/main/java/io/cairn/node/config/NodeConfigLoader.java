@@ -100,7 +100,7 @@ public final class NodeConfigLoader {
         warnings.add(setting.key() + " (from " + value.source() + "): " + setting.meaning());
       }
     }
-    NodeConfig config = new ConfigReader(List.copyOf(values.values()), problems).read();
+    NodeConfig config = new ConfigReader(values, problems).read();
     return new LoadedConfig(config, List.copyOf(values.values()), List.copyOf(warnings));
   }
 

@@ -27,16 +27,7 @@ import java.util.List;
  *   {"offset":17,"epoch":3,"outcome":"PLACED"}
  * </pre>
  */
-public final class CutOffFile {
-  private final Path file;
-
-  CutOffFile(Path file) {
-    this.file = file;
-  }
-
-  public Path path() {
-    return file;
-  }
+public record CutOffFile(Path path) {
 
   public void append(List<LogRecord> records) throws IOException {
     StringBuilder lines = new StringBuilder();
@@ -75,16 +66,16 @@ public final class CutOffFile {
     if (lines.isEmpty()) {
       return;
     }
-    DurableFiles.createDirectory(file.resolveSibling(""));
+    DurableFiles.createDirectory(path.resolveSibling(""));
     try (FileChannel channel =
-        DurableFiles.open(file, StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
+        DurableFiles.open(path, StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
       ByteBuffer bytes = ByteBuffer.wrap(lines.toString().getBytes(StandardCharsets.US_ASCII));
       while (bytes.hasRemaining()) {
         channel.write(bytes);
       }
       channel.force(true);
     }
-    DurableFiles.forceDirectory(file.resolveSibling(""));
+    DurableFiles.forceDirectory(path.resolveSibling(""));
   }
 
   private static void appendLine(StringBuilder lines, LogRecord record, OperationCursor cursor) {

@@ -78,26 +78,6 @@ public final class DataDirectory implements AutoCloseable {
   private final Histories histories;
   private final int firstShards;
 
-  private DataDirectory(
-      Path path,
-      Path realPath,
-      FileChannel lockChannel,
-      NodeIdentity identity,
-      Starts starts,
-      ShardFolders shards,
-      int firstShards) {
-    this.path = path;
-    this.realPath = realPath;
-    this.lockChannel = lockChannel;
-    this.identity = identity;
-    this.starts = starts;
-    this.shards = shards;
-    this.firstShards = firstShards;
-    setAside = new SetAsideFolders(path.resolve("shards"));
-    setAside.look();
-    histories = new Histories(path, shards);
-  }
-
   /**
    * Locks the directory for this process. Creates it if it is absent.
    *
@@ -113,7 +93,7 @@ public final class DataDirectory implements AutoCloseable {
         throw inUse(path, Long.toString(ProcessHandle.current().pid()));
       }
       try {
-        return lockAndRead(path, realPath, config);
+        return new DataDirectory(path, realPath, config);
       } catch (IOException | RuntimeException refused) {
         System.clearProperty(HELD + realPath);
         throw refused;
@@ -123,23 +103,26 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  private static DataDirectory lockAndRead(Path path, Path realPath, NodeConfig config)
-      throws IOException {
+  private DataDirectory(Path path, Path realPath, NodeConfig config) throws IOException {
+    this.path = path;
+    this.realPath = realPath;
+    firstShards = config.splitKeys().size() + 1;
     DirectoryFormat.check(path); // before the lock, which writes
-    FileChannel lockChannel = lock(path);
+    lockChannel = lock(path);
     try {
       String pid = ProcessHandle.current().pid() + "\n";
       lockChannel.write(ByteBuffer.wrap(pid.getBytes(StandardCharsets.US_ASCII)), 0);
       lockChannel.truncate(pid.length());
-      NodeIdentity identity = readOrCreate(path, config);
+      identity = readOrCreate(path, config);
       NestedDirectories.warnIfInsideAnother(realPath);
-      Starts starts = Starts.next(path);
-      ShardFolders folders = findFolders(path, identity);
+      starts = Starts.next(path);
+      shards = findFolders(path, identity);
       if (Starts.lastWasOfEarlierRelease(path)) {
         dropStaleNotes(path);
       }
-      return new DataDirectory(
-          path, realPath, lockChannel, identity, starts, folders, config.splitKeys().size() + 1);
+      setAside = new SetAsideFolders(path.resolve("shards"));
+      setAside.look();
+      histories = new Histories(path, shards);
     } catch (IOException | RuntimeException refused) {
       closeQuietly(lockChannel, refused);
       throw refused;

@@ -28,11 +28,6 @@ public record NodeIdentity(
     String clusterId, String clusterName, int nodeId, String storeId, int level, String randomId) {
   private static final String FORMAT = "format-version";
 
-  /** Makes the identity of a node that knows no random id. */
-  public NodeIdentity(String clusterId, String clusterName, int nodeId, String storeId, int level) {
-    this(clusterId, clusterName, nodeId, storeId, level, "");
-  }
-
   /**
    * @param clusterName empty for a standalone node, which has a random cluster id
    */
@@ -43,7 +38,8 @@ public record NodeIdentity(
         clusterName,
         nodeId,
         hex(random, 16),
-        CairnVersion.release().oldestLevel());
+        CairnVersion.release().oldestLevel(),
+        "");
   }
 
   /** Derives a cluster's id from its name, so that every node computes the same id. */
@@ -55,7 +51,7 @@ public record NodeIdentity(
 
   /** The identity of a standalone node after it has become the first node of a cluster. */
   NodeIdentity inCluster(String name) {
-    return new NodeIdentity(clusterIdOf(name), name, nodeId, storeId, level);
+    return new NodeIdentity(clusterIdOf(name), name, nodeId, storeId, level, "");
   }
 
   NodeIdentity atLevel(int newLevel) {

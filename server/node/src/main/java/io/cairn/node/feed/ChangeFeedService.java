@@ -33,7 +33,7 @@ public final class ChangeFeedService extends ChangeFeedGrpc.ChangeFeedImplBase
       NodeMetrics metrics,
       FailStop failStop) {
     gate = new Gate(around.admission(), around.answers());
-    feeds = new Feeds(around, around.shards().heap(), identity.clusterId(), metrics, failStop);
+    feeds = new Feeds(around, identity.clusterId(), metrics, failStop);
     watch =
         new Call<>(
             metrics.call(NodeMetrics.Call.WATCH),

@@ -24,11 +24,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,13 +69,9 @@ final class Feeds implements AutoCloseable {
   private final Account readers;
   private volatile boolean closed;
 
-  Feeds(
-      Surroundings around,
-      HeapAccount heap,
-      String clusterId,
-      NodeMetrics metrics,
-      FailStop failStop) {
+  Feeds(Surroundings around, String clusterId, NodeMetrics metrics, FailStop failStop) {
     this.around = around;
+    HeapAccount heap = around.shards().heap();
     limits = heap.budget().config().feed();
     held = heap.of(HeapAccount.Use.WATCHES);
     unsent = Account.fixed(heap.budget().unsentFeedBytes());
@@ -85,30 +79,20 @@ final class Feeds implements AutoCloseable {
     opener = new FeedOpener(around.shards(), clusterId);
     this.metrics = metrics;
     int count = Math.max(2, Runtime.getRuntime().availableProcessors());
-    threads =
-        new ThreadPoolExecutor(
-            count,
-            count,
-            10,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(),
-            NodeThread.factory("cairn-feed-%d", failStop),
-            new ThreadPoolExecutor.DiscardPolicy()); // close() has ended all subscriptions by then
-    threads.allowCoreThreadTimeOut(true); // most nodes have no feeds
+    // Most nodes have no feeds. When the pool drops tasks, close() has ended all subscriptions.
+    threads = NodeThread.pool("cairn-feed-%d", count, failStop);
     changes = metrics.counter("cairn.feeds.changes", "Changes sent to watches");
-    metrics.gauge("cairn.feeds.open", "", "Open watches", open, Set::size);
+    metrics.gauge("cairn.feeds.open", "", "Open watches", open::size);
     metrics.gauge(
         "cairn.feeds.unsent",
         "bytes",
         "Bytes of watch events that clients have not read yet",
-        unsent.used(),
-        AtomicLong::get);
+        unsent.used()::get);
     metrics.gauge(
         "cairn.feeds.lag.operations",
         "",
         "Operations of a shard that the slowest watch has yet to read",
-        open,
-        all -> all.stream().mapToLong(OpenFeed::lag).max().orElse(0));
+        () -> open.stream().mapToLong(OpenFeed::lag).max().orElse(0));
   }
 
   /** Begins a subscription whose request has been checked. */

@@ -68,7 +68,7 @@ final class ShardFeeds {
     synchronized (this) {
       parked = feeds.park(feed, each -> woken.add(wakeUpOf(each)));
       if (parked) {
-        shard.commits().onCommitted(this::schedule);
+        shard.whenHighWatermarkRises(this::schedule);
       }
     }
     woken.forEach(Runnable::run);
@@ -100,7 +100,7 @@ final class ShardFeeds {
     synchronized (this) {
       feeds.advance(source, each -> woken.add(wakeUpOf(each)));
       if (!feeds.hasParked()) {
-        shard.commits().onCommitted(null);
+        shard.whenHighWatermarkRises(null);
       }
     }
     woken.forEach(Runnable::run);

@@ -82,7 +82,7 @@ final class ForwardedCall<Q, R> extends FailureFilter<R> implements Runnable {
     Passage.Ids<Q> ids = passage.ids();
     if (ids == null
         || ids.id().apply(request).getAttempt() != 0
-        || !ids.writes().test(request)
+        || !ids.writes(request)
         || forwarder.isAlone()) {
       return request;
     }
@@ -101,7 +101,7 @@ final class ForwardedCall<Q, R> extends FailureFilter<R> implements Runnable {
     Passage.Ids<Q> ids = passage.ids();
     boolean maybeApplied =
         status.writeOutcome() == WriteOutcome.WRITE_OUTCOME_UNKNOWN
-            && (ids == null || ids.writes().test(request));
+            && (ids == null || ids.writes(request));
     Q next = !isCurable ? null : maybeApplied ? secondAttemptOrNull() : request;
     Share share = new Share(forwarder.around().admission(), 0);
     if (next != null && share.tryGrow(bytes)) {
@@ -190,7 +190,7 @@ final class ForwardedCall<Q, R> extends FailureFilter<R> implements Runnable {
       return; // nobody waits any longer
     }
     Passage.Ids<Q> ids = passage.ids();
-    boolean isApplied = ids == null ? isWrite() : ids.writes().test(request);
+    boolean isApplied = ids == null ? isWrite() : ids.writes(request);
     if (failure != null) {
       refuse(Forwarder.statusOf(failure), maybeApplied);
     } else if (tryHold(share, ((MessageLite) answer).getSerializedSize(), isApplied)) {

@@ -3,6 +3,7 @@ package io.cairn.node.forward;
 import com.google.protobuf.ByteString;
 import io.cairn.client.Relay;
 import io.cairn.node.request.Surroundings;
+import io.cairn.node.shard.Shards;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.KeySelection.Range;
@@ -59,7 +60,7 @@ final class ForwardedClear extends CompletableFuture<ClearResponse> {
       finish();
       return this;
     }
-    ScanRange part = around.shards().table().firstPart(scanRange(rest)).range();
+    ScanRange part = around.shards().table().firstPart(Shards.rangeOf(rest)).range();
     KeyRange asked =
         KeyRange.newBuilder()
             .setStart(ByteString.copyFrom(part.start()))
@@ -73,10 +74,6 @@ final class ForwardedClear extends CompletableFuture<ClearResponse> {
     }
     sent.whenComplete((answer, failure) -> onPart(asked, answer, failure));
     return this;
-  }
-
-  static ScanRange scanRange(Range range) {
-    return new ScanRange(range.start().toByteArray(), range.end().toByteArray(), false, false);
   }
 
   private void onPart(KeyRange asked, ClearResponse answer, @Nullable Throwable failure) {

@@ -10,7 +10,6 @@ import io.cairn.node.flow.HeapAccount;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.request.Answers;
 import io.cairn.node.request.Caller;
-import io.cairn.node.request.ClearFinisher;
 import io.cairn.node.request.Surroundings;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.thread.FailStop;
@@ -42,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * because many nodes never forward. It calls other nodes in the name of each caller, and with
  * forwarding turned off, or as the {@linkplain Routing#LAST_HOP last hop} of a detour. Any thread.
  */
-public final class Forwarder implements ClearFinisher, AutoCloseable {
+public final class Forwarder implements AutoCloseable {
 
   /** This node, as its relay reaches it. The relay does not own it. */
   public record Self(int nodeId, Supplier<ManagedChannel> channels, ChannelCredentials credentials)
@@ -113,7 +112,6 @@ public final class Forwarder implements ClearFinisher, AutoCloseable {
   }
 
   /** True if this node's failure may pass, or another node may do better. */
-  @Override
   public boolean mayOvercome(FailureStatus failure) {
     return !closed
         && !failStop.hasFailed()
@@ -125,7 +123,12 @@ public final class Forwarder implements ClearFinisher, AutoCloseable {
         };
   }
 
-  @Override
+  /**
+   * Clears the keys that a shard of this node has refused, wherever they are led by now. Gives the
+   * result to one of the two consumers, on any thread.
+   *
+   * @return a task that stops further attempts, and makes the clear fail unless it has ended
+   */
   @SuppressWarnings("FutureReturnValueIgnored") // its callback handles both endings
   public Runnable clear(
       KeySelection keys,

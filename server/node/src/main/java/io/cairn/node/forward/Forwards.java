@@ -3,136 +3,60 @@ package io.cairn.node.forward;
 import com.google.protobuf.ByteString;
 import io.cairn.api.FailureStatus;
 import io.cairn.api.FeedCursors;
-import io.cairn.api.TxnKeys;
-import io.cairn.client.Relay;
 import io.cairn.node.request.Answers;
 import io.cairn.node.request.Call;
 import io.cairn.node.request.Caller;
 import io.cairn.node.request.Checks;
 import io.cairn.node.request.PipelinedCall;
 import io.cairn.node.request.ShardLists;
-import io.cairn.node.request.Surroundings;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.ShardTable;
+import io.cairn.node.shard.Shards;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
+import io.cairn.storage.ScanRange;
 import io.cairn.v1.ClearRequest;
 import io.cairn.v1.ClearResponse;
 import io.cairn.v1.Consistency;
-import io.cairn.v1.DeleteRequest;
-import io.cairn.v1.DeleteResponse;
-import io.cairn.v1.ExistsRequest;
-import io.cairn.v1.ExistsResponse;
-import io.cairn.v1.GetRequest;
-import io.cairn.v1.GetResponse;
-import io.cairn.v1.IncrementRequest;
-import io.cairn.v1.IncrementResponse;
 import io.cairn.v1.MultiGetRequest;
 import io.cairn.v1.MultiGetResponse;
-import io.cairn.v1.PutRequest;
-import io.cairn.v1.PutResponse;
-import io.cairn.v1.SetExpiryRequest;
-import io.cairn.v1.SetExpiryResponse;
-import io.cairn.v1.TxnRequest;
-import io.cairn.v1.TxnResponse;
+import io.cairn.v1.WriteId;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Adds forwarding to the calls of the node's table. Only their actions change, so a request has
  * passed all checks and limits before it is passed on.
+ *
+ * @param pipelined true for the table of pipelined streams
  */
-public final class Forwards {
+public record Forwards(Forwarder forwarder, Routing routing, boolean pipelined) {
 
-  private final Forwarder forwarder;
-  private final Surroundings around;
-  private final Routing routing;
-  private final boolean pipelined;
-
-  /**
-   * @param pipelined true for the table of pipelined streams
-   */
-  public Forwards(Forwarder forwarder, Routing routing, boolean pipelined) {
-    this.forwarder = forwarder;
-    this.around = forwarder.around();
-    this.routing = routing;
-    this.pipelined = pipelined;
+  /** Adds forwarding to a read of one key. */
+  public <Q, R> PipelinedCall<Q, R> read(
+      PipelinedCall<Q, R> own,
+      Passage.Sender<Q, R> sender,
+      Function<Q, ByteString> key,
+      Function<Q, Consistency> level) {
+    return add(own, new Passage<>(it -> serves(key.apply(it), level.apply(it)), sender, null));
   }
 
-  public Routing routing() {
-    return routing;
-  }
-
-  public PipelinedCall<GetRequest, GetResponse> get(PipelinedCall<GetRequest, GetResponse> own) {
+  /** Adds forwarding to a request that may have a write id. */
+  public <Q, R> PipelinedCall<Q, R> write(
+      PipelinedCall<Q, R> own,
+      Passage.Sender<Q, R> sender,
+      Function<Q, ByteString> key,
+      Function<Q, WriteId> id,
+      BiFunction<Q, WriteId, Q> withId) {
+    Passage.Ids<Q> ids = new Passage.Ids<>(key, id, withId);
     return add(
-        own, new Passage<>(it -> serves(it.getKey(), it.getConsistency()), Relay::get, null));
-  }
-
-  public PipelinedCall<ExistsRequest, ExistsResponse> exists(
-      PipelinedCall<ExistsRequest, ExistsResponse> own) {
-    return add(
-        own, new Passage<>(it -> serves(it.getKey(), it.getConsistency()), Relay::exists, null));
-  }
-
-  public PipelinedCall<PutRequest, PutResponse> put(PipelinedCall<PutRequest, PutResponse> own) {
-    return write(
         own,
-        Relay::put,
-        new Passage.Ids<>(
-            PutRequest::getKey,
-            PutRequest::getWriteId,
-            (it, id) -> it.toBuilder().setWriteId(id).build(),
-            it -> true));
-  }
-
-  public PipelinedCall<DeleteRequest, DeleteResponse> delete(
-      PipelinedCall<DeleteRequest, DeleteResponse> own) {
-    return write(
-        own,
-        Relay::delete,
-        new Passage.Ids<>(
-            DeleteRequest::getKey,
-            DeleteRequest::getWriteId,
-            (it, id) -> it.toBuilder().setWriteId(id).build(),
-            it -> true));
-  }
-
-  public PipelinedCall<IncrementRequest, IncrementResponse> increment(
-      PipelinedCall<IncrementRequest, IncrementResponse> own) {
-    return write(
-        own,
-        Relay::increment,
-        new Passage.Ids<>(
-            IncrementRequest::getKey,
-            IncrementRequest::getWriteId,
-            (it, id) -> it.toBuilder().setWriteId(id).build(),
-            it -> true));
-  }
-
-  public PipelinedCall<SetExpiryRequest, SetExpiryResponse> setExpiry(
-      PipelinedCall<SetExpiryRequest, SetExpiryResponse> own) {
-    return write(
-        own,
-        Relay::setExpiry,
-        new Passage.Ids<>(
-            SetExpiryRequest::getKey,
-            SetExpiryRequest::getWriteId,
-            (it, id) -> it.toBuilder().setWriteId(id).build(),
-            it -> true));
-  }
-
-  public PipelinedCall<TxnRequest, TxnResponse> txn(PipelinedCall<TxnRequest, TxnResponse> own) {
-    return write(
-        own,
-        Relay::txn,
-        new Passage.Ids<>(
-            TxnKeys::deciding,
-            TxnRequest::getWriteId,
-            (it, id) -> it.toBuilder().setWriteId(id).build(),
-            it -> it.getWritesCount() > 0));
+        new Passage<>(it -> serves(key.apply(it), Consistency.CONSISTENCY_STRONG), sender, ids));
   }
 
   /**
@@ -168,7 +92,9 @@ public final class Forwards {
           MultiGetResponse whole =
               answer.hasHeader()
                   ? answer
-                  : answer.toBuilder().setHeader(around.answers().header(List.of())).build();
+                  : answer.toBuilder()
+                      .setHeader(forwarder.around().answers().header(List.of()))
+                      .build();
           MultiGetResponse fitted = Answers.fittedOrNull(whole, maxBytes);
           if (fitted == null) {
             joined.completeExceptionally(Answers.tooLarge(maxBytes).toException());
@@ -186,7 +112,8 @@ public final class Forwards {
         new Passage<>(
             this::leadsOnlyShardOf,
             (relay, request, nanos) ->
-                new ForwardedClear(around, relay, keysOf(request), request.getConsistency(), nanos)
+                new ForwardedClear(
+                        forwarder.around(), relay, keysOf(request), request.getConsistency(), nanos)
                     .clearFrom(Key.EMPTY),
             null);
     return add(
@@ -199,11 +126,8 @@ public final class Forwards {
 
   @SuppressWarnings("deprecation")
   private boolean leadsOnlyShardOf(ClearRequest request) {
-    List<ShardTable.Part> parts =
-        around
-            .shards()
-            .table()
-            .parts(ForwardedClear.scanRange(FeedCursors.range(request.getRange())));
+    ScanRange range = Shards.rangeOf(FeedCursors.range(request.getRange()));
+    List<ShardTable.Part> parts = forwarder.around().shards().table().parts(range);
     return parts.size() <= 1
         && !namesSome(request.getShardsList())
         && parts.stream().allMatch(part -> serves(part.shard(), Consistency.CONSISTENCY_STRONG));
@@ -214,7 +138,8 @@ public final class Forwards {
     KeySelection keys = KeySelection.of(List.of(FeedCursors.range(request.getRange())));
     return namesSome(request.getShardsList())
         ? keys.and(
-            HashingClients.keysOf(request.getShardsList(), around.shards().table().metadata()))
+            HashingClients.keysOf(
+                request.getShardsList(), forwarder.around().shards().table().metadata()))
         : keys;
   }
 
@@ -226,16 +151,16 @@ public final class Forwards {
   }
 
   private boolean namesSome(List<Integer> shards) {
-    return ShardLists.problemOrNull(shards, around.shards()) != null;
+    return ShardLists.problemOrNull(shards, forwarder.around().shards()) != null;
   }
 
   /** Like {@link ShardLists#problemOrNull}, but lets through the lists that such a client sends. */
   public @Nullable FailureStatus listProblemOrNull(List<Integer> named) {
-    FailureStatus problem = ShardLists.problemOrNull(named, around.shards());
+    FailureStatus problem = ShardLists.problemOrNull(named, forwarder.around().shards());
     if (problem == null || !mayHash() || forwarder.isAlone()) {
       return problem;
     }
-    Set<Integer> existing = around.shards().table().metadata().shards().keySet();
+    Set<Integer> existing = forwarder.around().shards().table().metadata().shards().keySet();
     return existing.contains(0) && existing.containsAll(named) ? null : problem;
   }
 
@@ -246,14 +171,6 @@ public final class Forwards {
    */
   public boolean isScannedElsewhere(List<Integer> named) {
     return mayHash() && !named.contains(0) && namesSome(named);
-  }
-
-  private <Q, R> PipelinedCall<Q, R> write(
-      PipelinedCall<Q, R> own, Passage.Sender<Q, R> sender, Passage.Ids<Q> ids) {
-    return add(
-        own,
-        new Passage<>(
-            it -> serves(ids.key().apply(it), Consistency.CONSISTENCY_STRONG), sender, ids));
   }
 
   private <Q, R> PipelinedCall<Q, R> add(PipelinedCall<Q, R> own, Passage<Q, R> passage) {
@@ -284,7 +201,7 @@ public final class Forwards {
   }
 
   private Shard shardOf(ByteString key) {
-    return around.shards().of(key.toByteArray());
+    return forwarder.around().shards().of(key.toByteArray());
   }
 
   private static boolean serves(Shard shard, Consistency level) {

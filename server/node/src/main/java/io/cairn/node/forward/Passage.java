@@ -2,6 +2,7 @@ package io.cairn.node.forward;
 
 import com.google.protobuf.ByteString;
 import io.cairn.client.Relay;
+import io.cairn.v1.TxnRequest;
 import io.cairn.v1.WriteId;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
@@ -15,9 +16,9 @@ import org.jspecify.annotations.Nullable;
  * @param isLocal true if this node can probably answer by itself
  * @param ids null if the request cannot have a write id
  */
-record Passage<Q, R>(Predicate<Q> isLocal, Sender<Q, R> sender, @Nullable Ids<Q> ids) {
+public record Passage<Q, R>(Predicate<Q> isLocal, Sender<Q, R> sender, @Nullable Ids<Q> ids) {
 
-  interface Sender<Q, R> {
+  public interface Sender<Q, R> {
     CompletableFuture<R> send(Relay relay, Q request, long timeoutNanos);
   }
 
@@ -26,11 +27,13 @@ record Passage<Q, R>(Predicate<Q> isLocal, Sender<Q, R> sender, @Nullable Ids<Q>
    *
    * @param key the key whose shard decides the write
    * @param id returns the default instance if there is none
-   * @param writes false for a request that changes nothing, and so needs no id
    */
   record Ids<Q>(
-      Function<Q, ByteString> key,
-      Function<Q, WriteId> id,
-      BiFunction<Q, WriteId, Q> withId,
-      Predicate<Q> writes) {}
+      Function<Q, ByteString> key, Function<Q, WriteId> id, BiFunction<Q, WriteId, Q> withId) {
+
+    /** False for a request that changes nothing, and so needs no id. */
+    boolean writes(Q request) {
+      return !(request instanceof TxnRequest txn) || txn.getWritesCount() > 0;
+    }
+  }
 }

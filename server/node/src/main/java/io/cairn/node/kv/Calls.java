@@ -2,6 +2,8 @@ package io.cairn.node.kv;
 
 import com.google.protobuf.ByteString;
 import io.cairn.api.FailureStatus;
+import io.cairn.api.TxnKeys;
+import io.cairn.client.Relay;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.flow.Admission;
 import io.cairn.node.forward.Forwarder;
@@ -215,7 +217,7 @@ final class Calls implements PipelinePath.Table {
                     (Admission.CALL_BYTES + (long) request.getSerializedSize())
                         * around.shards().all().size(),
                 (request, bytes, caller) ->
-                    new ClearCall(around, forwarder, request, bytes, caller).begin()),
+                    new ClearCall(forwarder, request, bytes, caller).begin()),
             PipelineOperation::getClear,
             PipelineAnswer.Builder::setClear);
     scan =
@@ -238,14 +240,45 @@ final class Calls implements PipelinePath.Table {
   Calls(Calls own, Forwards via, ForwardedScans scans) {
     limits = own.limits;
     Checks checks = new Checks(limits);
-    get = via.get(own.get);
+    get = via.read(own.get, Relay::get, GetRequest::getKey, GetRequest::getConsistency);
     multiGet = via.multiGet(own.multiGet, limits.maxMessageBytes());
-    exists = via.exists(own.exists);
-    put = via.put(own.put);
-    delete = via.delete(own.delete);
-    increment = via.increment(own.increment);
-    setExpiry = via.setExpiry(own.setExpiry);
-    txn = via.txn(own.txn);
+    exists =
+        via.read(own.exists, Relay::exists, ExistsRequest::getKey, ExistsRequest::getConsistency);
+    put =
+        via.write(
+            own.put,
+            Relay::put,
+            PutRequest::getKey,
+            PutRequest::getWriteId,
+            (it, id) -> it.toBuilder().setWriteId(id).build());
+    delete =
+        via.write(
+            own.delete,
+            Relay::delete,
+            DeleteRequest::getKey,
+            DeleteRequest::getWriteId,
+            (it, id) -> it.toBuilder().setWriteId(id).build());
+    increment =
+        via.write(
+            own.increment,
+            Relay::increment,
+            IncrementRequest::getKey,
+            IncrementRequest::getWriteId,
+            (it, id) -> it.toBuilder().setWriteId(id).build());
+    setExpiry =
+        via.write(
+            own.setExpiry,
+            Relay::setExpiry,
+            SetExpiryRequest::getKey,
+            SetExpiryRequest::getWriteId,
+            (it, id) -> it.toBuilder().setWriteId(id).build());
+    txn =
+        via.write(
+            own.txn,
+            Relay::txn,
+            TxnKeys::deciding,
+            TxnRequest::getWriteId,
+            (it, id) -> it.toBuilder().setWriteId(id).build());
     clear =
         via.clear(
             own.clear.with(own.clear.call().withCheck(clearCheck(checks, via::listProblemOrNull))));

@@ -56,7 +56,7 @@ public final class KvService implements BindableService {
     NodeConfig.Limits limits = config.limits();
     own = new Calls(around, pool, metrics, config, commits, forwarder, holdsLease);
     gate = new Gate(around.admission(), around.answers());
-    pipelines = new PipelinePath(gate, around.answers(), metrics, limits);
+    pipelines = new PipelinePath(gate, metrics, limits);
     scanChunkBytes = limits.scanChunkBytes();
     around.admission().watch(leaving);
     around.shards().onTick(pipelines::tick);

@@ -88,10 +88,6 @@ public final class NodeMetrics implements AutoCloseable {
   /** The updates that run before each scrape. */
   private final List<Refresh> refreshed = new CopyOnWriteArrayList<>();
 
-  public NodeMetrics() {
-    this(Integer.MAX_VALUE);
-  }
-
   /**
    * @param maxShardHistograms how many shards get histograms of their own
    */
@@ -207,24 +203,22 @@ public final class NodeMetrics implements AutoCloseable {
   }
 
   /** Registers a value of the node that is read when the metrics are requested. */
-  public <T> void gauge(
-      String name, String unit, String meaning, T source, ToDoubleFunction<T> value) {
-    Gauge.builder(name, source, value)
-        .description(meaning)
-        .baseUnit(unit.isEmpty() ? null : unit)
-        .strongReference(true)
-        .register(registry);
+  public void gauge(String name, String unit, String meaning, DoubleSupplier value) {
+    newGauge(name, unit, meaning, value).register(registry);
   }
 
   /** Registers a value of one shard, like {@link #gauge}. */
   public void shardGauge(
       int shard, String name, String unit, String meaning, DoubleSupplier value) {
-    Gauge.builder(name, value, DoubleSupplier::getAsDouble)
+    newGauge(name, unit, meaning, value).tag("shard", Integer.toString(shard)).register(registry);
+  }
+
+  private static Gauge.Builder<?> newGauge(
+      String name, String unit, String meaning, DoubleSupplier value) {
+    return Gauge.builder(name, value, DoubleSupplier::getAsDouble)
         .description(meaning)
         .baseUnit(unit.isEmpty() ? null : unit)
-        .tag("shard", Integer.toString(shard))
-        .strongReference(true)
-        .register(registry);
+        .strongReference(true);
   }
 
   /**

@@ -203,6 +203,14 @@ public final class PeerNetwork implements LinkHost, AutoCloseable {
     return channels.open(address, strangers);
   }
 
+  /**
+   * Like {@link #newChannel}, to the address at which a node is called now; null if there is none.
+   */
+  public @Nullable ManagedChannel newChannelOrNull(int nodeId) {
+    PeerLink link = links.get(nodeId);
+    return link == null ? null : newChannel(link.addresses().address());
+  }
+
   /** Returns false if there is no open stream to exactly this process. */
   public boolean send(ProcessId to, PeerMessage message) {
     PeerLink link = links.get(to.nodeId());
@@ -262,12 +270,6 @@ public final class PeerNetwork implements LinkHost, AutoCloseable {
   @Nullable Channel channelOrNull(int nodeId) {
     PeerLink link = links.get(nodeId);
     return link == null ? null : link.addresses().connection().channel();
-  }
-
-  /** The address at which a node has answered, or is being looked for; null if it is unknown. */
-  public @Nullable String addressOrNull(int nodeId) {
-    PeerLink link = links.get(nodeId);
-    return link == null ? null : link.addresses().address();
   }
 
   @Override

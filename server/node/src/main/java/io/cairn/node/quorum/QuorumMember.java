@@ -54,30 +54,12 @@ public final class QuorumMember {
   /** For each node, the process to which this node last connected. */
   private final Map<Integer, ProcessId> answered = new ConcurrentHashMap<>();
 
-  private QuorumMember(
-      RatisMetadata metadata,
-      QuorumFounding founding,
-      QuorumPeers peers,
-      NodeThread timer,
-      FailStop failStop) {
-    this.metadata = metadata;
-    this.timer = timer;
-    this.failStop = failStop;
-    this.founding = founding;
-    this.peers = peers;
-    forkCheck = new ForkCheck(peers.others().size() + 1);
-    randomId = peers.randomId();
-    closedPorts = new ClosedPorts(peers.others());
-    seats = new QuorumSeats(metadata);
-    answers = new QuorumAnswers(metadata, founding, seats, randomId);
-  }
-
   /**
    * Opens the metadata. The member does not vote before {@link #start}, unless it is the only one.
    *
    * @param hello introduces this process to the other members
    */
-  public static QuorumMember open(
+  public QuorumMember(
       NodeConfig config,
       DataDirectory directory,
       @Nullable TlsFiles tls,
@@ -87,18 +69,18 @@ public final class QuorumMember {
       FailStop failStop)
       throws IOException {
     NodeConfig.Cluster cluster = Objects.requireNonNull(config.cluster());
-    RatisMetadata metadata =
+    this.timer = timer;
+    this.failStop = failStop;
+    metadata =
         RatisMetadata.waiting(
             options(cluster, directory, tls),
             () -> Inodes.areFewerThan(Inodes.FOR_A_SHARD, directory.path()));
     stopWith(metadata, failStop);
     NewestStarts starts = new NewestStarts(directory.newestStarts(), directory.clusterMetadata());
     metadata.listen(starts::onMetadata);
-    RandomId randomId = new RandomId(directory, metadata);
+    randomId = new RandomId(directory, metadata);
     long timeoutMillis = config.replication().failureTimeoutMillis();
-    QuorumPeers peers =
-        new QuorumPeers(hello, randomId, cluster.members(), newChannel, timer, timeoutMillis);
-    QuorumFounding founding;
+    peers = new QuorumPeers(hello, randomId, cluster.members(), newChannel, timer, timeoutMillis);
     try {
       founding =
           new QuorumFounding(
@@ -120,7 +102,10 @@ public final class QuorumMember {
       }
       throw refused;
     }
-    return new QuorumMember(metadata, founding, peers, timer, failStop);
+    forkCheck = new ForkCheck(peers.others().size() + 1);
+    closedPorts = new ClosedPorts(peers.others());
+    seats = new QuorumSeats(metadata);
+    answers = new QuorumAnswers(metadata, founding, seats, randomId);
   }
 
   private static RatisOptions options(

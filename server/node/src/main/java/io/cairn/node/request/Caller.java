@@ -41,5 +41,5 @@ public interface Caller<R> extends Refusable {
    * in one message. Any thread other than the one that received the request must flush after it
    * answers.
    */
-  void flush();
+  default void flush() {}
 }

@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * or null. The problem is always built as a read failure; for a write, {@link Answers} adds the
  * outcome.
  */
-public final class Checks {
+public record Checks(NodeConfig.Limits limits) {
   private static final long MAX_TTL_MILLIS = TimeUnit.DAYS.toMillis(3_653);
 
   /** The most ranges that a transaction may have read. */
@@ -55,12 +55,6 @@ public final class Checks {
   private static final int MAX_NOTE_CHARS = 2_000;
 
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
-
-  private final NodeConfig.Limits limits;
-
-  public Checks(NodeConfig.Limits limits) {
-    this.limits = limits;
-  }
 
   public @Nullable FailureStatus get(GetRequest request) {
     return first(
@@ -336,15 +330,16 @@ public final class Checks {
   private static @Nullable FailureStatus tooMany(int ranges, int limit) {
     return ranges <= limit
         ? null
-        : FailureStatus.ofRead(
+        : sized(
+            FailureStatus.ofRead(
                 Failure.INVALID_RANGE,
                 "The watch has "
                     + ranges
                     + " keys and ranges; the limit of this node is "
                     + limit
-                    + ": watch a common prefix, or open several watches.")
-            .withMetadata(
-                Map.of("size", Integer.toString(ranges), "limit", Integer.toString(limit)));
+                    + ": watch a common prefix, or open several watches."),
+            ranges,
+            limit);
   }
 
   /**
@@ -383,28 +378,22 @@ public final class Checks {
   }
 
   private static FailureStatus tooLarge(Failure failure, String what, long size, long limit) {
-    return FailureStatus.ofRead(
-            failure, what + " has " + size + " bytes; the limit of this node is " + limit + ".")
-        .withMetadata(Map.of("size", Long.toString(size), "limit", Long.toString(limit)));
+    String sentence = what + " has " + size + " bytes; the limit of this node is " + limit + ".";
+    return sized(FailureStatus.ofRead(failure, sentence), size, limit);
   }
 
   private @Nullable FailureStatus keyCount(int count) {
     if (count <= limits.maxKeysPerRequest()) {
       return null;
     }
-    return FailureStatus.ofRead(
-            Failure.TOO_MANY_KEYS,
-            "The request asks for "
-                + count
-                + " keys; the limit of this node is "
-                + limits.maxKeysPerRequest()
-                + ": ask in several requests, or scan.")
-        .withMetadata(
-            Map.of(
-                "size",
-                Integer.toString(count),
-                "limit",
-                Integer.toString(limits.maxKeysPerRequest())));
+    String sentence =
+        "The request asks for "
+            + count
+            + " keys; the limit of this node is "
+            + limits.maxKeysPerRequest()
+            + ": ask in several requests, or scan.";
+    return sized(
+        FailureStatus.ofRead(Failure.TOO_MANY_KEYS, sentence), count, limits.maxKeysPerRequest());
   }
 
   private @Nullable FailureStatus writeConsistency(Consistency consistency) {

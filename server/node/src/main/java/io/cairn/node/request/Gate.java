@@ -10,22 +10,10 @@ import io.cairn.node.flow.Limit;
  * on a pipelined stream. It checks a request, takes its share of the node's memory budget ({@link
  * Admission}), and starts it. Any thread.
  */
-public final class Gate {
+public record Gate(Admission admission, Answers answers) {
   private static final FailureStatus SHED =
       Limit.CONNECTION_QUEUE.refusal(
           "Calls arrive faster than the node reads them: try again later.");
-
-  private final Admission admission;
-  private final Answers answers;
-
-  public Gate(Admission admission, Answers answers) {
-    this.admission = admission;
-    this.answers = answers;
-  }
-
-  Admission admission() {
-    return admission;
-  }
 
   /** Like {@link #enter}, but spends no work on a call that has waited too long to be decoded. */
   public <Q, R> void enterOrShed(Call<Q, Caller<R>> call, Q request, UnaryCaller<R> caller) {

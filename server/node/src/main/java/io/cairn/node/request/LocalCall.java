@@ -143,7 +143,4 @@ final class LocalCall<Q, R> extends ClientCall<Q, R> implements Caller<R> {
       task.run();
     }
   }
-
-  @Override
-  public void flush() {}
 }

@@ -12,14 +12,8 @@ import org.jspecify.annotations.Nullable;
  * Lets calls of this process skip gRPC: they go from the client straight to the {@link Gate}. This
  * applies only to unary calls. Streaming calls still use the channel.
  */
-public final class LocalCalls implements ClientInterceptor {
-  private final Gate gate;
-  private final Map<MethodDescriptor<?, ?>, PipelinedCall<?, ?>> calls;
-
-  public LocalCalls(Gate gate, Map<MethodDescriptor<?, ?>, PipelinedCall<?, ?>> calls) {
-    this.gate = gate;
-    this.calls = Map.copyOf(calls);
-  }
+public record LocalCalls(Gate gate, Map<MethodDescriptor<?, ?>, PipelinedCall<?, ?>> calls)
+    implements ClientInterceptor {
 
   @Override
   @SuppressWarnings("unchecked") // the table has each method's own call

@@ -36,18 +36,16 @@ public final class PipelinePath {
 
   private final Gate gate;
   private final LimitCounts limitCounts;
-  private final Answers answers;
   private final NodeConfig.Limits limits;
   private final Set<PipelineStream> open = ConcurrentHashMap.newKeySet();
   private volatile boolean ending;
 
-  public PipelinePath(Gate gate, Answers answers, NodeMetrics metrics, NodeConfig.Limits limits) {
+  public PipelinePath(Gate gate, NodeMetrics metrics, NodeConfig.Limits limits) {
     limitCounts = metrics.limits();
     this.gate = gate;
-    this.answers = answers;
     this.limits = limits;
     gate.admission().watch(open);
-    metrics.gauge("cairn.pipelines.open", "", "Pipelined streams that are open", open, Set::size);
+    metrics.gauge("cairn.pipelines.open", "", "Pipelined streams that are open", open::size);
   }
 
   public StreamObserver<PipelineRequest> open(
@@ -92,7 +90,7 @@ public final class PipelinePath {
   void refuse(PipelineOperation operation, PipelineStream stream, FailureStatus status) {
     PipelinedCall<?, ?> known = stream.table().callOrNull(operation);
     Call.Access access = known == null ? Call.Access.WRITE : known.call().access();
-    answers.refuse(access, stream.refused(operation), status);
+    gate.answers().refuse(access, stream.refused(operation), status);
   }
 
   /** Counts an operation whose timeout passed before it could begin. */

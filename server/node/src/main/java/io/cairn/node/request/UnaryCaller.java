@@ -177,7 +177,4 @@ public final class UnaryCaller<R> implements Caller<R>, Admission.Results {
       task.run();
     }
   }
-
-  @Override
-  public void flush() {}
 }

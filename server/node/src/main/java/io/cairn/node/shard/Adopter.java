@@ -118,7 +118,7 @@ public final class Adopter implements Host {
 
   @Override
   public void report(int shard, Input input) {
-    shards.shard(shard).slot().report(input);
+    shards.shard(shard).slot().held().report(input);
   }
 
   @Override
@@ -210,7 +210,6 @@ public final class Adopter implements Host {
   private void end(int shard, long delayMillis) {
     thread.after(
         delayMillis,
-        TimeUnit.MILLISECONDS,
         () -> {
           adoption.onJobEnded(shard);
           advance();

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -63,9 +63,9 @@ public final class Damage {
   /**
    * Opens a shard. If its log is damaged only where the store has everything, that part is dropped.
    */
-  RunningReplica openPastDamage(int shard, IntFunction<RunningReplica> open) {
+  RunningReplica openPastDamage(int shard, Supplier<RunningReplica> open) {
     try {
-      return open.apply(shard);
+      return open.get();
     } catch (NodeStartException refused) {
       if (!isCauseOf(refused)) {
         throw refused;
@@ -73,7 +73,7 @@ public final class Damage {
       String sentence = shards.engines().repairLog(shard, refused);
       LOG.warn("{}", sentence);
       repairs.put(shard, new Repair(sentence, System.nanoTime()));
-      return open.apply(shard);
+      return open.get();
     }
   }
 

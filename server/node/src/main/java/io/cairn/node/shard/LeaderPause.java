@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 
 /**
  * Pauses the writes of the shards that this node leads, for a backup or a snapshot read. Its
@@ -86,16 +87,8 @@ public final class LeaderPause {
   public long resume(Runnable onConfirmed) {
     long nowNanos = System.nanoTime();
     for (Shard shard : paused) {
-      shard.resume(
-          cut,
-          new PendingRead(lane, nowNanos) {
-            @Override
-            protected void onReadable() {
-              events.execute(onConfirmed);
-            }
-
-            @Override
-            protected void onRefused(Refusal reason) {
+      Consumer<Refusal> onRefused =
+          reason ->
               drop(
                   shard,
                   switch (reason) {
@@ -103,8 +96,9 @@ public final class LeaderPause {
                     case OVERLOADED -> "is overloaded";
                     default -> "did not stay paused until all nodes had answered";
                   });
-            }
-          });
+      shard.resume(
+          cut,
+          PendingRead.of(lane, nowNanos, () -> events.execute(onConfirmed), onRefused, () -> {}));
     }
     long pausedNanos = paused.isEmpty() ? 0 : nowNanos - beganNanos;
     if (pausedNanos > 0) {

@@ -5,10 +5,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 
 /** The copies of a store for which its log keeps records. Any thread may use it. */
-final class LogPins {
+public final class LogPins {
   private final List<Pin> pins = new CopyOnWriteArrayList<>();
 
-  Shard.LogPin add() {
+  Pin add() {
     Pin pin = new Pin();
     pins.add(pin);
     return pin;
@@ -32,7 +32,8 @@ final class LogPins {
     return held;
   }
 
-  private static final class Pin implements Shard.LogPin {
+  /** Keeps the whole log while the store is copied, and then the records that follow the copy. */
+  public static final class Pin implements AutoCloseable {
     private static final long FOR_RECEIVER_NANOS = TimeUnit.SECONDS.toNanos(30);
     private static final long WHOLE_LOG = -1;
 
@@ -40,12 +41,12 @@ final class LogPins {
     private volatile boolean closed;
     private volatile long keptUntilNanos = System.nanoTime();
 
-    @Override
+    /** From now on keeps only the records from this offset, and none while space is short. */
     public void onCopied(long appliedOffset) {
       offset = appliedOffset;
     }
 
-    @Override
+    /** Keeps the log for a while longer, even after this pin is closed. */
     public void keepForReceiver() {
       keptUntilNanos = System.nanoTime() + FOR_RECEIVER_NANOS;
     }

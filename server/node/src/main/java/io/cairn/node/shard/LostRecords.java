@@ -9,18 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Saves the uncommitted records that a shard's log loses, and tells the operator. */
-final class LostRecords {
+record LostRecords(int shard, Engines engines, ShardMetrics metrics) {
   private static final Logger LOG = LoggerFactory.getLogger(LostRecords.class);
-
-  private final int shard;
-  private final Engines engines;
-  private final ShardMetrics metrics;
-
-  LostRecords(int shard, Engines engines, ShardMetrics metrics) {
-    this.shard = shard;
-    this.engines = engines;
-    this.metrics = metrics;
-  }
 
   void keepBeforeCut(Effect.CutLog cut) {
     String where = keep(cut.lost());

@@ -5,7 +5,6 @@ import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.log.ReplicaLog.EpochStart;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.replica.ReplicaStatus;
-import io.cairn.storage.ScanRange;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -40,12 +39,7 @@ public final class ReplicaFeedSource implements FeedSource {
   @Override
   public Copy copy(KeySelection.Range range) {
     isCopied.set(true);
-    return new StoreCopy(
-        store
-            .current()
-            .scan(
-                new ScanRange(
-                    range.start().toByteArray(), range.end().toByteArray(), false, false)));
+    return new StoreCopy(store.current().scan(Shards.rangeOf(range)));
   }
 
   /** True if a feed has copied entries since the last call. */

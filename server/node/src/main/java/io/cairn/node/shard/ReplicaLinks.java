@@ -12,14 +12,10 @@ public interface ReplicaLinks {
   void send(int shard, ProcessId to, PeerMessage message);
 
   /** True if so much waits to be sent to that process that no more should be read for it. */
-  default boolean isCongested(ProcessId to) {
-    return false;
-  }
+  boolean isCongested(ProcessId to);
 
   /** Like {@link #send}, but to the replica of another shard, which may be in this process. */
-  default void sendToShard(int shard, ProcessId to, PeerMessage message) {
-    send(shard, to, message);
-  }
+  void sendToShard(int shard, ProcessId to, PeerMessage message);
 
   /** Proposes the in-sync replicas to the metadata quorum. Does not wait. */
   void propose(IsrChange.AlterIsr change);
@@ -34,12 +30,8 @@ public interface ReplicaLinks {
   void rebuild(int shard, String reason);
 
   /** Returns the cluster's time of day, in milliseconds since 1970. Never waits. */
-  default long wallMillis() {
-    return System.currentTimeMillis();
-  }
+  long wallMillis();
 
   /** Like {@link #wallMillis}, but the earlier time if the nodes' clocks leave a doubt. */
-  default long earliestWallMillis() {
-    return wallMillis();
-  }
+  long earliestWallMillis();
 }

@@ -8,50 +8,46 @@ import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.replica.NodeBudget;
-import java.util.List;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
 
 /**
  * The threads and the memory that all replicas of a node share. Opens replicas that run on them.
  * Any thread.
  */
 final class ReplicaRuntime {
-  private final NodeConfig config;
-  private final Engines engines;
-  private final FailStop failStop;
+  final NodeConfig config;
+  final Engines engines;
+  final FailStop failStop;
+  final ReplicaLinks links;
+  final ProcessId self;
+  final NodeBudget budget;
+  final Rest rest;
+  final Appliers appliers;
   private final NodeMetrics metrics;
-  private final ReplicaLinks links;
-  private final ProcessId self;
-  private final NodeBudget budget;
-  private final Rest rest;
-  private final Appliers appliers;
-  private final ThreadPoolExecutor helpers;
-  private final LogWriter logs;
-  private final NodeThread catchUp;
-  private final NodeThread inSyncReads;
-  private final Map<Integer, CountDownLatch> serving = new ConcurrentHashMap<>();
 
-  /** The commit signals by shard number. A shard keeps its signal when it is reopened. */
-  private final Map<Integer, CommitSignal> commits = new ConcurrentHashMap<>();
+  /** Run a replica when no other thread has time for it. Each shard has one job here at most. */
+  final ThreadPoolExecutor helpers;
 
-  /** The number of times that each shard was opened. */
-  private final Map<Integer, Integer> opened = new ConcurrentHashMap<>();
+  /** Writes the logs of all shards. */
+  final LogWriter logs;
+
+  /** Reads the log for followers that are behind. */
+  final NodeThread catchUp;
+
+  /**
+   * Does that for in-sync followers. Commits wait for them, so they must not queue behind the
+   * megabytes that another node lacks.
+   */
+  final NodeThread inSyncReads;
 
   ReplicaRuntime(
-      NodeConfig config,
       HeapAccount heap,
       Engines engines,
       FailStop failStop,
       NodeMetrics metrics,
       ReplicaLinks links,
       ProcessId self) {
-    this.config = config;
+    config = heap.budget().config();
     this.engines = engines;
     this.failStop = failStop;
     this.metrics = metrics;
@@ -67,77 +63,24 @@ final class ReplicaRuntime {
     rest = new Rest(config.replication());
     appliers = new Appliers(failStop, heap, engines::onApplied);
     helpers =
-        pool(
+        NodeThread.pool(
             "cairn-replicas-%d", Math.max(2, Runtime.getRuntime().availableProcessors()), failStop);
     logs = new LogWriter(engines, failStop);
     catchUp = new NodeThread("cairn-catch-up", failStop);
     inSyncReads = new NodeThread("cairn-in-sync-reads", failStop);
   }
 
-  /** Returns threads that end when they have no work. Each shard has one job in it at most. */
-  static ThreadPoolExecutor pool(String name, int threads, FailStop failStop) {
-    ThreadPoolExecutor pool =
-        new ThreadPoolExecutor(
-            threads,
-            threads,
-            10,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(),
-            NodeThread.factory(name, failStop),
-            new ThreadPoolExecutor.DiscardPolicy());
-    pool.allowCoreThreadTimeOut(true);
-    return pool;
-  }
-
-  Rest rest() {
-    return rest;
-  }
-
-  NodeBudget budget() {
-    return budget;
-  }
-
-  /** Makes a shard that gets the signals of all replicas that are opened for its number. */
-  Shard newShard(int number) {
-    return new Shard(number, self, latch(number), signal(number), links);
-  }
-
   /** See {@link ShardOpener#open}. */
-  RunningReplica open(int number) {
-    RunningReplica.Surroundings around =
+  RunningReplica open(Shard shard) {
+    return ShardOpener.open(
         new RunningReplica.Surroundings(
-            self.nodeId(),
-            number,
+            this,
+            shard.number(),
             budget.open(),
-            opened.merge(number, 1, Integer::sum) - 1,
-            config,
-            engines,
-            failStop,
-            logs,
-            appliers,
-            helpers,
-            metrics.shard(number),
-            links,
-            catchUp,
-            inSyncReads,
-            rest,
-            signal(number),
-            () -> latch(number).countDown());
-    return ShardOpener.open(around, self);
-  }
-
-  private CountDownLatch latch(int number) {
-    return serving.computeIfAbsent(number, unused -> new CountDownLatch(1));
-  }
-
-  private CommitSignal signal(int number) {
-    return commits.computeIfAbsent(number, unused -> new CommitSignal());
-  }
-
-  void forget(Predicate<Integer> isGone) {
-    for (Map<Integer, ?> byShard : List.<Map<Integer, ?>>of(serving, commits, opened)) {
-      byShard.keySet().removeIf(isGone);
-    }
+            shard.slot().countOpening(),
+            metrics.shard(shard.number()),
+            shard::onCommitted,
+            shard.slot()::onServing));
   }
 
   void start() {

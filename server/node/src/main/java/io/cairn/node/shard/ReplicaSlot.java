@@ -15,6 +15,7 @@ import io.cairn.storage.StoreClosedException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,7 +26,8 @@ import org.jspecify.annotations.Nullable;
 final class ReplicaSlot {
   private final int number;
   private final ProcessId self;
-  private final CountDownLatch serving;
+  private final CountDownLatch serving = new CountDownLatch(1);
+  private final AtomicInteger openings = new AtomicInteger();
   private final ReplicaLinks links;
 
   /** Null while this node does not hold the shard. */
@@ -46,11 +48,10 @@ final class ReplicaSlot {
 
   private ShardKeys keys = ShardKeys.ALL; // guarded by this
 
-  ReplicaSlot(int number, ProcessId self, CountDownLatch serving, ReplicaLinks links) {
+  ReplicaSlot(int number, ProcessId self, ReplicaLinks links) {
     this.links = links;
     this.number = number;
     this.self = self;
-    this.serving = serving;
     replica = withoutLog();
   }
 
@@ -107,13 +108,18 @@ final class ReplicaSlot {
     replica.status().onKeys(newer);
   }
 
-  void start() {
-    held().start();
-  }
-
   boolean isStarted() {
     RunningReplica own = running;
     return own != null && own.isStarted();
+  }
+
+  /** Returns the number of times that the shard was opened before. */
+  int countOpening() {
+    return openings.getAndIncrement();
+  }
+
+  void onServing() {
+    serving.countDown();
   }
 
   boolean awaitServing(long timeoutMillis) throws InterruptedException {
@@ -142,21 +148,12 @@ final class ReplicaSlot {
     }
   }
 
-  /** Runs the task after the replica has processed all earlier inputs. The task must not block. */
-  void whenTaken(Runnable task) {
-    held().whenTaken(task);
-  }
-
   /** Returns the first input of a shard that is split from this one, once the replica is free. */
   CompletableFuture<@Nullable Input> inheritance() {
     RunningReplica own = held();
     CompletableFuture<@Nullable Input> inheritance = new CompletableFuture<>();
     own.whenTaken(() -> inheritance.complete(own.replica.inheritance()));
     return inheritance;
-  }
-
-  void report(Input input) {
-    held().report(input);
   }
 
   /** Ends the threads, which closes the log. Nothing is written to the store afterwards. */

@@ -62,7 +62,7 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler, Writ
   private final ReplicaLinks links;
   private final Consumer<Effect.ReadLog> logReads;
   private final Consumer<Effect.ReadKeys> keyReads;
-  private final CommitSignal commits;
+  private final Runnable onCommitted;
   private final Runnable onServing;
   private final AtomicBoolean tickIsDue = new AtomicBoolean();
   private final Consumer<Effect> effects = this::carryOut;
@@ -101,7 +101,7 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler, Writ
       ApplyRule applyRule,
       Consumer<Effect.ReadLog> logReads,
       Consumer<Effect.ReadKeys> keyReads) {
-    super("cairn-replica-" + around.shard(), around.failStop(), around.helpers());
+    super("cairn-replica-" + around.shard(), around.node().failStop, around.node().helpers);
     this.replica = replica;
     this.log = log;
     this.applier = applier;
@@ -109,20 +109,22 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler, Writ
     this.logReads = logReads;
     this.keyReads = keyReads;
     shard = around.shard();
-    failStop = around.failStop();
+    failStop = around.node().failStop;
     metrics = around.metrics();
-    links = around.links();
-    rest = around.rest();
-    commits = around.commits();
+    links = around.node().links;
+    rest = around.node().rest;
+    onCommitted = around.onCommitted();
     onServing = around.onServing();
     ReplicaStatus status = replica.status();
     status.observeDelays(this);
     stalls = new ReplicaStalls(status, metrics);
     pacing =
         new Pacing(
-            around.config().replication().lagTimeoutMillis(),
+            around.node().config.replication().lagTimeoutMillis(),
             metrics.limits()::onDelay,
-            () -> status.role() == Role.FOLLOWER && status.isr().contains(around.nodeId()),
+            () ->
+                status.role() == Role.FOLLOWER
+                    && status.isr().contains(around.node().self.nodeId()),
             write -> {
               queue.leave(write, turnNanos);
               answerLater(write);
@@ -266,7 +268,7 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler, Writ
     handOverAnswers();
     if (hasCommitted) {
       hasCommitted = false;
-      commits.committed();
+      onCommitted.run();
     }
     if (applyRule.takeBatch(replica.waitsForStore() || applier.isAwaited())) {
       applier.wake();

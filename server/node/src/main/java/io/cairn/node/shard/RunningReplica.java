@@ -1,6 +1,5 @@
 package io.cairn.node.shard;
 
-import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.DamagedReplica;
 import io.cairn.node.metrics.ShardMetrics;
 import io.cairn.node.thread.FailStop;
@@ -28,8 +27,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -44,31 +41,16 @@ final class RunningReplica {
    *
    * @param account its part of the node's memory
    * @param reopened number of times that this process has opened the shard before
-   * @param logs writes the logs of all shards
-   * @param helpers run a replica when no other thread has time for it
-   * @param catchUp reads the log for followers that are behind
-   * @param inSyncReads does that for in-sync followers. Commits wait for them, so they must not
-   *     queue behind the megabytes that another node lacks.
-   * @param commits notified when the high watermark has risen
+   * @param onCommitted called when the high watermark has risen
    * @param onServing called when the replica leads and serves
    */
   record Surroundings(
-      int nodeId,
+      ReplicaRuntime node,
       int shard,
       NodeBudget.Account account,
       int reopened,
-      NodeConfig config,
-      Engines engines,
-      FailStop failStop,
-      LogWriter logs,
-      Appliers appliers,
-      Executor helpers,
       ShardMetrics metrics,
-      ReplicaLinks links,
-      NodeThread catchUp,
-      NodeThread inSyncReads,
-      Rest rest,
-      CommitSignal commits,
+      Runnable onCommitted,
       Runnable onServing) {}
 
   private static final Logger LOG = LoggerFactory.getLogger(RunningReplica.class);
@@ -90,6 +72,7 @@ final class RunningReplica {
   final FeedSource feedSource;
 
   private final Surroundings around;
+  private final ReplicaRuntime node;
   private final ReplicaStore store;
   private final ShardLog shardLog;
   final Applier applier;
@@ -106,19 +89,18 @@ final class RunningReplica {
    */
   RunningReplica(Surroundings around, Replica replica, ReplicaLog log, KeyValueStore opened) {
     this.around = around;
+    node = around.node();
     this.replica = replica;
     this.log = log;
-    store = new ReplicaStore(around.shard(), opened, log, around.engines());
+    store = new ReplicaStore(around.shard(), opened, log, node.engines);
     feedSource = new ReplicaFeedSource(replica.status(), log, store);
-    applyRule = new ApplyRule(around.appliers(), replica.clock()::atTick);
+    applyRule = new ApplyRule(node.appliers, replica.clock()::atTick);
     int shard = around.shard();
-    FailStop failStop = around.failStop();
     ShardMetrics metrics = around.metrics();
     shardLog =
-        new ShardLog(
-            shard, log, around.logs(), around.engines(), failStop, metrics, this::reportNow);
+        new ShardLog(shard, log, node.logs, node.engines, node.failStop, metrics, this::reportNow);
     shardLog.outlive(this::outlives);
-    applier = new Applier(shard, store, around.appliers(), failStop, metrics, this::reportNow);
+    applier = new Applier(shard, store, node.appliers, node.failStop, metrics, this::reportNow);
     replicaThread =
         new ReplicaThread(
             around,
@@ -127,7 +109,7 @@ final class RunningReplica {
             applier,
             applyRule,
             read -> threadFor(read).execute(() -> readLog(read, APPEND_PATIENCE)),
-            read -> around.catchUp().execute(() -> readKeys(read)));
+            read -> node.catchUp.execute(() -> readKeys(read)));
   }
 
   /** See {@link ReplicaStore#current}. */
@@ -161,7 +143,10 @@ final class RunningReplica {
     }
   }
 
-  /** Runs the task on the replica's thread, after the replica has processed all earlier inputs. */
+  /**
+   * Runs the task on the replica's thread, after the replica has processed all earlier inputs. The
+   * task must not block.
+   */
   void whenTaken(Runnable task) {
     replicaThread.put(task);
     replicaThread.wake();
@@ -178,12 +163,9 @@ final class RunningReplica {
 
   /** Reads keys for the neighbour that this shard is merged into. */
   private void readKeys(Effect.ReadKeys read) {
-    ScanRange range =
-        new ScanRange(
-            read.range().start().toByteArray(), read.range().end().toByteArray(), false, false);
     List<byte[]> operations = new ArrayList<>();
     long bytes = 0;
-    try (StoreCursor keys = store().scan(range)) {
+    try (StoreCursor keys = store().scan(Shards.rangeOf(read.range()))) {
       while (keys.next()) {
         StoredRecord stored = keys.record();
         long ttlMillis = replica.clock().timeLeft(stored.expiryMillis(), System.nanoTime());
@@ -214,9 +196,7 @@ final class RunningReplica {
   }
 
   private NodeThread threadFor(Effect.ReadLog read) {
-    return replica.status().isr().contains(read.to().nodeId())
-        ? around.inSyncReads()
-        : around.catchUp();
+    return replica.status().isr().contains(read.to().nodeId()) ? node.inSyncReads : node.catchUp;
   }
 
   /**
@@ -225,9 +205,8 @@ final class RunningReplica {
    * trimmed.
    */
   private void readLog(Effect.ReadLog read, int patience) {
-    if (around.links().isCongested(read.to())) {
-      threadFor(read)
-          .after(CONGESTION_MILLIS, TimeUnit.MILLISECONDS, () -> readLog(read, patience));
+    if (node.links.isCongested(read.to())) {
+      threadFor(read).after(CONGESTION_MILLIS, () -> readLog(read, patience));
       return;
     }
     if (read.fromOffset() >= log.endOffset() && patience > 0) {
@@ -248,7 +227,7 @@ final class RunningReplica {
       LOG.debug("Shard {}: {}", around.shard(), trimmed.getMessage());
     } catch (ReplicaLog.LogFailedException failed) {
       if (!outlives(failed)) {
-        around.failStop().fail("Reading the log of shard " + around.shard() + " failed", failed);
+        node.failStop.fail("Reading the log of shard " + around.shard() + " failed", failed);
         return;
       }
     } catch (ReplicaLog.LogClosedException closed) {
@@ -259,7 +238,7 @@ final class RunningReplica {
 
   /** Notes the failure if it is damage. Returns true if the node goes on despite it. */
   private boolean outlives(RuntimeException failed) {
-    boolean isReparable = around.config().cluster() != null && Damage.isCauseOf(failed);
+    boolean isReparable = node.config.cluster() != null && Damage.isCauseOf(failed);
     if (isReparable) {
       onDamage(failed);
     }
@@ -281,12 +260,12 @@ final class RunningReplica {
 
   /** Returns the first damage that anybody has met in the log or the store, or null. */
   @Nullable String damageOrNull() {
-    if (replica.status().divergenceOrNull() != null && around.config().cluster() != null) {
+    if (replica.status().divergenceOrNull() != null && node.config.cluster() != null) {
       return DamagedReplica.DIVERGED;
     }
     RuntimeException repeated = store.takeRepeatedFailureOrNull();
     // A member gives way to a sound replica, whatever keeps its store from working.
-    if (repeated != null && (around.config().cluster() != null || Damage.isCauseOf(repeated))) {
+    if (repeated != null && (node.config.cluster() != null || Damage.isCauseOf(repeated))) {
       return repeated.getMessage();
     }
     try {
@@ -299,19 +278,11 @@ final class RunningReplica {
     }
   }
 
-  CompletableFuture<@Nullable StoreCursor> cursorAt(long offset) {
-    return applier.cursorAt(offset);
-  }
-
-  CompletableFuture<@Nullable StoreCursor> cursorAt(long offset, ScanRange range) {
-    return applier.cursorAt(offset, range);
-  }
-
   History history() {
-    return around.engines().history(around.shard(), log);
+    return node.engines.history(around.shard(), log);
   }
 
-  Shard.LogPin pinLog() {
+  LogPins.Pin pinLog() {
     return shardLog.pin();
   }
 
@@ -374,7 +345,7 @@ final class RunningReplica {
 
   /** True if a sync of the log takes longer than {@code log.slow-sync}. */
   boolean isDiskStalled() {
-    return syncingMillis() > around.config().log().slowSyncMillis();
+    return syncingMillis() > node.config.log().slowSyncMillis();
   }
 
   long syncingMillis() {
@@ -424,7 +395,7 @@ final class RunningReplica {
       return;
     }
     long appendedBytes = shardLog.appendedBytes();
-    long mostBytes = around.config().storage().flushAfterBytes();
+    long mostBytes = node.config.storage().flushAfterBytes();
     if (appendedBytes - appendedBytesAtFlush
             >= (soonSplit ? Math.min(SMALL_FLUSH_BYTES, mostBytes) : mostBytes)
         || shardLog.isAtRest()) {
@@ -461,7 +432,7 @@ final class RunningReplica {
       }
       closed = true;
     }
-    FailStop.@Nullable Failure failure = around.failStop().failureOrNull();
+    FailStop.@Nullable Failure failure = node.failStop.failureOrNull();
     if (failure == null || failure.storeIsSound()) {
       store().close();
       noteCommitted();
@@ -471,7 +442,7 @@ final class RunningReplica {
   private void noteCommitted() {
     notedAtNanos = System.nanoTime();
     try {
-      around.engines().noteCommitted(around.shard(), replica.status().appliedOffset());
+      node.engines.noteCommitted(around.shard(), replica.status().appliedOffset());
     } catch (IOException failed) {
       // The offset that was saved earlier stays. It is lower, but still committed.
       LOG.warn(

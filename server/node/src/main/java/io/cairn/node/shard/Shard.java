@@ -22,7 +22,6 @@ import io.cairn.storage.StoreCursor;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
@@ -35,24 +34,18 @@ public final class Shard {
   private final int number;
   private final ProcessId self;
   private final ReplicaSlot slot;
-  private final CommitSignal commits;
   private final ReplicaLinks links;
 
   private final LongAdder reads = new LongAdder();
   private final RequestedKeys requestedKeys = new RequestedKeys();
+  private volatile @Nullable Runnable commitAction;
 
   /** Makes a shard that other nodes hold. */
-  Shard(
-      int number,
-      ProcessId self,
-      CountDownLatch serving,
-      CommitSignal commits,
-      ReplicaLinks links) {
+  Shard(int number, ProcessId self, ReplicaLinks links) {
     this.links = links;
     this.number = number;
     this.self = self;
-    this.commits = commits;
-    slot = new ReplicaSlot(number, self, serving, links);
+    slot = new ReplicaSlot(number, self, links);
   }
 
   /** See {@link ReplicaLinks#wallMillis}. */
@@ -138,9 +131,20 @@ public final class Shard {
     return own == null ? null : own.feedSource;
   }
 
-  /** Returns the signal for each rise of the high watermark. It outlives the replica. */
-  public CommitSignal commits() {
-    return commits;
+  /**
+   * Sets the action for each rise of the high watermark from now on; null for none. It outlives the
+   * replica. It runs on the thread that steps the replica, so it must only hand over work.
+   */
+  public void whenHighWatermarkRises(@Nullable Runnable action) {
+    commitAction = action;
+  }
+
+  /** Costs one volatile read if nobody waits for it. */
+  void onCommitted() {
+    Runnable action = commitAction;
+    if (action != null) {
+      action.run();
+    }
   }
 
   // Reports of the cluster
@@ -198,20 +202,7 @@ public final class Shard {
    */
   public record Copy(long appliedOffset, int previousCrc, long previousEpoch) {}
 
-  /** Keeps the whole log while the store is copied, and then the records that follow the copy. */
-  public interface LogPin extends AutoCloseable {
-
-    /** From now on keeps only the records from this offset, and none while space is short. */
-    void onCopied(long appliedOffset);
-
-    /** Keeps the log for a while longer, even after this pin is closed. */
-    void keepForReceiver();
-
-    @Override
-    void close();
-  }
-
-  public LogPin pinLog() {
+  public LogPins.Pin pinLog() {
     return slot.held().pinLog();
   }
 
@@ -414,12 +405,14 @@ public final class Shard {
 
   /** See {@link Applier#cursorAt}. */
   public CompletableFuture<@Nullable StoreCursor> cursorAt(long offset) {
-    return slot.held().cursorAt(offset);
+    return slot.held().applier.cursorAt(offset);
   }
 
   /** See {@link Applier#cursorAt(long, ScanRange)}. Gives null if the replica is gone. */
   public CompletableFuture<@Nullable StoreCursor> cursorAt(long offset, ScanRange range) {
     RunningReplica own = slot.runningOrNull();
-    return own == null ? CompletableFuture.completedFuture(null) : own.cursorAt(offset, range);
+    return own == null
+        ? CompletableFuture.completedFuture(null)
+        : own.applier.cursorAt(offset, range);
   }
 }

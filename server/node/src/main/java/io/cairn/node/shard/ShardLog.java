@@ -435,7 +435,7 @@ final class ShardLog implements Effect.LogHandler {
   }
 
   /** Keeps records for a copy of the store. Any thread. */
-  Shard.LogPin pin() {
+  LogPins.Pin pin() {
     return pins.add();
   }
 

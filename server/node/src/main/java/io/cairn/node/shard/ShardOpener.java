@@ -4,7 +4,6 @@ import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.Advice;
 import io.cairn.node.data.NodeStartException;
 import io.cairn.replication.core.log.ReplicaLog;
-import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.record.CorruptRecordException;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.LogRecord;
@@ -39,12 +38,11 @@ final class ShardOpener {
   /**
    * Opens log and store. If it throws, both are closed again.
    *
-   * @param self the process that opens it
    * @throws NodeStartException if log or store cannot be opened, or do not belong together
    */
-  static RunningReplica open(RunningReplica.Surroundings around, ProcessId self) {
+  static RunningReplica open(RunningReplica.Surroundings around) {
     int number = around.shard();
-    Engines engines = around.engines();
+    Engines engines = around.node().engines;
     KeyValueStore store = null;
     ReplicaLog log = null;
     try {
@@ -53,7 +51,7 @@ final class ShardOpener {
       store = engines.openStore(number);
       log = engines.openLog(number);
       engines.checkLog(number, log.endOffset());
-      Replica replica = recover(around, self, store, log);
+      Replica replica = recover(around, store, log);
       return new RunningReplica(around, replica, log, store);
     } catch (RuntimeException failed) {
       closeQuietly(log, failed);
@@ -96,7 +94,7 @@ final class ShardOpener {
   }
 
   private static Replica recover(
-      RunningReplica.Surroundings around, ProcessId self, KeyValueStore store, ReplicaLog log) {
+      RunningReplica.Surroundings around, KeyValueStore store, ReplicaLog log) {
     int number = around.shard();
     long applied = store.appliedOffset();
     if (log.endOffset() < applied) {
@@ -120,12 +118,12 @@ final class ShardOpener {
               + " where its store ends: what lies between is missing");
     }
     // Everything in the log is committed if no other node can ever have led the shard.
-    boolean isAlone = around.config().cluster() == null;
+    boolean isAlone = around.node().config.cluster() == null;
     Replica replica =
         new Replica(
-            self,
+            around.node().self,
             number,
-            options(around.config()),
+            options(around.node().config),
             new Start(
                 log.startOffset(),
                 log.endOffset(),
@@ -135,7 +133,7 @@ final class ShardOpener {
                 store.flushedOffset(),
                 isAlone
                     ? log.endOffset()
-                    : around.engines().commitMark(number).highWatermark(log, applied),
+                    : around.node().engines.commitMark(number).highWatermark(log, applied),
                 around.reopened(),
                 clockOf(store),
                 store.systemEntries().stream()

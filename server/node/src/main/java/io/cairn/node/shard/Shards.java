@@ -1,12 +1,12 @@
 package io.cairn.node.shard;
 
 import com.google.common.util.concurrent.Uninterruptibles;
-import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.DamagedReplica;
 import io.cairn.node.data.NodeStartException;
 import io.cairn.node.flow.HeapAccount;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.thread.FailStop;
+import io.cairn.node.thread.NodeThread;
 import io.cairn.node.thread.Round;
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.host.History;
@@ -15,6 +15,7 @@ import io.cairn.replication.core.metadata.FormerShards;
 import io.cairn.replication.core.metadata.MergedShard;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ShardMetadata;
+import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.replica.CommitMark;
 import io.cairn.replication.core.replica.Input;
 import io.cairn.storage.ScanRange;
@@ -33,7 +34,6 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -80,10 +80,10 @@ public final class Shards {
     this.engines = engines;
     this.failStop = failStop;
     this.heap = heap;
-    NodeConfig config = heap.budget().config();
-    runtime = new ReplicaRuntime(config, heap, engines, failStop, metrics, links, self);
-    openers = ReplicaRuntime.pool("cairn-open-%d", OPENERS, failStop);
-    damage = new Damage(this, config.cluster() == null);
+    runtime = new ReplicaRuntime(heap, engines, failStop, metrics, links, self);
+    // Each shard has one job in this pool at most.
+    openers = NodeThread.pool("cairn-open-%d", OPENERS, failStop);
+    damage = new Damage(this, heap.budget().config().cluster() == null);
   }
 
   /**
@@ -103,15 +103,15 @@ public final class Shards {
       ProcessId self) {
     Shards shards = new Shards(heap, engines, failStop, metrics, links, self);
     try {
-      shards.runtime.budget().expect(numbers.size());
+      shards.runtime.budget.expect(numbers.size());
       shards.holdAll(numbers);
-      shards.runtime.budget().expect(0);
+      shards.runtime.budget.expect(0);
     } catch (RuntimeException | Error refused) {
       shards.stop(0);
       throw refused;
     }
     shards.runtime.start();
-    shards.held().forEach(shard -> shard.slot().start());
+    shards.held().forEach(shard -> shard.slot().held().start());
     shards.shard(0); // refuses requests if this node holds nothing
     shards.table = ShardTable.unknown(shards.open.values());
     return shards;
@@ -154,13 +154,13 @@ public final class Shards {
 
   /** Returns a shard. This node need not hold it. */
   Shard shard(int number) {
-    return open.computeIfAbsent(number, runtime::newShard);
+    return open.computeIfAbsent(number, unused -> new Shard(number, runtime.self, runtime.links));
   }
 
   /** Opens log and store of a shard. Returns null if they are too damaged for that. */
   private @Nullable RunningReplica openOrNoteDamage(int number) {
     try {
-      RunningReplica replica = damage.openPastDamage(number, runtime::open);
+      RunningReplica replica = damage.openPastDamage(number, () -> runtime.open(shard(number)));
       damage.recall(number);
       return replica;
     } catch (NodeStartException refused) {
@@ -205,9 +205,9 @@ public final class Shards {
       return;
     }
     if (first != null) {
-      shard.slot().report(first);
+      shard.slot().held().report(first);
     }
-    shard.slot().start();
+    shard.slot().held().start();
     synchronized (onHeld) {
       onHeld.forEach(listener -> listener.accept(shard));
     }
@@ -263,10 +263,8 @@ public final class Shards {
   }
 
   private void forgetMerged(ClusterMetadata metadata) {
-    Predicate<Integer> isGone = number -> metadata.isMerged(number) && !isHeld(number);
     synchronized (open) {
-      runtime.forget(isGone);
-      open.keySet().removeIf(isGone);
+      open.keySet().removeIf(number -> metadata.isMerged(number) && !isHeld(number));
     }
   }
 
@@ -286,8 +284,11 @@ public final class Shards {
 
   /** Returns the keys of a shard. */
   public static ScanRange rangeOf(ClusterMetadata metadata, ShardMetadata shard) {
-    return new ScanRange(
-        shard.start().toByteArray(), metadata.endOf(shard).toByteArray(), false, false);
+    return rangeOf(new KeySelection.Range(shard.start(), metadata.endOf(shard)));
+  }
+
+  public static ScanRange rangeOf(KeySelection.Range keys) {
+    return new ScanRange(keys.start().toByteArray(), keys.end().toByteArray(), false, false);
   }
 
   /** Runs the task every 50 ms, or every 200 ms at {@link Rest}. The task must not block. */
@@ -325,7 +326,7 @@ public final class Shards {
   }
 
   public Rest rest() {
-    return runtime.rest();
+    return runtime.rest;
   }
 
   public Damage damage() {

@@ -5,12 +5,7 @@ import io.cairn.storage.StoreCursor;
 import io.cairn.storage.StoredRecord;
 
 /** The entries of a snapshot of the store, for a change feed that begins with them. */
-public final class StoreCopy implements FeedSource.Copy {
-  private final StoreCursor cursor;
-
-  StoreCopy(StoreCursor cursor) {
-    this.cursor = cursor;
-  }
+public record StoreCopy(StoreCursor cursor) implements FeedSource.Copy {
 
   @Override
   public long appliedOffset() {

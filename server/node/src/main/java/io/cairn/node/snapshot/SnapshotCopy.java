@@ -1,6 +1,7 @@
 package io.cairn.node.snapshot;
 
 import io.cairn.files.DurableFiles;
+import io.cairn.node.shard.LogPins;
 import io.cairn.node.shard.Shard;
 import io.cairn.peer.v1.FetchSnapshotRequest;
 import io.cairn.peer.v1.ReceivedFile;
@@ -34,7 +35,7 @@ final class SnapshotCopy implements AutoCloseable {
   private final long begunOffset;
 
   private final Path directory;
-  private final Shard.LogPin pin;
+  private final LogPins.Pin pin;
   private final ReplicaLog log;
   private final Shard.Copy made;
   private final List<String> files;
@@ -52,7 +53,7 @@ final class SnapshotCopy implements AutoCloseable {
       int receiver,
       long begunOffset,
       Path directory,
-      Shard.LogPin pin,
+      LogPins.Pin pin,
       Shard.Copy made)
       throws IOException {
     this.id = id;
@@ -101,7 +102,7 @@ final class SnapshotCopy implements AutoCloseable {
     String id = UUID.randomUUID().toString();
     DurableFiles.createUnforcedDirectory(parent);
     Path directory = parent.resolve(id);
-    Shard.LogPin pin = shard.pinLog();
+    LogPins.Pin pin = shard.pinLog();
     try {
       return new SnapshotCopy(
           id, shard, receiver, begunOffset, directory, pin, shard.copyStore(directory));

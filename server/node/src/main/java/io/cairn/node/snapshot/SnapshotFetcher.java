@@ -13,7 +13,6 @@ import io.cairn.peer.v1.SnapshotPart;
 import io.cairn.replication.core.host.History;
 import io.cairn.replication.core.host.RepairHost;
 import io.cairn.replication.core.metadata.ClusterMetadata;
-import io.cairn.replication.core.metadata.IsrMember;
 import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ShardMetadata;
@@ -25,10 +24,11 @@ import io.grpc.stub.BlockingClientCall;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.stream.Stream;
@@ -173,7 +173,6 @@ public final class SnapshotFetcher implements AutoCloseable {
   private void later(int shard, long delayMillis, Step step) {
     receiver.after(
         delayMillis,
-        TimeUnit.MILLISECONDS,
         () -> {
           try {
             if (!context.isCancelled()) {
@@ -364,19 +363,15 @@ public final class SnapshotFetcher implements AutoCloseable {
 
   /** The nodes to copy from, the leader first. */
   private List<Integer> sources(@Nullable ShardMetadata agreed) {
-    List<Integer> sources = new ArrayList<>();
+    Set<Integer> sources = new LinkedHashSet<>();
     if (agreed != null) {
       if (agreed.hasLeader()) {
         sources.add(agreed.leader());
       }
-      for (IsrMember member : agreed.isr()) {
-        if (!sources.contains(member.nodeId())) {
-          sources.add(member.nodeId());
-        }
-      }
+      agreed.isr().forEach(member -> sources.add(member.nodeId()));
     }
-    sources.removeIf(nodeId -> nodeId == hello.getNodeId());
-    return sources;
+    sources.remove(hello.getNodeId());
+    return new ArrayList<>(sources);
   }
 
   private Outcome fetch(SnapshotTransfer copy, int source, Least least)

@@ -296,7 +296,7 @@ public final class SnapshotSource implements AutoCloseable {
   private void watchKept(SnapshotCopy copy) {
     dropKept();
     if (kept.containsKey(copy) && !closed) {
-      sender.after(SPACE_CHECK_MILLIS, TimeUnit.MILLISECONDS, () -> watchKept(copy));
+      sender.after(SPACE_CHECK_MILLIS, () -> watchKept(copy));
     }
   }
 

@@ -5,7 +5,6 @@ import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Used by the fetcher's thread; any thread may close it.
  */
 final class SourceChannels implements AutoCloseable {
-  private static final long IDLE_SECONDS = 2;
+  private static final long IDLE_MILLIS = 2_000;
 
   private final IntFunction<@Nullable ManagedChannel> newChannel;
   private final NodeThread thread;
@@ -44,8 +43,7 @@ final class SourceChannels implements AutoCloseable {
   void onCallEnded() {
     long ended = ++calls;
     thread.after(
-        IDLE_SECONDS,
-        TimeUnit.SECONDS,
+        IDLE_MILLIS,
         () -> {
           if (calls == ended) {
             close();

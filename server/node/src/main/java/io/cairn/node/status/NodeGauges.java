@@ -82,8 +82,7 @@ public record NodeGauges(NodeMetrics metrics, NodeView node) {
         "cairn.backup.age",
         "seconds",
         "Age of the latest restore point; NaN if the cluster knows of no backup",
-        node,
-        it -> ageSeconds(it.backupStatus()));
+        () -> ageSeconds(node.backupStatus()));
     gauge(
         "cairn.backup.overdue",
         "1 while the next restore point is overdue",
@@ -139,10 +138,10 @@ public record NodeGauges(NodeMetrics metrics, NodeView node) {
   }
 
   private void gauge(String name, String meaning, DoubleSupplier value) {
-    metrics.gauge(name, "", meaning, value, DoubleSupplier::getAsDouble);
+    metrics.gauge(name, "", meaning, value);
   }
 
   private void bytes(String name, String meaning, DoubleSupplier value) {
-    metrics.gauge(name, "bytes", meaning, value, DoubleSupplier::getAsDouble);
+    metrics.gauge(name, "bytes", meaning, value);
   }
 }

@@ -6,8 +6,10 @@ import io.cairn.replication.core.Scheduler;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -54,6 +56,23 @@ public final class NodeThread extends ScheduledThreadPoolExecutor
         .build();
   }
 
+  /**
+   * Returns threads that end when they have no work. They drop the tasks that follow a shutdown.
+   */
+  public static ThreadPoolExecutor pool(String name, int threads, FailStop failStop) {
+    ThreadPoolExecutor pool =
+        new ThreadPoolExecutor(
+            threads,
+            threads,
+            10,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            factory(name, failStop),
+            new DiscardPolicy());
+    pool.allowCoreThreadTimeOut(true);
+    return pool;
+  }
+
   /** Lets the threads finish their queued tasks, and waits at most this long for that. */
   public static void end(ExecutorService threads, long seconds) {
     threads.shutdown();
@@ -65,10 +84,6 @@ public final class NodeThread extends ScheduledThreadPoolExecutor
   @Override
   public void after(long millis, Runnable task) {
     schedule(task, millis, TimeUnit.MILLISECONDS);
-  }
-
-  public void after(long delay, TimeUnit unit, Runnable task) {
-    schedule(task, delay, unit);
   }
 
   /**

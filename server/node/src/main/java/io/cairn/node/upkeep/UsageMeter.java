@@ -21,7 +21,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.DoubleSupplier;
-import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,6 +31,8 @@ import org.slf4j.LoggerFactory;
  */
 final class UsageMeter {
   private static final Logger LOG = LoggerFactory.getLogger(UsageMeter.class);
+  private static final OperatingSystemMXBean SYSTEM =
+      ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
 
   /**
    * A node is busy if it uses this share of its processors' or its reader threads' time, and a
@@ -131,7 +132,7 @@ final class UsageMeter {
 
   /** Measures the disk at once, because the first heartbeat reports its size. */
   UsageMeter(Engines engines, int readThreads) {
-    this(engines, readThreads, () -> load(OperatingSystemMXBean::getCpuLoad));
+    this(engines, readThreads, () -> load(SYSTEM.getCpuLoad()));
   }
 
   /**
@@ -156,8 +157,8 @@ final class UsageMeter {
 
   void measure(List<Shard> held, ClusterMetadata metadata) {
     long now = System.nanoTime();
-    processors = processors.next(processorNanos(), now);
-    quotaShare += (load(OperatingSystemMXBean::getProcessCpuLoad) - quotaShare) / Rate.SECONDS;
+    processors = processors.next(SYSTEM.getProcessCpuTime(), now);
+    quotaShare += (load(SYSTEM.getProcessCpuLoad()) - quotaShare) / Rate.SECONDS;
     double ownShare =
         Math.max(
             quotaShare, processors.perSecond() / 1e9 / Runtime.getRuntime().availableProcessors());
@@ -221,19 +222,9 @@ final class UsageMeter {
     return usedShare <= (writesPerSecond < LEAST_LOAD ? BUSY : 1 - SPARE);
   }
 
-  private static long processorNanos() {
-    return ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system
-        ? system.getProcessCpuTime()
-        : 0;
-  }
-
   /** Returns 0 if it is unknown. */
-  private static double load(ToDoubleFunction<OperatingSystemMXBean> figure) {
-    double load =
-        ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system
-            ? figure.applyAsDouble(system)
-            : 0;
-    return load > 0 ? load : 0; // also for NaN
+  private static double load(double figure) {
+    return figure > 0 ? figure : 0; // also for NaN
   }
 
   private static Map<Integer, ScanRange> ranges(ClusterMetadata metadata) {

@@ -146,7 +146,7 @@ class AccessRulesTest {
         : Rules.of(method).keys().apply(user, (Q) request) == null;
   }
 
-  @AutoClose private final NodeMetrics metrics = new NodeMetrics();
+  @AutoClose private final NodeMetrics metrics = new NodeMetrics(Integer.MAX_VALUE);
 
   /** Counts bytes from the first run on, so the result does not depend on the compiler. */
   @Test

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 class SampleTest {
   private final NodeConfig config = TestNodes.load(Map.of());
-  @AutoClose private final NodeMetrics metrics = new NodeMetrics();
+  @AutoClose private final NodeMetrics metrics = new NodeMetrics(Integer.MAX_VALUE);
   private final Origin origin =
       new Origin(
           new Access(config.network(), null, new SlowCalls(config, key -> 0, metrics), () -> {}),

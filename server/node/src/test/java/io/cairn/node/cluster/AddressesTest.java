@@ -3,6 +3,7 @@ package io.cairn.node.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.cairn.node.TestNodes;
 import io.cairn.replication.core.TestPorts;
 import io.cairn.replication.core.metadata.ChangeSetting;
 import io.cairn.replication.core.metadata.ClusterSetting;
@@ -98,10 +99,10 @@ class AddressesTest {
       cluster.replaceMember(3, 6, cluster.members(4, 5, 3), cluster.members(4, 5, 6));
 
       cluster.awaitInSync(4);
-      assertThat(cluster.node(7).cluster().problems()).isEmpty();
+      assertThat(TestNodes.clusterProblems(cluster.node(7))).isEmpty();
       // Node 7 still learns of new metadata, and the others still hear from it.
       cluster.propose(new ChangeSetting(ClusterSetting.MIN_INSYNC_REPLICAS, 3));
-      await().until(() -> cluster.node(7).metadataQuorum().current().minInsyncReplicas(7) == 3);
+      await().until(() -> cluster.node(7).cluster().quorum().current().minInsyncReplicas(7) == 3);
       TestCalls.put(cluster, "after", "all");
 
       cluster.stop(7);
@@ -116,7 +117,7 @@ class AddressesTest {
         .until(
             () -> {
               for (int nodeId = 1; nodeId <= size; nodeId++) {
-                if (!cluster.node(nodeId).cluster().problems().isEmpty()) {
+                if (!TestNodes.clusterProblems(cluster.node(nodeId)).isEmpty()) {
                   return false;
                 }
               }

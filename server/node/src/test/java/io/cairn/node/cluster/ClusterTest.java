@@ -82,7 +82,7 @@ class ClusterTest {
       int deaf = cluster.leader() % 3 + 1;
       cluster.makeController(cluster.leader());
       TestCalls.put(cluster, "key", "value");
-      cluster.node(deaf).metadataQuorum().close();
+      cluster.node(deaf).cluster().quorum().close();
       cluster.propose(new IsrChange.Transfer(0, cluster.epoch(), deaf));
       TestCalls.awaitValue(
           () -> cluster.node(deaf), "key", Consistency.CONSISTENCY_STRONG, "value");
@@ -166,7 +166,7 @@ class ClusterTest {
       cluster.awaitInSync(2);
       int next = IntStream.of(1, 2, 3).filter(n -> n != old && n != cluster.leader()).sum();
       IsrChange.Transfer transfer = new IsrChange.Transfer(0, cluster.epoch(), next);
-      cluster.node(next).metadataQuorum().propose(transfer).get(60, TimeUnit.SECONDS);
+      cluster.node(next).cluster().quorum().propose(transfer).get(60, TimeUnit.SECONDS);
       TestCalls.put(cluster.node(next), "beaten", "newer");
       cluster.appendToLog(old, eventualPut("beaten", "older"), eventualPut("lost", "found"));
 
@@ -205,7 +205,7 @@ class ClusterTest {
       cluster.awaitAlive(4, true);
       int replaced = cluster.leader() % 3 + 1;
       ChangeResult result =
-          fourth.metadataQuorum().propose(new ReplicaChange.AddReplica(0, 4, replaced)).join();
+          fourth.cluster().quorum().propose(new ReplicaChange.AddReplica(0, 4, replaced)).join();
       assertThat(result).isInstanceOf(ChangeResult.Applied.class);
       await()
           .untilAsserted(
@@ -242,7 +242,7 @@ class ClusterTest {
   @Test
   void aControllerThatStopsHandsOverWhatItLeads() throws Exception {
     try (TestCluster cluster = TestCluster.started(directory, 3, Map.of())) {
-      int controller = cluster.node(1).metadataQuorum().controllerOrNone();
+      int controller = cluster.node(1).cluster().quorum().controllerOrNone();
       cluster.transfer(0, controller);
       await().until(() -> cluster.leader() == controller);
       CairnNode other = cluster.node(controller % 3 + 1);
@@ -255,7 +255,8 @@ class ClusterTest {
           .atMost(Duration.ofMillis(2_500))
           .until(
               () ->
-                  Objects.requireNonNull(other.metadataQuorum().current().shards().get(0)).leader(),
+                  Objects.requireNonNull(other.cluster().quorum().current().shards().get(0))
+                      .leader(),
               leader -> leader != controller && leader != NodeMetadata.NONE);
       stopping.join();
     }
@@ -280,7 +281,8 @@ class ClusterTest {
       await()
           .until(
               () ->
-                  Objects.requireNonNull(other.metadataQuorum().current().shards().get(0)).leader(),
+                  Objects.requireNonNull(other.cluster().quorum().current().shards().get(0))
+                      .leader(),
               now -> now != leader && now != 0);
       TestCalls.put(cluster, "written", "meanwhile");
       assertThat(stopping.isAlive()).isTrue();
@@ -299,7 +301,7 @@ class ClusterTest {
               () -> {
                 // The quorum may choose another controller by itself, so the test reports the
                 // present one.
-                int controller = cluster.node(1).metadataQuorum().controllerOrNone();
+                int controller = cluster.node(1).cluster().quorum().controllerOrNone();
                 int candidate = lost.get() == 1 ? 2 : 1;
                 if (lost.get() != NodeMetadata.NONE && controller == candidate) {
                   return true;
@@ -339,7 +341,7 @@ class ClusterTest {
       long epoch = cluster.epoch();
       try (DistributedKVStore store = DistributedKVStore.connect(TestNodes.address(full))) {
         store.put("key", "before");
-        full.metadataQuorum().propose(new IsrChange.Transfer(0, epoch, 1)).get();
+        full.cluster().quorum().propose(new IsrChange.Transfer(0, epoch, 1)).get();
         while (cluster.epoch() <= epoch + 1) {
           store.put("key", "meanwhile");
         }

@@ -105,7 +105,8 @@ class DifferentSettingsTest {
               if (cluster.leader() != nodeId) {
                 cluster
                     .node(nodeId)
-                    .metadataQuorum()
+                    .cluster()
+                    .quorum()
                     .propose(new IsrChange.Transfer(0, cluster.epoch(), nodeId))
                     .join();
                 return false;

@@ -36,7 +36,7 @@ class ManyMovesTest {
         long before = ledByThree(cluster.metadata());
         assertThat(before).isLessThan(KEYS.size() - 1);
         Set<Long> seen = ConcurrentHashMap.newKeySet();
-        cluster.node(1).metadataQuorum().listen(metadata -> seen.add(ledByThree(metadata)));
+        cluster.node(1).cluster().quorum().listen(metadata -> seen.add(ledByThree(metadata)));
 
         client.change(
             ChangeRequest.newBuilder()

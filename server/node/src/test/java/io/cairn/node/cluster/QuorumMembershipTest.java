@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.cairn.node.CairnNode;
+import io.cairn.node.TestNodes;
 import io.cairn.replication.core.TestPorts;
 import io.cairn.replication.core.metadata.NodeChange;
 import io.cairn.replication.core.metadata.NodeMetadata;
@@ -40,7 +41,7 @@ class QuorumMembershipTest {
       assertThat(cluster.founding(1).joined()).isFalse();
       assertThat(cluster.founding(1).stores()).containsOnlyKeys(2, 3);
       assertThatASecondNodeIsRefusedAs(
-          cluster.node(1).metadataQuorum().controllerOrNone(), cluster);
+          cluster.node(1).cluster().quorum().controllerOrNone(), cluster);
       int wiped = cluster.leader() % 3 + 1;
       for (int i = 0; i < 20; i++) {
         TestCalls.put(cluster, "key" + i, "value" + i);
@@ -117,7 +118,8 @@ class QuorumMembershipTest {
                           .allMatch(NodeMetadata::alive));
       cluster.stop(1);
       await()
-          .until(() -> List.of(2, 3).contains(cluster.node(2).metadataQuorum().controllerOrNone()));
+          .until(
+              () -> List.of(2, 3).contains(cluster.node(2).cluster().quorum().controllerOrNone()));
       cluster.start(1);
       cluster.awaitInSync(1);
     }
@@ -183,7 +185,7 @@ class QuorumMembershipTest {
       cluster.propose(new NodeChange.Remove(lost));
 
       await().until(() -> cluster.quorum(first).equals(left));
-      await().until(() -> cluster.node(first).cluster().problems().isEmpty());
+      await().until(() -> TestNodes.clusterProblems(cluster.node(first)).isEmpty());
       cluster.stop(4);
       cluster.start(4, "cluster.members", cluster.members(first, second, 4));
       await().until(() -> cluster.quorum(first).equals(List.of(first, second, 4)));

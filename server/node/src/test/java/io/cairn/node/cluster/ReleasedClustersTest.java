@@ -45,7 +45,7 @@ class ReleasedClustersTest {
               () -> {
                 for (CairnNode node : nodes) {
                   assertThat(node.cluster().waitedForBecause(false)).isEmpty();
-                  assertThat(node.metadataQuorum().current()).isEqualTo(cluster.metadata());
+                  assertThat(node.cluster().quorum().current()).isEqualTo(cluster.metadata());
                 }
               });
       cluster.awaitInSync(3);

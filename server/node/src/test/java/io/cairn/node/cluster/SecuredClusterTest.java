@@ -10,6 +10,7 @@ import io.cairn.api.Tokens;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnClientBuilder;
 import io.cairn.client.OutcomeUnknownException;
+import io.cairn.node.TestNodes;
 import io.cairn.node.access.RawCall;
 import io.cairn.node.tls.TestCertificate;
 import io.cairn.replication.core.metadata.ChangeSetting;
@@ -159,7 +160,7 @@ class SecuredClusterTest {
         "127.0.0.1:0");
     await()
         .atMost(PATIENCE)
-        .until(() -> cluster.node(4).metadataQuorum().current().shards().size() == 3);
+        .until(() -> cluster.node(4).cluster().quorum().current().shards().size() == 3);
     cluster.awaitAlive(4, true);
     ManagedChannel empty = channel(4, token);
     RawCall.assertOutOfReach(empty, "users/bert", "orders/0");
@@ -201,7 +202,7 @@ class SecuredClusterTest {
   }
 
   private void changeUsers(String prefix) throws IOException {
-    String before = cluster.node(1).securityStatus().getAccessDigest();
+    String before = TestNodes.securityStatus(cluster.node(1)).getAccessDigest();
     writeUsers(prefix, "");
     awaitAll(status -> !status.getAccessDigest().equals(before));
   }
@@ -209,7 +210,11 @@ class SecuredClusterTest {
   private void awaitAll(Predicate<SecurityStatus> done) {
     await()
         .atMost(PATIENCE)
-        .until(() -> NODES.stream().map(id -> cluster.node(id).securityStatus()).allMatch(done));
+        .until(
+            () ->
+                NODES.stream()
+                    .map(id -> TestNodes.securityStatus(cluster.node(id)))
+                    .allMatch(done));
   }
 
   /** Waits as an operator does between two restarts. */

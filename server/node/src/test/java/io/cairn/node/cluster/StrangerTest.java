@@ -56,7 +56,7 @@ class StrangerTest {
         cluster.awaitAlive(3, false);
         cluster.awaitInSync(2);
         await().until(() -> stranger.cluster().misplacedOrNull() != null);
-        assertThat(stranger.metadataQuorum().controllerOrNone()).isEqualTo(NodeMetadata.NONE);
+        assertThat(stranger.cluster().quorum().controllerOrNone()).isEqualTo(NodeMetadata.NONE);
         try (DistributedKVStore store =
             DistributedKVStore.connect(
                 TestNodes.address(stranger) + "," + TestNodes.address(second))) {

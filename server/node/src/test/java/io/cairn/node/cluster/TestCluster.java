@@ -309,7 +309,7 @@ public final class TestCluster implements AutoCloseable {
 
   /** The members of the metadata quorum, as this member knows them. */
   List<Integer> quorum(int nodeId) {
-    return ((RatisMetadata) ((NodeQuorum) node(nodeId).metadataQuorum()).plain())
+    return ((RatisMetadata) ((NodeQuorum) node(nodeId).cluster().quorum()).plain())
         .members().stream().map(RatisOptions.Peer::nodeId).sorted().toList();
   }
 
@@ -343,7 +343,7 @@ public final class TestCluster implements AutoCloseable {
 
   public ClusterMetadata metadata() {
     return nodes.values().stream()
-        .map(node -> node.metadataQuorum().current())
+        .map(node -> node.cluster().quorum().current())
         .max(Comparator.comparingLong(ClusterMetadata::version))
         .orElseThrow();
   }
@@ -388,7 +388,7 @@ public final class TestCluster implements AutoCloseable {
 
   /** Makes the node the controller. Tries again, because it may lose an election. */
   void makeController(int nodeId) {
-    MetadataQuorum quorum = node(nodeId).metadataQuorum();
+    MetadataQuorum quorum = node(nodeId).cluster().quorum();
     await()
         .pollInterval(Duration.ofSeconds(1))
         .until(
@@ -417,7 +417,7 @@ public final class TestCluster implements AutoCloseable {
   public void propose(MetadataChange change) {
     CairnNode node =
         nodes.containsKey(leader()) ? node(leader()) : nodes.values().iterator().next();
-    ChangeResult result = node.metadataQuorum().propose(change).join();
+    ChangeResult result = node.cluster().quorum().propose(change).join();
     if (!(result instanceof ChangeResult.Applied)) {
       throw new AssertionError(change + ": " + result);
     }

@@ -96,7 +96,7 @@ final class Reshaper {
 
   /** A refusal is no fault. The test counts the changes that were made. */
   private void propose(MetadataChange change) {
-    var unusedResult = cluster.node(1).metadataQuorum().propose(change).join();
+    var unusedResult = cluster.node(1).cluster().quorum().propose(change).join();
   }
 
   void awaitEnd(Runnable meanwhile) {

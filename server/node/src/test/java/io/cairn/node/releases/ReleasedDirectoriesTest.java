@@ -103,7 +103,7 @@ class ReleasedDirectoriesTest {
       assertThat(node.cluster().millisUntilLevelRises()).isPositive();
       assertThat(journal).isEmptyDirectory();
 
-      node.metadataQuorum().propose(new FeatureLevel.Raise(2, true)).get();
+      node.cluster().quorum().propose(new FeatureLevel.Raise(2, true)).get();
       await()
           .until(
               () -> {

@@ -21,11 +21,11 @@ import org.junit.jupiter.api.Test;
 class GateTest {
   private static final FailureStatus BAD = FailureStatus.ofRead(Failure.KEY_EMPTY, "It is bad.");
 
-  @AutoClose private final NodeMetrics metrics = new NodeMetrics();
+  @AutoClose private final NodeMetrics metrics = new NodeMetrics(Integer.MAX_VALUE);
   private final Admission admission = new Admission(Account.fixed(10));
   private final Answers answers =
       new Answers(
-          new NodeIdentity("cluster", "", 1, "store", 1),
+          new NodeIdentity("cluster", "", 1, "store", 1, ""),
           metrics,
           admission,
           nodeId -> null,

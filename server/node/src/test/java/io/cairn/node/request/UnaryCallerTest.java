@@ -24,7 +24,7 @@ class UnaryCallerTest {
         }
       };
 
-  @AutoClose private final NodeMetrics metrics = new NodeMetrics();
+  @AutoClose private final NodeMetrics metrics = new NodeMetrics(Integer.MAX_VALUE);
 
   @AutoClose("shutdownNow")
   private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();

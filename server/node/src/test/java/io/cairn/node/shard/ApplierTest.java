@@ -46,7 +46,7 @@ class ApplierTest {
 
   @RegisterExtension final TestStores stores = new TestStores();
   private final KeyValueStore store = stores.open();
-  private final NodeMetrics metrics = new NodeMetrics();
+  private final NodeMetrics metrics = new NodeMetrics(Integer.MAX_VALUE);
   private final FailStop failStop = new FailStop(failure -> {});
   private final Queue<Input> reports = new ConcurrentLinkedQueue<>();
   private final Appliers appliers = appliers(failStop);

@@ -93,7 +93,7 @@ class CommitMarksTest {
             HeapAccount.ofThisProcess(NodeConfigLoader.load(member, Map.of(), null).config()),
             engines,
             new FailStop(failure -> {}),
-            new NodeMetrics(),
+            new NodeMetrics(Integer.MAX_VALUE),
             new NoLinks(),
             TestMetadata.process(1));
     shards.stop(0);

@@ -43,7 +43,7 @@ class LogWriterTest {
   @TempDir Path directory;
 
   private final FailStop failStop = new FailStop(failure -> {});
-  private final NodeMetrics metrics = new NodeMetrics();
+  private final NodeMetrics metrics = new NodeMetrics(Integer.MAX_VALUE);
   private final List<Log> logs = new ArrayList<>();
   private final Queue<Integer> groups = new ConcurrentLinkedQueue<>();
   private final Semaphore forcing = new Semaphore(1);

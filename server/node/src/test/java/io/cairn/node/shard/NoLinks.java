@@ -11,6 +11,24 @@ public final class NoLinks implements ReplicaLinks {
   public void send(int shard, ProcessId to, PeerMessage message) {}
 
   @Override
+  public boolean isCongested(ProcessId to) {
+    return false;
+  }
+
+  @Override
+  public void sendToShard(int shard, ProcessId to, PeerMessage message) {}
+
+  @Override
+  public long wallMillis() {
+    return System.currentTimeMillis();
+  }
+
+  @Override
+  public long earliestWallMillis() {
+    return wallMillis();
+  }
+
+  @Override
   public void propose(IsrChange.AlterIsr change) {}
 
   @Override

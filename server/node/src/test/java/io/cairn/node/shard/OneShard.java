@@ -43,7 +43,7 @@ record OneShard(Shards shards, Upkeep upkeep, DataDirectory directory) {
             HeapAccount.ofThisProcess(config),
             engines,
             failStop,
-            new NodeMetrics(),
+            new NodeMetrics(Integer.MAX_VALUE),
             new NoLinks(),
             self);
     DataDirectory directory = DataDirectory.open(config);

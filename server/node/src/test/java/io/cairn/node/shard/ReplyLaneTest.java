@@ -65,7 +65,7 @@ class ReplyLaneTest {
                     .config()),
             enginesIn(folder),
             failStop,
-            new NodeMetrics(),
+            new NodeMetrics(Integer.MAX_VALUE),
             new NoLinks(),
             SELF);
     stalled = shards.held().get(0);
@@ -137,6 +137,7 @@ class ReplyLaneTest {
       CompletableFuture<Boolean> stalls = new CompletableFuture<>();
       stalled
           .slot()
+          .held()
           .whenTaken(
               () -> {
                 // The lane or the log thread may have the turn, and both shards need those.

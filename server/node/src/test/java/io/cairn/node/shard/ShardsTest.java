@@ -211,14 +211,19 @@ class ShardsTest {
     try {
       adopt(shards, divided(2, List.of(2)));
       ClusterMetadata moved = divided(3, List.of(2, 1));
-      shards.all().get(0).slot().whenTaken(() -> Uninterruptibles.awaitUninterruptibly(busy));
+      shards
+          .all()
+          .get(0)
+          .slot()
+          .held()
+          .whenTaken(() -> Uninterruptibles.awaitUninterruptibly(busy));
       tell(shards, moved);
       await().until(() -> shards.held().size() == 2);
 
       CountDownLatch taken = new CountDownLatch(1);
       Shard replica = shards.all().get(1);
       replica.slot().onMetadata(moved);
-      replica.slot().whenTaken(taken::countDown);
+      replica.slot().held().whenTaken(taken::countDown);
       assertThat(taken.await(30, TimeUnit.SECONDS)).isTrue();
       assertThat(failStop.hasFailed()).isFalse();
     } finally {

@@ -43,7 +43,7 @@ class SnapshotSourceTest {
             HeapAccount.ofThisProcess(NodeConfigLoader.load(Map.of(), Map.of(), null).config()),
             new TestEngines(Path.of(""), TestStores.UNUSED),
             failStop,
-            new NodeMetrics(),
+            new NodeMetrics(Integer.MAX_VALUE),
             new NoLinks(),
             new ProcessId(1, new UUID(0, 1), 1));
     String name = InProcessServerBuilder.generateName();

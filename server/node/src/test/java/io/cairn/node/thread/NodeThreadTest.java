@@ -28,7 +28,7 @@ class NodeThreadTest {
   static Stream<BiConsumer<NodeThread, Runnable>> waysToRun() {
     return Stream.of(
         NodeThread::execute,
-        (thread, task) -> thread.after(1, TimeUnit.MILLISECONDS, task),
+        (thread, task) -> thread.after(1, task),
         (thread, task) -> thread.every(1, task));
   }
 
@@ -75,7 +75,7 @@ class NodeThreadTest {
     AtomicInteger ran = new AtomicInteger();
     NodeThread thread = new NodeThread("cairn-test", failStop);
     thread.execute(() -> ran.addAndGet(thread.isCurrent() ? 1 : 10));
-    thread.after(1, TimeUnit.HOURS, () -> ran.addAndGet(100));
+    thread.after(TimeUnit.HOURS.toMillis(1), () -> ran.addAndGet(100));
     thread.close();
     thread.execute(() -> ran.addAndGet(1_000));
     assertThat(ran).hasValue(1);

@@ -154,7 +154,7 @@ class CertificateKindsTest {
         node.problems().stream().filter(it -> it.contains("certificate")).toList();
     if (kind.flaw.isEmpty()) {
       assertThat(problems).isEmpty();
-      assertThat(node.securityStatus().getAdviceList()).isEmpty();
+      assertThat(TestNodes.securityStatus(node).getAdviceList()).isEmpty();
     } else {
       assertThat(problems).anyMatch(problem -> problem.contains(kind.flaw));
     }

@@ -188,7 +188,7 @@ final class Patient implements AutoCloseable {
   }
 
   ClusterMetadata metadata() {
-    return node().metadataQuorum().current();
+    return node().cluster().quorum().current();
   }
 
   /** The shard with the last keys. */
@@ -202,7 +202,7 @@ final class Patient implements AutoCloseable {
     Long last = proposedNanos.get(change);
     if (last == null || System.nanoTime() - last > REPEAT_NANOS) {
       proposedNanos.put(change, System.nanoTime());
-      (peers.isEmpty() ? node() : peers.get(0)).metadataQuorum().propose(change);
+      (peers.isEmpty() ? node() : peers.get(0)).cluster().quorum().propose(change);
     }
   }
 

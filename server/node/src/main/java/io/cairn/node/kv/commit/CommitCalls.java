@@ -3,7 +3,6 @@ package io.cairn.node.kv.commit;
 import io.cairn.peer.v1.Commit;
 import io.cairn.peer.v1.CommitAnswer;
 import io.cairn.peer.v1.CommitRequest;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -121,16 +120,8 @@ final class CommitCalls {
   }
 
   private void giveUp(Predicate<Open> which) {
-    List<Open> unanswered = new ArrayList<>();
-    open.values()
-        .removeIf(
-            request -> {
-              boolean given = which.test(request);
-              if (given) {
-                unanswered.add(request);
-              }
-              return given;
-            });
+    List<Open> unanswered = open.values().stream().filter(which).toList();
+    open.values().removeIf(which);
     unanswered.forEach(request -> request.unanswered.run());
   }
 }

@@ -81,7 +81,7 @@ public final class Commits implements AutoCloseable {
 
   private volatile @Nullable KnownLayout known;
 
-  private Commits(
+  public Commits(
       Surroundings around,
       ReadPool pool,
       NodeConfig config,
@@ -102,28 +102,14 @@ public final class Commits implements AutoCloseable {
     inbox = new Inbox(thread);
     calls = new CommitCalls(links, thread);
     lane = around.lanes().addThread(thread, thread::isCurrent);
+    around.shards().whenHeld(this::onHeld);
+    around.shards().onTick(this::tick);
   }
 
-  public static Commits start(
-      Surroundings around,
-      ReadPool pool,
-      NodeConfig config,
-      CommitLinks links,
-      SlowCalls slowCalls) {
-    Commits commits = new Commits(around, pool, config, links, slowCalls);
-    around
-        .shards()
-        .whenHeld(
-            shard -> {
-              commits.nodeId = shard.nodeId();
-              commits.shards.computeIfAbsent(
-                  shard.number(),
-                  unused ->
-                      new ShardCommit(
-                          shard, around.shards(), commits.diskReads, commits.lane, commits));
-            });
-    around.shards().onTick(commits::tick);
-    return commits;
+  private void onHeld(Shard shard) {
+    nodeId = shard.nodeId();
+    shards.computeIfAbsent(
+        shard.number(), unused -> new ShardCommit(shard, around.shards(), diskReads, lane, this));
   }
 
   private void tick() {

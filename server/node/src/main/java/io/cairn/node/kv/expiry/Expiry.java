@@ -32,32 +32,21 @@ public final class Expiry implements AutoCloseable {
   /** By shard. Used by the thread alone. */
   private final Map<Integer, ShardExpiry> sweeps = new TreeMap<>();
 
-  private Expiry(NodeThread thread, Rest nodeRest, Prefetch prefetch) {
-    this.prefetch = prefetch;
-    this.nodeRest = nodeRest;
-    this.thread = thread;
-  }
-
   /** Starts sweeping the shards that are open now, and each shard that is opened later. */
-  public static Expiry start(Shards shards, NodeMetrics metrics) {
-    Expiry expiry =
-        new Expiry(
-            new NodeThread("cairn-expiry", shards.failStop()),
-            shards.rest(),
-            new Prefetch(shards.failStop()));
+  public Expiry(Shards shards, NodeMetrics metrics) {
+    thread = new NodeThread("cairn-expiry", shards.failStop());
+    nodeRest = shards.rest();
+    prefetch = new Prefetch(shards.failStop());
     // Each deletion goes to its replica at once. At the end of a batch, its look would be outdated.
-    ReplyLane lane = new ReplyLane(expiry.thread);
+    ReplyLane lane = new ReplyLane(thread);
     shards.whenHeld(
         shard ->
-            expiry.thread.execute(
+            thread.execute(
                 () ->
-                    expiry.sweeps.computeIfAbsent(
+                    sweeps.computeIfAbsent(
                         shard.number(),
-                        unused ->
-                            new ShardExpiry(
-                                shard, lane, metrics, expiry.prefetch, expiry::hurry))));
-    shards.rest().every(expiry.thread, PERIOD_MILLIS, PERIODS_AT_REST, periods -> expiry.turn());
-    return expiry;
+                        unused -> new ShardExpiry(shard, lane, metrics, prefetch, this::hurry))));
+    nodeRest.every(thread, PERIOD_MILLIS, PERIODS_AT_REST, periods -> turn());
   }
 
   /**

@@ -6,9 +6,7 @@ import io.cairn.replication.core.record.Key;
 import io.cairn.storage.KeyValueStore;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Reads keys into a store's cache in parallel, so that a slow disk does not serialize the sweep.
@@ -19,15 +17,9 @@ final class Prefetch implements AutoCloseable {
   private final ThreadPoolExecutor pool;
 
   Prefetch(FailStop failStop) {
-    pool =
-        new ThreadPoolExecutor(
-            THREADS,
-            THREADS,
-            10,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(),
-            NodeThread.factory("cairn-prefetch-%d", failStop));
-    pool.allowCoreThreadTimeOut(true);
+    pool = NodeThread.pool("cairn-prefetch-%d", THREADS, failStop);
+    // If a task were dropped, read() would wait forever.
+    pool.setRejectedExecutionHandler(new ThreadPoolExecutor.AbortPolicy());
   }
 
   /** Returns when all keys are read. Errors are left to the reads that follow. */

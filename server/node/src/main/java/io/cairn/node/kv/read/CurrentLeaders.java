@@ -18,17 +18,11 @@ import java.util.function.Consumer;
  * outlasts splits and changes of leader, so its own replica may no longer be able to. A STRONG read
  * finds the keys' leaders, and deletes the overdue keys that it meets.
  */
-final class CurrentLeaders {
+record CurrentLeaders(Forwarder forwarder) {
   /** Lasts through a failover, and ends before a client with the default deadline gives up. */
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private static final long RETRY_MILLIS = 100;
-
-  private final Forwarder forwarder;
-
-  CurrentLeaders(Forwarder forwarder) {
-    this.forwarder = forwarder;
-  }
 
   /**
    * Does not block.

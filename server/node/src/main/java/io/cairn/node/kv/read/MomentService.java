@@ -45,8 +45,7 @@ public final class MomentService extends MomentsGrpc.MomentsImplBase {
         "cairn.moment.cursors",
         "",
         "Shard snapshots held for snapshot reads",
-        pool.heldCursors(),
-        HeldCursors::count);
+        pool.heldCursors()::count);
     forwarder.around().shards().onTick(shared.turns()::advance);
     forwarder.around().shards().onTick(() -> slots.endIdle(MAX_UNREAD_NANOS));
   }

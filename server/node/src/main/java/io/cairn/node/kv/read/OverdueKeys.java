@@ -26,24 +26,12 @@ import org.jspecify.annotations.Nullable;
  * STRONG or session read answers only after that is committed. So no failover, clock or merge can
  * bring such a key back, and the log remains the only record of what has expired.
  */
-final class OverdueKeys {
+record OverdueKeys(Shard shard, ReplyLane lane, Executor readers, Answers answers) {
   /** A STRONG read shows no key that expired this long ago. The manual promises a second. */
   private static final long LATE_MILLIS = 900;
 
   /** The end offset of a time before which a renewal may still be on its way into the log. */
   private static final long UNPROVEN = -1;
-
-  private final Shard shard;
-  private final ReplyLane lane;
-  private final Executor readers;
-  private final Answers answers;
-
-  OverdueKeys(Shard shard, ReplyLane lane, Executor readers, Answers answers) {
-    this.shard = shard;
-    this.lane = lane;
-    this.readers = readers;
-    this.answers = answers;
-  }
 
   /** True if a key with this expiry time is not to be shown. */
   static boolean isOverdue(long expiryMillis, ReplicaStatus.Due overdue) {

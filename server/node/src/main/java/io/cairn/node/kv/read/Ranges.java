@@ -2,6 +2,7 @@ package io.cairn.node.kv.read;
 
 import com.google.protobuf.ByteString;
 import io.cairn.api.FeedCursors;
+import io.cairn.node.shard.Shards;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.storage.ScanRange;
@@ -16,8 +17,7 @@ public final class Ranges {
   private Ranges() {}
 
   public static ScanRange of(KeyRange range) {
-    KeySelection.Range keys = FeedCursors.range(range);
-    return new ScanRange(keys.start().toByteArray(), keys.end().toByteArray(), false, false);
+    return Shards.rangeOf(FeedCursors.range(range));
   }
 
   /** Returns the part of a range after a key; in reverse, the part before it. */

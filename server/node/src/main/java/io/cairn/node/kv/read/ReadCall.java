@@ -31,6 +31,7 @@ import io.cairn.v1.Seen;
 import io.cairn.v1.Value;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -225,19 +226,41 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
    */
   private void readFromDisk() {
     if (!isCertain(ReadBarrier.NOTHING_PENDING) && diskReads.isQuick()) {
-      earlyRound = trace().add(new OwnRound());
+      earlyRound = trace().add(new EarlyRound());
       shard.whenCommitted(epoch, ReadBarrier.NOTHING_PENDING, earlyRound);
     }
     diskReads.add(this);
   }
 
-  private final class OwnRound extends EarlyRound {
-    OwnRound() {
+  /**
+   * A round with the followers that a read asks for before it goes to the disk. Both run at the
+   * same time, and the one that ends last goes on with the call, whether the round was confirmed or
+   * refused.
+   */
+  private final class EarlyRound extends PendingRead {
+    private final AtomicBoolean hasOneEnded = new AtomicBoolean();
+
+    EarlyRound() {
       super(ReadCall.this.lane(), caller.arrivedNanos());
     }
 
+    /** Notes the end of the disk read. Returns true if the round has ended before. Any thread. */
+    boolean onRead() {
+      return hasOneEnded.getAndSet(true);
+    }
+
     @Override
-    void goOn() {
+    protected boolean takesAnswer() {
+      return hasOneEnded.getAndSet(true);
+    }
+
+    @Override
+    protected void onReadable() {
+      respondOrAsk(ReadBarrier.NOTHING_PENDING);
+    }
+
+    @Override
+    protected void onRefused(WriteResult.Refusal reason) {
       respondOrAsk(ReadBarrier.NOTHING_PENDING);
     }
 

@@ -24,20 +24,17 @@ public final class ReadPool implements AutoCloseable {
 
   public ReadPool(NodeConfig config, FailStop failStop) {
     int threads = config.storage().readThreads();
-    readers = pool(NodeThread.factory("cairn-read-%d", failStop), threads, threads);
+    readers = pool("cairn-read-%d", failStop, threads, threads);
     diskReads = new DiskReads(readers, threads, System::nanoTime);
-    multiReaders = pool(NodeThread.factory("cairn-multi-read-%d", failStop), threads, threads);
+    multiReaders = pool("cairn-multi-read-%d", failStop, threads, threads);
     multiReads = new DiskReads(multiReaders, threads, System::nanoTime);
     // At most two tasks are queued per slot in OpenScans: one for the scan that holds the slot, and
     // one for the scan that lost it.
-    scanners =
-        pool(
-            NodeThread.factory("cairn-scan-%d", failStop),
-            threads,
-            2 * config.limits().maxScans() + 1);
+    scanners = pool("cairn-scan-%d", failStop, threads, 2 * config.limits().maxScans() + 1);
   }
 
-  private static ThreadPoolExecutor pool(ThreadFactory factory, int threads, int queue) {
+  private static ThreadPoolExecutor pool(String name, FailStop failStop, int threads, int queue) {
+    ThreadFactory factory = NodeThread.factory(name, failStop);
     return new ThreadPoolExecutor(
         threads, threads, 0, TimeUnit.SECONDS, new ArrayBlockingQueue<>(queue), factory);
   }

@@ -35,7 +35,7 @@ public final class Scans {
     openScans = new OpenScans(maxScans, around.admission(), System::nanoTime);
     memory = new ScanMemory(3 * around.admission().mostBytes(), System::nanoTime);
     around.shards().onTick(memory::onTick);
-    metrics.gauge("cairn.scans.open", "", "Scans that are open", openScans, OpenScans::count);
+    metrics.gauge("cairn.scans.open", "", "Scans that are open", openScans::count);
   }
 
   /** Decides what a scan must see of a shard that it is about to read. */

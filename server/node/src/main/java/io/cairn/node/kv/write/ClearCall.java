@@ -2,11 +2,11 @@ package io.cairn.node.kv.write;
 
 import com.google.protobuf.ByteString;
 import io.cairn.api.FailureStatus;
+import io.cairn.node.forward.Forwarder;
 import io.cairn.node.kv.read.Ranges;
 import io.cairn.node.request.Answers;
 import io.cairn.node.request.Caller;
 import io.cairn.node.request.Checks;
-import io.cairn.node.request.ClearFinisher;
 import io.cairn.node.request.Surroundings;
 import io.cairn.node.shard.PendingWrite;
 import io.cairn.node.shard.ReplyLane;
@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClearCall {
   private final Surroundings around;
-  private final ClearFinisher finisher;
+  private final Forwarder forwarder;
   private final ClearRequest request;
   private final long bytes;
   private final Caller<ClearResponse> caller;
@@ -51,13 +51,9 @@ public final class ClearCall {
   private volatile Runnable stopFinishing = () -> {};
 
   public ClearCall(
-      Surroundings around,
-      ClearFinisher finisher,
-      ClearRequest request,
-      long bytes,
-      Caller<ClearResponse> caller) {
-    this.around = around;
-    this.finisher = finisher;
+      Forwarder forwarder, ClearRequest request, long bytes, Caller<ClearResponse> caller) {
+    around = forwarder.around();
+    this.forwarder = forwarder;
     this.request = request;
     this.bytes = bytes;
     this.caller = caller;
@@ -134,7 +130,7 @@ public final class ClearCall {
     @Override
     public void onRefused(WriteResult.Refused refused) {
       failure = around.answers().of(refused.reason(), part.shard());
-      mayFinish &= finisher.mayOvercome(failure);
+      mayFinish &= forwarder.mayOvercome(failure);
       refusedParts.add(part);
       onResult();
     }
@@ -179,7 +175,7 @@ public final class ClearCall {
     List<KeySelection.Range> ranges =
         refusedParts.stream().map(part -> Ranges.keys(part.range())).toList();
     stopFinishing =
-        finisher.clear(
+        forwarder.clear(
             KeySelection.of(ranges),
             request.getConsistency(),
             caller,
@@ -197,7 +193,7 @@ public final class ClearCall {
   }
 
   /**
-   * @param finished what the {@link ClearFinisher} has cleared
+   * @param finished what the {@link Forwarder} has cleared
    */
   private void answer(List<Seen> finished) {
     ClearResponse.Builder response =

@@ -32,7 +32,7 @@ class ScanCallTest {
     OpenScans scans = new OpenScans(1, new Admission(Account.fixed(1)), () -> 0L);
     OpenScans.Place place = Objects.requireNonNull(scans.takeOrNull());
     Queue<Runnable> turns = new ArrayDeque<>();
-    try (NodeMetrics metrics = new NodeMetrics()) {
+    try (NodeMetrics metrics = new NodeMetrics(Integer.MAX_VALUE)) {
       Client client = new Client();
       new ScanCall(
               () -> {
@@ -46,7 +46,7 @@ class ScanCallTest {
               new ReplyLane(Runnable::run),
               new ScanSink.Keys(client, metrics.call(NodeMetrics.Call.KEYS), 1024),
               new Answers(
-                  new NodeIdentity("cluster", "", 1, "store", 1),
+                  new NodeIdentity("cluster", "", 1, "store", 1, ""),
                   metrics,
                   admission,
                   nodeId -> null,
