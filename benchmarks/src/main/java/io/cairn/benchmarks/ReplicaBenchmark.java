@@ -2,6 +2,7 @@ package io.cairn.benchmarks;
 
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ClusterSettings;
+import io.cairn.replication.core.metadata.FormerShards;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.NodePlace;
 import io.cairn.replication.core.metadata.ProcessId;
@@ -89,7 +90,8 @@ public class ReplicaBenchmark {
         ClusterSettings.DEFAULTS,
         new TreeMap<>(Map.of(1, node)),
         new TreeMap<>(Map.of(0, shard)),
-        new TreeSet<>());
+        new TreeSet<>(),
+        FormerShards.NONE);
   }
 
   /** The least cost: encoding the record. */

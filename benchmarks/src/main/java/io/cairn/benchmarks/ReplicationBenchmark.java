@@ -3,6 +3,7 @@ package io.cairn.benchmarks;
 import io.cairn.node.peer.PeerCodec;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ClusterSettings;
+import io.cairn.replication.core.metadata.FormerShards;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.NodePlace;
 import io.cairn.replication.core.metadata.ProcessId;
@@ -131,7 +132,13 @@ public class ReplicationBenchmark {
             1,
             1);
     return new ClusterMetadata(
-        1, 1, ClusterSettings.DEFAULTS, nodes, new TreeMap<>(Map.of(0, shard)), new TreeSet<>());
+        1,
+        1,
+        ClusterSettings.DEFAULTS,
+        nodes,
+        new TreeMap<>(Map.of(0, shard)),
+        new TreeSet<>(),
+        FormerShards.NONE);
   }
 
   private PeerMessage.Append append() {

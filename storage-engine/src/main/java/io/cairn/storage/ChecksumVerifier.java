@@ -16,16 +16,8 @@ import org.rocksdb.SstFileReader;
  * Holds the store's {@link CloseGuard} for one file at a time, so that closing the store need not
  * wait for all files.
  */
-final class ChecksumVerifier {
+record ChecksumVerifier(RocksHandles handles, Path directory) {
   private static final long CACHE_BYTES = 64 << 10;
-
-  private final RocksHandles handles;
-  private final Path directory;
-
-  ChecksumVerifier(RocksHandles handles, Path directory) {
-    this.handles = handles;
-    this.directory = directory;
-  }
 
   /** Returns the size of the file, or 0 if a compaction has replaced it. */
   long verify(String name) {

@@ -15,12 +15,7 @@ import org.rocksdb.Slice;
  * Reads the deadlines, the system entries and the clock from a store's column family {@code meta}.
  * Any thread.
  */
-final class MetaReader {
-  private final RocksHandles handles;
-
-  MetaReader(RocksHandles handles) {
-    this.handles = handles;
-  }
+record MetaReader(RocksHandles handles) {
 
   List<Deadline> deadlines(@Nullable Deadline after, long untilMillis, int limit) {
     byte[] first =

@@ -66,7 +66,7 @@ final class RocksDbCursor implements StoreCursor, OpenCursor {
       throw e;
     }
     handles.shape.onScan();
-    handles.add(this);
+    handles.cursors.add(this);
   }
 
   @Override
@@ -209,7 +209,7 @@ final class RocksDbCursor implements StoreCursor, OpenCursor {
                 StoreException.Category.BUSY,
                 "this slow read kept too much overwritten data on disk, and has lost its snapshot");
       }
-      handles.remove(this);
+      handles.cursors.remove(this);
       free();
       return true;
     } finally {
@@ -247,7 +247,7 @@ final class RocksDbCursor implements StoreCursor, OpenCursor {
       inUse.lock();
       try {
         failure = null;
-        handles.remove(this);
+        handles.cursors.remove(this);
         free();
       } finally {
         inUse.unlock();

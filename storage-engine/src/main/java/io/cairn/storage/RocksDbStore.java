@@ -136,7 +136,7 @@ public final class RocksDbStore implements KeyValueStore {
 
   @Override
   public List<OpenCursor> openCursors() {
-    return handles.cursors();
+    return List.copyOf(handles.cursors);
   }
 
   @Override
@@ -411,10 +411,5 @@ public final class RocksDbStore implements KeyValueStore {
   /** Closes without flushing, which leaves the files as a crash would; for tests. */
   void crash() {
     handles.close(() -> {});
-  }
-
-  /** Makes a checkpoint as on a file system without hard links; for tests. */
-  void copyTo(Path directory) throws RocksDBException, IOException {
-    StoreCheckpoint.copy(handles, path, directory);
   }
 }

@@ -60,12 +60,14 @@ final class RocksHandles {
   /** Held during each write. */
   final Object writing = new Object();
 
+  /** The open cursors, which are closed with the store. Add one only after {@link #enter}. */
+  final Set<RocksDbCursor> cursors = ConcurrentHashMap.newKeySet();
+
   /** The size of all batches since the store was opened. Changed only during a write. */
   private volatile long writtenBytes;
 
   private final CloseGuard guard;
   private final Deque<AutoCloseable> owned;
-  private final Set<RocksDbCursor> cursors = ConcurrentHashMap.newKeySet();
   private final int mostOpenFiles;
   private int openFiles; // guarded by this
 
@@ -358,19 +360,6 @@ final class RocksHandles {
     return db.getLiveFilesMetaData().stream()
         .filter(file -> Arrays.equals(file.columnFamilyName(), RocksDB.DEFAULT_COLUMN_FAMILY))
         .toList();
-  }
-
-  /** Registers a cursor to be closed with the store. Call it after {@link #enter}. */
-  void add(RocksDbCursor cursor) {
-    cursors.add(cursor);
-  }
-
-  void remove(RocksDbCursor cursor) {
-    cursors.remove(cursor);
-  }
-
-  List<OpenCursor> cursors() {
-    return List.copyOf(cursors);
   }
 
   long writtenBytes() {

@@ -289,7 +289,7 @@ class StoreSizeTest {
     put(10, 20, 100);
     long applied = store.appliedOffset();
 
-    store.copyTo(directory.resolve("copy"));
+    StoreCheckpoint.copy(store.handles(), directory.resolve("store"), directory.resolve("copy"));
     put(20, 30, 100);
 
     try (KeyValueStore copy =

@@ -182,8 +182,8 @@ final class ActiveSegment implements AutoCloseable {
     // off what is filled meanwhile, so the file gets its full length now.
     long length = options.segmentBytes() + 2L * options.blockBytes();
     disk.write(cycle, file, ByteBuffer.allocate(1), length - 1);
-    template.writeMetadata(metadata, metadataFile, disk);
-    template.writeCycle(cycle, file, disk);
+    disk.write(metadata, metadataFile, ByteBuffer.wrap(template.metadata()), 0);
+    disk.write(cycle, file, ByteBuffer.wrap(template.cycle()), 0);
     int filled = Math.toIntExact(filledEnd(template.end(), options.segmentBytes()));
     disk.write(cycle, file, ByteBuffer.allocate(filled - template.end()), template.end());
     disk.force(cycle, file, true);

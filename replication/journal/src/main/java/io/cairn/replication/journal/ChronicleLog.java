@@ -71,10 +71,6 @@ public final class ChronicleLog implements ReplicaLog {
     return open(directory, options, journal, Disk.SYSTEM);
   }
 
-  static ChronicleLog open(Path directory, JournalOptions options, Disk disk) {
-    return open(directory, options, null, disk);
-  }
-
   static ChronicleLog open(
       Path directory, JournalOptions options, @Nullable SharedJournal journal, Disk disk) {
     return open(directory, options, journal, journal == null ? null : journal.housekeeping(), disk);

@@ -20,16 +20,8 @@ import org.slf4j.LoggerFactory;
  * Recovers the log that an earlier process left, whether or not it was closed cleanly. Afterwards
  * every segment is sealed and on disk.
  */
-final class LogRecovery {
+record LogRecovery(Path directory, Disk disk) {
   private static final Logger LOG = LoggerFactory.getLogger(LogRecovery.class);
-
-  private final Path directory;
-  private final Disk disk;
-
-  LogRecovery(Path directory, Disk disk) {
-    this.directory = directory;
-    this.disk = disk;
-  }
 
   Manifest recover() throws IOException {
     return recover(new IncompleteLogs());

@@ -47,7 +47,7 @@ public final class LogRemains {
   public static LogRemains survey(Path directory, Path journal) throws IOException {
     LogRemains log = new LogRemains(directory, journal);
     Manifest manifest = log.manifest();
-    log.beginAt(manifest.start().previousEpoch(), manifest.start().offset());
+    log.epochEnds.put(manifest.start().previousEpoch(), manifest.start().offset());
     for (SegmentInfo segment : manifest.segments()) {
       log.surveySegment(segment);
     }
@@ -57,12 +57,8 @@ public final class LogRemains {
   /** Returns the log that follows a snapshot: it has an end, and no record. */
   public static LogRemains endingAt(long epoch, long offset) {
     LogRemains log = new LogRemains(Path.of(""), Path.of(""));
-    log.beginAt(epoch, offset);
+    log.epochEnds.put(epoch, offset);
     return log;
-  }
-
-  private void beginAt(long epoch, long offset) {
-    epochEnds.put(epoch, offset);
   }
 
   private Manifest manifest() throws IOException {

@@ -7,7 +7,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /** Compares the free space of a log's disk with the reserve that the log keeps. Any thread. */
-final class LogRoom implements DiskErrors.Room {
+record LogRoom(Path directory, long reserveBytes, Disk disk, Housekeeping shared)
+    implements DiskErrors.Room {
 
   /** A disk with less is full, however small the reserve is. */
   private static final long LEAST_BYTES = 1 << 20;
@@ -15,18 +16,6 @@ final class LogRoom implements DiskErrors.Room {
   /** Work that takes disk space. After a failure it has changed nothing that the log relies on. */
   interface Allocation<T> {
     T run() throws IOException;
-  }
-
-  private final Path directory;
-  private final long reserveBytes;
-  private final Disk disk;
-  private final Housekeeping shared;
-
-  LogRoom(Path directory, long reserveBytes, Disk disk, Housekeeping shared) {
-    this.directory = directory;
-    this.reserveBytes = reserveBytes;
-    this.disk = disk;
-    this.shared = shared;
   }
 
   LogSpace space() {

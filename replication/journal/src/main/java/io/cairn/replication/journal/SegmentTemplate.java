@@ -21,7 +21,7 @@ import net.openhft.chronicle.wire.DocumentContext;
  * once. All segments are then copied from this template with plain writes, where a full disk is an
  * {@link IOException}.
  */
-final class SegmentTemplate {
+record SegmentTemplate(byte[] metadata, byte[] cycle) {
   private static final String DIRECTORY = ChronicleLog.PREPARED_PREFIX + "template";
 
   /** Free space required to create the template; more than Chronicle Queue writes. */
@@ -35,14 +35,6 @@ final class SegmentTemplate {
   private static final Map<Sizes, SegmentTemplate> KNOWN = new ConcurrentHashMap<>();
 
   private static final int MOST_KNOWN = 16;
-
-  private final byte[] metadata;
-  private final byte[] cycle;
-
-  private SegmentTemplate(byte[] metadata, byte[] cycle) {
-    this.metadata = metadata;
-    this.cycle = cycle;
-  }
 
   /**
    * Returns the template for these options. The first time, it lets Chronicle Queue create the
@@ -115,13 +107,5 @@ final class SegmentTemplate {
   /** The first position at which a record may lie. */
   int end() {
     return cycle.length;
-  }
-
-  void writeMetadata(FileChannel file, Path path, Disk disk) throws IOException {
-    disk.write(file, path, ByteBuffer.wrap(metadata), 0);
-  }
-
-  void writeCycle(FileChannel file, Path path, Disk disk) throws IOException {
-    disk.write(file, path, ByteBuffer.wrap(cycle), 0);
   }
 }

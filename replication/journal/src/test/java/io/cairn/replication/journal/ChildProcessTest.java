@@ -80,7 +80,7 @@ final class ChildProcessTest {
   }
 
   private static void check(Path directory, long acknowledged, int epochs) {
-    try (ReplicaLog log = ChronicleLog.open(directory, TestLogs.SMALL, TestLogs.UNSAFE)) {
+    try (ReplicaLog log = ChronicleLog.open(directory, TestLogs.SMALL, null, TestLogs.UNSAFE)) {
       assertThat(log.endOffset()).isGreaterThanOrEqualTo(acknowledged);
       assertThat(log.durableEndOffset()).isEqualTo(log.endOffset());
       assertThat(log.lastEpoch()).isEqualTo(epochs);

@@ -14,7 +14,7 @@ final class ChildProgram {
     Path directory = Path.of(arguments[0]);
     boolean forEver = arguments.length > 1 && arguments[1].equals("for-ever");
     Random random = new Random();
-    try (ReplicaLog log = ChronicleLog.open(directory, TestLogs.SMALL, Disk.SYSTEM)) {
+    try (ReplicaLog log = ChronicleLog.open(directory, TestLogs.SMALL, null)) {
       long epoch = log.lastEpoch() + 1;
       long first = log.endOffset();
       while (forEver || log.endOffset() < first + 10) {

@@ -56,7 +56,7 @@ final class ChronicleLogProperties {
       this.root = root;
       this.random = random;
       directory = root.resolve("log-0");
-      log = ChronicleLog.open(directory, TestLogs.SMALL, disk);
+      log = ChronicleLog.open(directory, TestLogs.SMALL, null, disk);
     }
 
     void step() throws IOException {
@@ -190,7 +190,7 @@ final class ChronicleLogProperties {
         log.abandon();
         disk.failNextForce(false);
       }
-      log = ChronicleLog.open(directory, TestLogs.SMALL, disk);
+      log = ChronicleLog.open(directory, TestLogs.SMALL, null, disk);
       long end = log.endOffset();
       assertThat(end).as("durable end").isGreaterThanOrEqualTo(durable);
       assertThat(log.durableEndOffset()).isEqualTo(end);

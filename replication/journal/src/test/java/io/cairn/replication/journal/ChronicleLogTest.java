@@ -10,6 +10,6 @@ final class ChronicleLogTest extends ReplicaLogContract {
 
   @Override
   protected ReplicaLog open() {
-    return ChronicleLog.open(directory.resolve("log"), TestLogs.SMALL, Disk.SYSTEM);
+    return ChronicleLog.open(directory.resolve("log"), TestLogs.SMALL, null);
   }
 }

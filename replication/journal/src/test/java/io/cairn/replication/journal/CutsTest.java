@@ -28,7 +28,7 @@ final class CutsTest {
   @TempDir Path root;
 
   private ChronicleLog open() {
-    return ChronicleLog.open(root.resolve("log"), TestLogs.SMALL, TestLogs.UNSAFE);
+    return ChronicleLog.open(root.resolve("log"), TestLogs.SMALL, null, TestLogs.UNSAFE);
   }
 
   private String manifest() throws IOException {
@@ -90,7 +90,7 @@ final class CutsTest {
       await().until(() -> Files.notExists(cut));
       TestLogs.copy(root.resolve("log"), killed);
     }
-    try (ChronicleLog log = ChronicleLog.open(killed, TestLogs.SMALL, TestLogs.UNSAFE)) {
+    try (ChronicleLog log = ChronicleLog.open(killed, TestLogs.SMALL, null, TestLogs.UNSAFE)) {
       assertThat(log.endOffset()).isEqualTo(1);
     }
   }
@@ -124,7 +124,7 @@ final class CutsTest {
       TestLogs.append(log, 5, 10);
       TestLogs.copy(root.resolve("log"), killed);
     }
-    try (ChronicleLog log = ChronicleLog.open(killed, TestLogs.SMALL, TestLogs.UNSAFE)) {
+    try (ChronicleLog log = ChronicleLog.open(killed, TestLogs.SMALL, null, TestLogs.UNSAFE)) {
       assertThat(log.lastEpoch()).isEqualTo(5);
       assertThat(log.epochHistory()).containsExactly(new EpochStart(3, 70), new EpochStart(5, 70));
     }
@@ -228,7 +228,7 @@ final class CutsTest {
       Path directory = root.resolve("log-" + uses);
       Path left = root.resolve("left-" + uses);
       try (CrashDisk disk = new CrashDisk()) {
-        ChronicleLog log = ChronicleLog.open(directory, TestLogs.SMALL, disk);
+        ChronicleLog log = ChronicleLog.open(directory, TestLogs.SMALL, null, disk);
         Life life = new Life(log, uses);
         disk.dieAfter(uses);
         try {
@@ -239,7 +239,7 @@ final class CutsTest {
         died = disk.isDead();
         disk.cutPower(directory, left, new Random(uses));
         log.abandon();
-        try (ChronicleLog after = ChronicleLog.open(left, TestLogs.SMALL, TestLogs.UNSAFE)) {
+        try (ChronicleLog after = ChronicleLog.open(left, TestLogs.SMALL, null, TestLogs.UNSAFE)) {
           life.check(after);
           goOn(after);
         }

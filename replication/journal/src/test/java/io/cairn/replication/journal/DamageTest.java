@@ -43,7 +43,7 @@ final class DamageTest {
   void makeLog() throws IOException {
     Path directory = root.resolve("log");
     killed = root.resolve("killed");
-    try (ChronicleLog log = ChronicleLog.open(directory, TestLogs.SMALL, TestLogs.UNSAFE)) {
+    try (ChronicleLog log = ChronicleLog.open(directory, TestLogs.SMALL, null, TestLogs.UNSAFE)) {
       for (int i = 0; i < RECORDS; i++) {
         written.add(TestLogs.append(log, 3, 100 + i));
         if (i < RECORDS - UNFORCED) {
@@ -169,7 +169,7 @@ final class DamageTest {
   void aLostStartOfALongValueOfZerosIsCorruption(boolean markFileKept) throws IOException {
     Path directory = root.resolve("zeros");
     JournalOptions options = new JournalOptions(32 << 20, 64 << 20, 0, 8 << 20, 1 << 20, 0);
-    ChronicleLog log = ChronicleLog.open(directory, options, TestLogs.UNSAFE);
+    ChronicleLog log = ChronicleLog.open(directory, options, null, TestLogs.UNSAFE);
     TestLogs.append(log, 100);
     log.append(TestLogs.nextWith(log, new byte[12 << 20]));
     log.force();
@@ -197,7 +197,7 @@ final class DamageTest {
       Path directory = root.resolve("forged-" + shift);
       Path copy = root.resolve("forged-copy-" + shift);
       long host;
-      try (ChronicleLog log = ChronicleLog.open(directory, TestLogs.SMALL, TestLogs.UNSAFE)) {
+      try (ChronicleLog log = ChronicleLog.open(directory, TestLogs.SMALL, null, TestLogs.UNSAFE)) {
         TestLogs.append(log, 3, 100);
         byte[] forged = TestLogs.next(log, 50).bytes();
         byte[] value = new byte[shift + forged.length];
@@ -300,7 +300,7 @@ final class DamageTest {
   void aHoleInWhatWasNeverForcedIsATornTail() throws IOException {
     Path directory = root.resolve("unforced");
     Path copy = root.resolve("unforced-copy");
-    try (ChronicleLog log = ChronicleLog.open(directory, TestLogs.SMALL, TestLogs.UNSAFE)) {
+    try (ChronicleLog log = ChronicleLog.open(directory, TestLogs.SMALL, null, TestLogs.UNSAFE)) {
       for (int i = 0; i < RECORDS; i++) {
         TestLogs.append(log, 3, 100 + i);
         if (i == 9) {
@@ -339,7 +339,7 @@ final class DamageTest {
     byte[] bytes = Files.readAllBytes(fileIn(copy));
     bytes[(int) (positions.get(25) + 60)] ^= 1;
     Files.write(fileIn(copy), bytes);
-    try (ChronicleLog log = ChronicleLog.open(copy, TestLogs.SMALL, TestLogs.UNSAFE)) {
+    try (ChronicleLog log = ChronicleLog.open(copy, TestLogs.SMALL, null, TestLogs.UNSAFE)) {
       assertThat(log.endOffset()).isEqualTo(RECORDS);
       assertThatThrownBy(() -> TestLogs.read(log, 0))
           .isInstanceOf(LogCorruptedException.class)
@@ -355,7 +355,7 @@ final class DamageTest {
   void aSegmentIsNeverAppendedToByALaterProcess() throws IOException {
     Path copy = copyWith(file -> {});
     byte[] before = Files.readAllBytes(fileIn(copy));
-    try (ChronicleLog log = ChronicleLog.open(copy, TestLogs.SMALL, TestLogs.UNSAFE)) {
+    try (ChronicleLog log = ChronicleLog.open(copy, TestLogs.SMALL, null, TestLogs.UNSAFE)) {
       TestLogs.append(log, 4, 100);
       log.force();
       assertThat(TestLogs.read(log, 0)).hasSize(RECORDS + 1);
@@ -432,7 +432,7 @@ final class DamageTest {
   }
 
   private void assertHolds(Path directory, int from, int to) {
-    try (ChronicleLog log = ChronicleLog.open(directory, TestLogs.SMALL, TestLogs.UNSAFE)) {
+    try (ChronicleLog log = ChronicleLog.open(directory, TestLogs.SMALL, null, TestLogs.UNSAFE)) {
       assertThat(TestLogs.read(log, log.startOffset()).stream().map(LogRecord::crc))
           .isEqualTo(written.subList(from, to).stream().map(LogRecord::crc).toList());
     }

@@ -22,7 +22,7 @@ final class FailureTest {
   private final FaultyDisk disk = new FaultyDisk();
 
   private ChronicleLog openWithOneDurableRecord() {
-    ChronicleLog log = ChronicleLog.open(root.resolve("log"), TestLogs.SMALL, disk);
+    ChronicleLog log = ChronicleLog.open(root.resolve("log"), TestLogs.SMALL, null, disk);
     TestLogs.append(log, 100);
     log.force();
     TestLogs.append(log, 100);
@@ -31,7 +31,7 @@ final class FailureTest {
 
   /** A log does background work only once it has a record. The work may fail at any moment. */
   private ChronicleLog openWithWorkInTheBackground() {
-    ChronicleLog log = ChronicleLog.open(root.resolve("log"), TestLogs.SMALL, disk);
+    ChronicleLog log = ChronicleLog.open(root.resolve("log"), TestLogs.SMALL, null, disk);
     try {
       TestLogs.append(log, 100);
     } catch (LogFailedException alreadyFailed) {
@@ -93,7 +93,7 @@ final class FailureTest {
       assertThat(TestLogs.read(log, 0)).hasSize(3);
     }
     disk.noSpace(false);
-    try (ChronicleLog log = ChronicleLog.open(root.resolve("log"), TestLogs.SMALL, disk)) {
+    try (ChronicleLog log = ChronicleLog.open(root.resolve("log"), TestLogs.SMALL, null, disk)) {
       assertThat(TestLogs.read(log, 0)).hasSize(3);
     }
   }
@@ -234,7 +234,7 @@ final class FailureTest {
   @Test
   void beforeTheFirstAcknowledgementEverythingThatMakesItFindableIsForced() {
     disk.usableBytes(0); // this thread must create the segment, or its forces are not listed
-    try (ChronicleLog log = ChronicleLog.open(root.resolve("log"), TestLogs.SMALL, disk)) {
+    try (ChronicleLog log = ChronicleLog.open(root.resolve("log"), TestLogs.SMALL, null, disk)) {
       TestLogs.append(log, 100);
       assertThat(disk.forces)
           .containsSubsequence(
@@ -257,7 +257,7 @@ final class FailureTest {
 
   @Test
   void spaceFallsByLevelsAndReturns() {
-    try (ChronicleLog log = ChronicleLog.open(root.resolve("log"), TestLogs.SMALL, disk)) {
+    try (ChronicleLog log = ChronicleLog.open(root.resolve("log"), TestLogs.SMALL, null, disk)) {
       long reserve = TestLogs.SMALL.reserveBytes();
       disk.usableBytes(reserve - 1);
       await().until(() -> log.space() == LogSpace.DELETES_ONLY);
@@ -272,7 +272,7 @@ final class FailureTest {
   void littleIsFilledAheadWhilePutsAreRefused() {
     JournalOptions options = new JournalOptions(32 << 20, 1 << 20, 0, 64 << 20, 16 << 20, 0);
     disk.usableBytes(options.reserveBytes() - 1);
-    try (ChronicleLog log = ChronicleLog.open(root.resolve("log"), options, disk)) {
+    try (ChronicleLog log = ChronicleLog.open(root.resolve("log"), options, null, disk)) {
       for (int i = 0; i < 60; i++) {
         TestLogs.append(log, 100_000);
       }
@@ -286,7 +286,7 @@ final class FailureTest {
   @Test
   void aNewEpochBeginsWithLittleAhead() {
     JournalOptions options = new JournalOptions(32 << 20, 1 << 20, 0, 64 << 20, 16 << 20, 0);
-    try (ChronicleLog log = ChronicleLog.open(root.resolve("log"), options, disk)) {
+    try (ChronicleLog log = ChronicleLog.open(root.resolve("log"), options, null, disk)) {
       for (int i = 0; i < 100; i++) {
         TestLogs.append(log, 100_000);
       }
@@ -300,7 +300,7 @@ final class FailureTest {
 
   @Test
   void whenNobodyCanTellTheSpaceTheLastAnswerStays() {
-    try (ChronicleLog log = ChronicleLog.open(root.resolve("log"), TestLogs.SMALL, disk)) {
+    try (ChronicleLog log = ChronicleLog.open(root.resolve("log"), TestLogs.SMALL, null, disk)) {
       disk.usableBytes(TestLogs.SMALL.reserveBytes() - 1);
       await().until(() -> log.space() == LogSpace.DELETES_ONLY);
       disk.spaceUnknown(true);
@@ -316,7 +316,7 @@ final class FailureTest {
 
   @Test
   void aManifestNeedsNoRoomForTheNextOne() {
-    try (ChronicleLog log = ChronicleLog.open(root.resolve("log"), TestLogs.SMALL, disk)) {
+    try (ChronicleLog log = ChronicleLog.open(root.resolve("log"), TestLogs.SMALL, null, disk)) {
       disk.failSpare();
       TestLogs.append(log, 100);
       log.force();

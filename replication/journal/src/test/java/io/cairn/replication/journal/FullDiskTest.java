@@ -105,7 +105,7 @@ final class FullDiskTest {
     fillUntilFree(0);
     for (long pages = 0; pages < 100; pages++) {
       freePages(1);
-      try (ChronicleLog log = ChronicleLog.open(directory, OPTIONS, Disk.SYSTEM)) {
+      try (ChronicleLog log = ChronicleLog.open(directory, OPTIONS, null)) {
         TestLogs.append(log, 100);
         assertThat(pages).as("too few for one").isGreaterThan(20);
         return;
@@ -126,7 +126,7 @@ final class FullDiskTest {
   /** Leaders also change on a full disk, where other programs take any space that the log frees. */
   @Test
   void twoNewEpochsFitOnADiskThatIsFull() throws Exception {
-    try (ChronicleLog log = ChronicleLog.open(disk.resolve("log"), OPTIONS, Disk.SYSTEM)) {
+    try (ChronicleLog log = ChronicleLog.open(disk.resolve("log"), OPTIONS, null)) {
       TestLogs.append(log, 100);
       log.force();
       await().until(() -> log.sizeBytes() >= 2 << 20);
@@ -145,7 +145,7 @@ final class FullDiskTest {
   void aRecordWithoutSpaceIsRefusedUntilThereIsSome(boolean newEpochs) throws Exception {
     Path directory = disk.resolve("log");
     long end;
-    try (ChronicleLog log = ChronicleLog.open(directory, OPTIONS, Disk.SYSTEM)) {
+    try (ChronicleLog log = ChronicleLog.open(directory, OPTIONS, null)) {
       TestLogs.append(log, 100);
       appendUntilRefused(log, newEpochs);
       assertThat(log.space()).isEqualTo(LogSpace.EXHAUSTED);
@@ -156,7 +156,7 @@ final class FullDiskTest {
       end = log.endOffset();
     }
     Files.delete(disk.resolve("ballast"));
-    try (ChronicleLog log = ChronicleLog.open(directory, OPTIONS, Disk.SYSTEM)) {
+    try (ChronicleLog log = ChronicleLog.open(directory, OPTIONS, null)) {
       assertThat(TestLogs.read(log, 0)).hasSize((int) end);
     }
   }
@@ -202,7 +202,7 @@ final class FullDiskTest {
 
   @Test
   void spaceThatWasTakenWithoutZerosServesRecordsOfAnySize() throws Exception {
-    try (ChronicleLog log = ChronicleLog.open(disk.resolve("log"), OPTIONS, Disk.SYSTEM)) {
+    try (ChronicleLog log = ChronicleLog.open(disk.resolve("log"), OPTIONS, null)) {
       while (log.segments().size() < 2 || log.active().position() < 1 << 20) {
         TestLogs.append(log, 200_000);
         log.force();
@@ -232,7 +232,7 @@ final class FullDiskTest {
   void whatWasAcceptedFitsOnADiskThatIsFullByThen() throws Exception {
     Path directory = disk.resolve("log");
     long end;
-    try (ChronicleLog log = ChronicleLog.open(directory, OPTIONS, Disk.SYSTEM)) {
+    try (ChronicleLog log = ChronicleLog.open(directory, OPTIONS, null)) {
       appendInFlight(log); // a log that is in use fills far enough ahead
       long recordsEnd = log.segments().get(0).endPosition();
       await().until(() -> log.sizeBytes() >= recordsEnd + 2 * OPTIONS.inFlightBytes());
@@ -254,7 +254,7 @@ final class FullDiskTest {
       log.force();
       fillUntilFree(0);
     }
-    try (ChronicleLog log = ChronicleLog.open(directory, OPTIONS, Disk.SYSTEM)) {
+    try (ChronicleLog log = ChronicleLog.open(directory, OPTIONS, null)) {
       assertThat(log.endOffset()).isEqualTo(end + 1);
       assertThat(TestLogs.read(log, 0)).hasSize((int) end + 1);
     }

@@ -49,7 +49,8 @@ final class ReadersUnderCutsTest {
 
   private void race(JournalOptions options) {
     ExecutorService threads = Executors.newFixedThreadPool(READERS);
-    try (ChronicleLog log = ChronicleLog.open(root.resolve("log"), options, TestLogs.UNSAFE)) {
+    try (ChronicleLog log =
+        ChronicleLog.open(root.resolve("log"), options, null, TestLogs.UNSAFE)) {
       List<CompletableFuture<Void>> readers = new ArrayList<>();
       for (int i = 0; i < READERS; i++) {
         Random random = new Random(i);

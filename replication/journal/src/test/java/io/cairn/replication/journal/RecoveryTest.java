@@ -30,7 +30,7 @@ final class RecoveryTest {
   void makeLog() throws IOException {
     Path directory = root.resolve("log");
     killed = root.resolve("killed");
-    try (ChronicleLog log = ChronicleLog.open(directory, TestLogs.SMALL, TestLogs.UNSAFE)) {
+    try (ChronicleLog log = ChronicleLog.open(directory, TestLogs.SMALL, null, TestLogs.UNSAFE)) {
       for (int i = 0; i < RECORDS; i++) {
         TestLogs.append(log, 3_000);
         if (i < DURABLE) {
@@ -82,7 +82,7 @@ final class RecoveryTest {
     assumeTrue(Files.isReadable(ownIo), "only Linux tells");
     Path directory = root.resolve("large");
     JournalOptions options = new JournalOptions(64 << 20, 32 << 20, 0, 8 << 20, 1 << 20, 0);
-    ChronicleLog log = ChronicleLog.open(directory, options, TestLogs.UNSAFE);
+    ChronicleLog log = ChronicleLog.open(directory, options, null, TestLogs.UNSAFE);
     TestLogs.append(log, 100);
     log.force();
     log.abandon();

@@ -31,7 +31,7 @@ final class SegmentsTest {
   @TempDir Path root;
 
   private ChronicleLog open(JournalOptions options) {
-    return ChronicleLog.open(root.resolve("log"), options, TestLogs.UNSAFE);
+    return ChronicleLog.open(root.resolve("log"), options, null, TestLogs.UNSAFE);
   }
 
   private List<String> directories() throws IOException {
@@ -231,7 +231,7 @@ final class SegmentsTest {
     JournalOptions options =
         new JournalOptions(256 << 10, 64 << 10, 600_000, 512 << 10, 128 << 10, 64 << 10);
     FaultyDisk disk = new FaultyDisk();
-    try (ChronicleLog log = ChronicleLog.open(root.resolve("log"), options, disk)) {
+    try (ChronicleLog log = ChronicleLog.open(root.resolve("log"), options, null, disk)) {
       for (int i = 0; i < 400; i++) {
         TestLogs.append(log, 5_000);
       }

@@ -71,7 +71,7 @@ final class WrittenBytesTest {
 
   @Test
   void aForceTakesOnlyTheNewEntries() {
-    try (ChronicleLog log = ChronicleLog.open(root, OPTIONS, disk)) {
+    try (ChronicleLog log = ChronicleLog.open(root, OPTIONS, null, disk)) {
       write(log, 1_000, 100);
       assertThat(disk.wholeForces).hasValueLessThan(30);
       assertThat(disk.forcedBytes).hasValueLessThanOrEqualTo(log.active().position());
@@ -80,7 +80,7 @@ final class WrittenBytesTest {
 
   @Test
   void largeGroupsGetSpaceWithoutZerosUntilTheyAreSmallAgain() {
-    try (ChronicleLog log = ChronicleLog.open(root, OPTIONS, disk)) {
+    try (ChronicleLog log = ChronicleLog.open(root, OPTIONS, null, disk)) {
       write(log, 100, 256 << 10);
       ActiveSegment segment = log.active();
       await().until(() -> segment.ownedEnd() >= segment.position() + OPTIONS.inFlightBytes());
@@ -98,7 +98,7 @@ final class WrittenBytesTest {
   @Test
   void zerosTakeTheSpaceIfNothingElseCan() {
     disk.canAllocate = false;
-    try (ChronicleLog log = ChronicleLog.open(root, OPTIONS, disk)) {
+    try (ChronicleLog log = ChronicleLog.open(root, OPTIONS, null, disk)) {
       write(log, 20, 256 << 10);
       await().until(() -> log.active().filledEnd() >= 2 * log.active().position());
     }
@@ -112,7 +112,7 @@ final class WrittenBytesTest {
     Path after = root.resolve("after");
     int records = 35_000;
     try (CrashDisk crashing = CrashDisk.of(before)) {
-      ChronicleLog log = ChronicleLog.open(before, options, crashing);
+      ChronicleLog log = ChronicleLog.open(before, options, null, crashing);
       TestLogs.append(log, 1);
       log.active().fillTo(Long.MAX_VALUE);
       log.force();
@@ -131,7 +131,7 @@ final class WrittenBytesTest {
     }
     assertThat(LogInspector.inspect(after, null, new LogInspector.Visitor() {}).corruptions())
         .isZero();
-    try (ChronicleLog log = ChronicleLog.open(after, options, TestLogs.UNSAFE)) {
+    try (ChronicleLog log = ChronicleLog.open(after, options, null, TestLogs.UNSAFE)) {
       assertThat(TestLogs.read(log, 0)).hasSize(records);
     }
   }

@@ -16,249 +16,203 @@ import io.cairn.replication.core.metadata.ReplicaChange;
 import io.cairn.replication.core.metadata.ShardBatch;
 import io.cairn.replication.core.metadata.SplitChange;
 import io.cairn.replication.core.record.Key;
-import io.cairn.replication.metadata.v1.AddReplica;
 import io.cairn.replication.metadata.v1.AlterIsr;
-import io.cairn.replication.metadata.v1.CancelAdd;
 import io.cairn.replication.metadata.v1.CreateShard;
-import io.cairn.replication.metadata.v1.CreateShards;
 import io.cairn.replication.metadata.v1.Elect;
 import io.cairn.replication.metadata.v1.IsrChanges;
 import io.cairn.replication.metadata.v1.LeaderChange;
-import io.cairn.replication.metadata.v1.Leave;
 import io.cairn.replication.metadata.v1.Merge;
 import io.cairn.replication.metadata.v1.MetadataChangeMessage;
 import io.cairn.replication.metadata.v1.PlanMerge;
-import io.cairn.replication.metadata.v1.PlanSplit;
-import io.cairn.replication.metadata.v1.Process;
 import io.cairn.replication.metadata.v1.ProcessChange;
-import io.cairn.replication.metadata.v1.RaiseLevel;
 import io.cairn.replication.metadata.v1.Register;
-import io.cairn.replication.metadata.v1.RemoveNode;
-import io.cairn.replication.metadata.v1.RemoveReplica;
 import io.cairn.replication.metadata.v1.Resign;
 import io.cairn.replication.metadata.v1.ShardChanges;
 import io.cairn.replication.metadata.v1.Split;
 import java.util.List;
-import java.util.UUID;
 
 /** Converts a {@link MetadataChange} to its message and back. */
 final class ChangeMessages {
-  private static final MetadataChange.Visitor<MetadataChangeMessage.Builder> ENCODER =
-      new Encoder();
-
   private ChangeMessages() {}
 
   static MetadataChangeMessage.Builder toMessage(MetadataChange change) {
-    return change.accept(ENCODER);
+    MetadataChangeMessage.Builder message = MetadataChangeMessage.newBuilder();
+    change.accept(new Encoder(message));
+    return message;
   }
 
-  private static final class Encoder
-      implements MetadataChange.Visitor<MetadataChangeMessage.Builder> {
-    private static MetadataChangeMessage.Builder message() {
-      return MetadataChangeMessage.newBuilder();
+  private record Encoder(MetadataChangeMessage.Builder message) implements MetadataChange.Visitor {
+    @Override
+    public void register(NodeChange.Register change) {
+      message
+          .getRegisterBuilder()
+          .setProcess(MetadataMessages.process(change.process()))
+          .addAllEndpoints(change.endpoints())
+          .setSeenVersion(change.seenVersion())
+          .setRelease(MetadataMessages.release(change.release()))
+          .setZone(change.zone())
+          .setHasData(change.hasData());
     }
 
     @Override
-    public MetadataChangeMessage.Builder register(NodeChange.Register change) {
-      return message()
-          .setRegister(
-              Register.newBuilder()
-                  .setProcess(
-                      MetadataMessages.process(
-                          change.nodeId(), change.storeId(), change.incarnation()))
-                  .addAllEndpoints(change.endpoints())
-                  .setSeenVersion(change.seenVersion())
-                  .setRelease(MetadataMessages.release(change.release()))
-                  .setZone(change.zone())
-                  .setHasData(change.hasData()));
+    public void ready(NodeChange.Ready change) {
+      message.setReady(processChange(change.process(), change.knownEnds()));
     }
 
     @Override
-    public MetadataChangeMessage.Builder ready(NodeChange.Ready change) {
-      return message()
-          .setReady(
-              processChange(
-                  change.nodeId(), change.storeId(), change.incarnation(), change.knownEnds()));
+    public void failed(NodeChange.Failed change) {
+      message.setFailed(processChange(change.process(), change.knownEnds()));
     }
 
     @Override
-    public MetadataChangeMessage.Builder failed(NodeChange.Failed change) {
-      return message()
-          .setFailed(
-              processChange(
-                  change.nodeId(), change.storeId(), change.incarnation(), change.knownEnds()));
+    public void removeNode(NodeChange.Remove change) {
+      message.getRemoveNodeBuilder().setNodeId(change.nodeId());
     }
 
     @Override
-    public MetadataChangeMessage.Builder removeNode(NodeChange.Remove change) {
-      return message().setRemoveNode(RemoveNode.newBuilder().setNodeId(change.nodeId()));
+    public void leave(NodeChange.Leave change) {
+      message.getLeaveBuilder().setNodeId(change.nodeId()).setLeaving(change.leaving());
     }
 
     @Override
-    public MetadataChangeMessage.Builder leave(NodeChange.Leave change) {
-      return message()
-          .setLeave(Leave.newBuilder().setNodeId(change.nodeId()).setLeaving(change.leaving()));
-    }
-
-    @Override
-    public MetadataChangeMessage.Builder alterIsr(IsrChange.AlterIsr change) {
+    public void alterIsr(IsrChange.AlterIsr change) {
       AlterIsr.Builder alterIsr =
-          AlterIsr.newBuilder()
+          message
+              .getAlterIsrBuilder()
               .setShard(change.shard())
               .setLeader(change.leader())
               .setEpoch(change.epoch())
               .setExpectedVersion(change.expectedVersion());
-      for (ProcessId candidate : change.isr()) {
-        alterIsr.addIsr(
-            MetadataMessages.process(
-                candidate.nodeId(), candidate.storeId(), candidate.incarnation()));
-      }
-      return message().setAlterIsr(alterIsr);
+      change.isr().forEach(candidate -> alterIsr.addIsr(MetadataMessages.process(candidate)));
     }
 
     @Override
-    public MetadataChangeMessage.Builder isrBatch(IsrBatch batch) {
-      IsrChanges.Builder all = IsrChanges.newBuilder();
-      batch.changes().forEach(change -> all.addChanges(alterIsr(change).getAlterIsr()));
-      batch.elections().forEach(election -> all.addElections(elect(election).getElect()));
-      return message().setIsrBatch(all);
+    public void isrBatch(IsrBatch batch) {
+      IsrChanges.Builder all = message.getIsrBatchBuilder();
+      batch.changes().forEach(change -> all.addChanges(toMessage(change).getAlterIsr()));
+      batch.elections().forEach(election -> all.addElections(toMessage(election).getElect()));
     }
 
     @Override
-    public MetadataChangeMessage.Builder shardBatch(ShardBatch batch) {
-      ShardChanges.Builder all = ShardChanges.newBuilder();
+    public void shardBatch(ShardBatch batch) {
+      ShardChanges.Builder all = message.getShardBatchBuilder();
       batch.parts().forEach(part -> all.addParts(toMessage(part)));
-      return message().setShardBatch(all);
     }
 
     @Override
-    public MetadataChangeMessage.Builder elect(IsrChange.Elect change) {
-      return message()
-          .setElect(
-              Elect.newBuilder()
-                  .setShard(change.shard())
-                  .setEpoch(change.epoch())
-                  .addAllKnownEnds(endMessages(change.knownEnds())));
+    public void elect(IsrChange.Elect change) {
+      message
+          .getElectBuilder()
+          .setShard(change.shard())
+          .setEpoch(change.epoch())
+          .addAllKnownEnds(endMessages(change.knownEnds()));
     }
 
     @Override
-    public MetadataChangeMessage.Builder resign(IsrChange.Resign change) {
-      return message()
-          .setResign(
-              Resign.newBuilder()
-                  .setShard(change.shard())
-                  .setLeader(change.leader())
-                  .setEpoch(change.epoch()));
+    public void resign(IsrChange.Resign change) {
+      message
+          .getResignBuilder()
+          .setShard(change.shard())
+          .setLeader(change.leader())
+          .setEpoch(change.epoch());
     }
 
     @Override
-    public MetadataChangeMessage.Builder transfer(IsrChange.Transfer change) {
-      return message().setTransfer(leaderChange(change.shard(), change.epoch(), change.target()));
+    public void transfer(IsrChange.Transfer change) {
+      message.setTransfer(leaderChange(change.shard(), change.epoch(), change.target()));
     }
 
     @Override
-    public MetadataChangeMessage.Builder forceLeader(IsrChange.ForceLeader change) {
-      return message()
-          .setForceLeader(leaderChange(change.shard(), change.epoch(), change.target()));
+    public void forceLeader(IsrChange.ForceLeader change) {
+      message.setForceLeader(leaderChange(change.shard(), change.epoch(), change.target()));
     }
 
     @Override
-    public MetadataChangeMessage.Builder planSplit(SplitChange.PlanSplit change) {
+    public void planSplit(SplitChange.PlanSplit change) {
       Key at = change.at();
-      return message()
-          .setPlanSplit(
-              PlanSplit.newBuilder()
-                  .setShard(change.shard())
-                  .setAt(at == null ? ByteString.EMPTY : ByteString.copyFrom(at.toByteArray())));
+      message
+          .getPlanSplitBuilder()
+          .setShard(change.shard())
+          .setAt(at == null ? ByteString.EMPTY : ByteString.copyFrom(at.toByteArray()));
     }
 
     @Override
-    public MetadataChangeMessage.Builder split(SplitChange.Split change) {
-      return message()
-          .setSplit(
-              Split.newBuilder()
-                  .setShard(change.shard())
-                  .setLeader(change.leader())
-                  .setEpoch(change.epoch())
-                  .setExpectedVersion(change.expectedVersion())
-                  .setLastEpoch(change.lastEpoch())
-                  .setEndOffset(change.endOffset())
-                  .setLastCrc(change.lastCrc()));
+    public void split(SplitChange.Split change) {
+      message
+          .getSplitBuilder()
+          .setShard(change.shard())
+          .setLeader(change.leader())
+          .setEpoch(change.epoch())
+          .setExpectedVersion(change.expectedVersion())
+          .setLastEpoch(change.lastEpoch())
+          .setEndOffset(change.endOffset())
+          .setLastCrc(change.lastCrc());
     }
 
     @Override
-    public MetadataChangeMessage.Builder planMerge(MergeChange.PlanMerge change) {
-      PlanMerge.Builder plan = PlanMerge.newBuilder().setShard(change.shard());
+    public void planMerge(MergeChange.PlanMerge change) {
+      PlanMerge.Builder plan = message.getPlanMergeBuilder().setShard(change.shard());
       if (change.plan() != null) {
         plan.setPlan(MetadataMessages.mergePlan(change.plan()));
       }
-      return message().setPlanMerge(plan);
     }
 
     @Override
-    public MetadataChangeMessage.Builder merge(MergeChange.Merge change) {
-      return message()
-          .setMerge(
-              Merge.newBuilder()
-                  .setShard(change.shard())
-                  .setLeader(change.leader())
-                  .setEpoch(change.epoch())
-                  .setExpectedVersion(change.expectedVersion())
-                  .setLastEpoch(change.lastEpoch())
-                  .setEndOffset(change.endOffset()));
+    public void merge(MergeChange.Merge change) {
+      message
+          .getMergeBuilder()
+          .setShard(change.shard())
+          .setLeader(change.leader())
+          .setEpoch(change.epoch())
+          .setExpectedVersion(change.expectedVersion())
+          .setLastEpoch(change.lastEpoch())
+          .setEndOffset(change.endOffset());
     }
 
     @Override
-    public MetadataChangeMessage.Builder createShard(ReplicaChange.CreateShard change) {
-      return message().setCreateShard(ChangeMessages.createShard(change));
+    public void createShard(ReplicaChange.CreateShard change) {
+      message.setCreateShard(ChangeMessages.createShard(change));
     }
 
     @Override
-    public MetadataChangeMessage.Builder createShards(ReplicaChange.CreateShards change) {
-      return message()
-          .setCreateShards(
-              CreateShards.newBuilder()
-                  .addAllShards(
-                      change.shards().stream().map(ChangeMessages::createShard).toList()));
+    public void createShards(ReplicaChange.CreateShards change) {
+      message
+          .getCreateShardsBuilder()
+          .addAllShards(change.shards().stream().map(ChangeMessages::createShard).toList());
     }
 
     @Override
-    public MetadataChangeMessage.Builder addReplica(ReplicaChange.AddReplica change) {
-      return message()
-          .setAddReplica(
-              AddReplica.newBuilder()
-                  .setShard(change.shard())
-                  .setAdding(change.adding())
-                  .setRemoving(change.removing()));
+    public void addReplica(ReplicaChange.AddReplica change) {
+      message
+          .getAddReplicaBuilder()
+          .setShard(change.shard())
+          .setAdding(change.adding())
+          .setRemoving(change.removing());
     }
 
     @Override
-    public MetadataChangeMessage.Builder cancelAdd(ReplicaChange.CancelAdd change) {
-      return message().setCancelAdd(CancelAdd.newBuilder().setShard(change.shard()));
+    public void cancelAdd(ReplicaChange.CancelAdd change) {
+      message.getCancelAddBuilder().setShard(change.shard());
     }
 
     @Override
-    public MetadataChangeMessage.Builder removeReplica(ReplicaChange.RemoveReplica change) {
-      return message()
-          .setRemoveReplica(
-              RemoveReplica.newBuilder().setShard(change.shard()).setRemoving(change.removing()));
+    public void removeReplica(ReplicaChange.RemoveReplica change) {
+      message.getRemoveReplicaBuilder().setShard(change.shard()).setRemoving(change.removing());
     }
 
     @Override
-    public MetadataChangeMessage.Builder changeSetting(ChangeSetting change) {
-      return message().setChangeSetting(MetadataMessages.setting(change.setting(), change.value()));
+    public void changeSetting(ChangeSetting change) {
+      message.setChangeSetting(MetadataMessages.setting(change.setting(), change.value()));
     }
 
     @Override
-    public MetadataChangeMessage.Builder assignId(AssignId change) {
-      return message().setAssignId(change.randomId());
+    public void assignId(AssignId change) {
+      message.setAssignId(change.randomId());
     }
 
     @Override
-    public MetadataChangeMessage.Builder raiseLevel(FeatureLevel.Raise change) {
-      return message()
-          .setRaiseLevel(
-              RaiseLevel.newBuilder().setLevel(change.level()).setByOperator(change.byOperator()));
+    public void raiseLevel(FeatureLevel.Raise change) {
+      message.getRaiseLevelBuilder().setLevel(change.level()).setByOperator(change.byOperator());
     }
   }
 
@@ -279,10 +233,9 @@ final class ChangeMessages {
         message.getLastEpoch());
   }
 
-  private static ProcessChange processChange(
-      int nodeId, UUID storeId, long incarnation, List<LogEnd> knownEnds) {
+  private static ProcessChange processChange(ProcessId process, List<LogEnd> knownEnds) {
     return ProcessChange.newBuilder()
-        .setProcess(MetadataMessages.process(nodeId, storeId, incarnation))
+        .setProcess(MetadataMessages.process(process))
         .addAllKnownEnds(endMessages(knownEnds))
         .build();
   }
@@ -307,8 +260,14 @@ final class ChangeMessages {
   static MetadataChange fromMessage(MetadataChangeMessage message) {
     return switch (message.getChangeCase()) {
       case REGISTER -> register(message.getRegister());
-      case READY -> ready(message.getReady());
-      case FAILED -> failed(message.getFailed());
+      case READY ->
+          new NodeChange.Ready(
+              MetadataMessages.process(message.getReady().getProcess()),
+              knownEnds(message.getReady().getKnownEndsList()));
+      case FAILED ->
+          new NodeChange.Failed(
+              MetadataMessages.process(message.getFailed().getProcess()),
+              knownEnds(message.getFailed().getKnownEndsList()));
       case REMOVE_NODE -> new NodeChange.Remove(message.getRemoveNode().getNodeId());
       case LEAVE ->
           new NodeChange.Leave(message.getLeave().getNodeId(), message.getLeave().getLeaving());
@@ -411,33 +370,13 @@ final class ChangeMessages {
   }
 
   private static NodeChange.Register register(Register message) {
-    Process process = message.getProcess();
     return new NodeChange.Register(
-        process.getNodeId(),
-        MetadataMessages.storeId(process.getStoreId()),
-        process.getIncarnation(),
+        MetadataMessages.process(message.getProcess()),
         message.getEndpointsList(),
         message.getSeenVersion(),
         MetadataMessages.release(message.getRelease()),
         message.getZone(),
         message.getHasData());
-  }
-
-  private static NodeChange.Ready ready(ProcessChange message) {
-    ProcessId id = processId(message.getProcess());
-    List<LogEnd> ends = knownEnds(message.getKnownEndsList());
-    return new NodeChange.Ready(id.nodeId(), id.storeId(), id.incarnation(), ends);
-  }
-
-  private static NodeChange.Failed failed(ProcessChange message) {
-    ProcessId id = processId(message.getProcess());
-    List<LogEnd> ends = knownEnds(message.getKnownEndsList());
-    return new NodeChange.Failed(id.nodeId(), id.storeId(), id.incarnation(), ends);
-  }
-
-  private static ProcessId processId(Process message) {
-    UUID storeId = MetadataMessages.storeId(message.getStoreId());
-    return new ProcessId(message.getNodeId(), storeId, message.getIncarnation());
   }
 
   private static List<LogEnd> knownEnds(List<io.cairn.replication.metadata.v1.LogEnd> messages) {
@@ -455,7 +394,7 @@ final class ChangeMessages {
   }
 
   private static IsrChange.AlterIsr alterIsr(AlterIsr message) {
-    List<ProcessId> isr = message.getIsrList().stream().map(ChangeMessages::processId).toList();
+    List<ProcessId> isr = message.getIsrList().stream().map(MetadataMessages::process).toList();
     return new IsrChange.AlterIsr(
         message.getShard(),
         message.getLeader(),

@@ -74,10 +74,10 @@ final class FirstRules {
 
   /** That release counted the starts of a node. */
   private static boolean isEarlierStart(ClusterMetadata before, Register register) {
-    NodeMetadata known = before.nodes().get(register.nodeId());
+    NodeMetadata known = before.nodes().get(register.process().nodeId());
     return known != null
-        && known.storeId().equals(register.storeId())
-        && known.incarnation() > register.incarnation();
+        && known.storeId().equals(register.process().storeId())
+        && known.incarnation() > register.process().incarnation();
   }
 
   /**
@@ -90,7 +90,7 @@ final class FirstRules {
     message.getShardsBuilderList().forEach(shard -> shard.setCheckedAtVersion(Long.MAX_VALUE));
     for (Node.Builder node : message.getNodesBuilderList()) {
       if (change instanceof Register register
-          && register.nodeId() == node.getProcess().getNodeId()) {
+          && register.process().nodeId() == node.getProcess().getNodeId()) {
         node.clearEndpoints().addAllEndpoints(register.endpoints());
       }
     }

@@ -10,6 +10,7 @@ import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.metadata.v1.ChangeResultMessage;
 import io.cairn.replication.metadata.v1.ClusterMetadataMessage;
 import io.cairn.replication.metadata.v1.MetadataChangeMessage;
+import java.util.List;
 import java.util.function.Function;
 
 /**
@@ -86,21 +87,14 @@ public final class MetadataCodec {
     }
   }
 
-  private static void checkKnown(Message message) {
-    if (!message.getUnknownFields().asMap().isEmpty()) {
-      throw unknown("has a field " + message.getUnknownFields().asMap().keySet());
-    }
-    for (Object value : message.getAllFields().values()) {
-      if (value instanceof Message part) {
-        checkKnown(part);
-      } else if (value instanceof Iterable<?> parts) {
-        parts.forEach(
-            element -> {
-              if (element instanceof Message part) {
-                checkKnown(part);
-              }
-            });
+  private static void checkKnown(Object value) {
+    if (value instanceof Message message) {
+      if (!message.getUnknownFields().asMap().isEmpty()) {
+        throw unknown("has a field " + message.getUnknownFields().asMap().keySet());
       }
+      message.getAllFields().values().forEach(MetadataCodec::checkKnown);
+    } else if (value instanceof List<?> repeated) {
+      repeated.forEach(MetadataCodec::checkKnown);
     }
   }
 

@@ -8,7 +8,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.zip.CRC32C;
 
 /**
  * A file with metadata: eight bytes that identify the format, the CRC32C of the rest, and the rest
@@ -47,7 +46,7 @@ final class MetadataFile {
     return bytes.length >= HEADER_BYTES
         && Arrays.equals(MAGIC, 0, MAGIC.length, bytes, 0, MAGIC.length)
         && ByteBuffer.wrap(bytes).getInt(MAGIC.length)
-            == crc(Arrays.copyOfRange(bytes, HEADER_BYTES, bytes.length));
+            == Promises.crc(bytes, HEADER_BYTES, bytes.length);
   }
 
   /** Replaces the file, which stays as it was if this throws. Call {@link #forceName} next. */
@@ -58,7 +57,7 @@ final class MetadataFile {
   static byte[] bytes(ClusterMetadata metadata) {
     byte[] content = MetadataCodec.encode(metadata);
     ByteBuffer bytes = ByteBuffer.allocate(HEADER_BYTES + content.length);
-    return bytes.put(MAGIC).putInt(crc(content)).put(content).array();
+    return bytes.put(MAGIC).putInt(Promises.crc(content, 0, content.length)).put(content).array();
   }
 
   static void forceName(Path file) throws IOException {
@@ -73,11 +72,5 @@ final class MetadataFile {
       DurableFiles.forceDirectory(directory);
       DurableFiles.forceDirectory(directory.resolve(".."));
     }
-  }
-
-  private static int crc(byte[] content) {
-    CRC32C crc = new CRC32C();
-    crc.update(content);
-    return (int) crc.getValue();
   }
 }

@@ -10,6 +10,7 @@ import io.cairn.replication.core.metadata.MergedShard;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.NodePlace;
 import io.cairn.replication.core.metadata.PendingMembership;
+import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.Release;
 import io.cairn.replication.core.metadata.ShardKeys;
 import io.cairn.replication.core.metadata.ShardMetadata;
@@ -129,7 +130,7 @@ final class MetadataMessages {
 
   private static Node toMessage(NodeMetadata node) {
     return Node.newBuilder()
-        .setProcess(process(node.nodeId(), node.storeId(), node.incarnation()))
+        .setProcess(process(node.process()))
         .addAllEndpoints(node.endpoints())
         .setAlive(node.alive())
         .setRegisteredAtVersion(node.registeredAtVersion())
@@ -276,12 +277,17 @@ final class MetadataMessages {
         message.getSinceEpoch());
   }
 
-  static Process process(int nodeId, UUID storeId, long incarnation) {
+  static Process process(ProcessId id) {
     return Process.newBuilder()
-        .setNodeId(nodeId)
-        .setStoreId(storeId(storeId))
-        .setIncarnation(incarnation)
+        .setNodeId(id.nodeId())
+        .setStoreId(storeId(id.storeId()))
+        .setIncarnation(id.incarnation())
         .build();
+  }
+
+  static ProcessId process(Process message) {
+    return new ProcessId(
+        message.getNodeId(), storeId(message.getStoreId()), message.getIncarnation());
   }
 
   private static StoreId storeId(UUID storeId) {
@@ -291,7 +297,7 @@ final class MetadataMessages {
         .build();
   }
 
-  static UUID storeId(StoreId message) {
+  private static UUID storeId(StoreId message) {
     return new UUID(message.getMostSignificant(), message.getLeastSignificant());
   }
 }

@@ -2,18 +2,16 @@ package io.cairn.replication.metadata;
 
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.MetadataUnavailableException;
-import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /** Proposals that wait for their results, at most {@link #LIMIT}. Closing fails them all. */
 final class PendingProposals {
   static final int LIMIT = 1_000;
 
-  private final Map<Long, CompletableFuture<ChangeResult>> waiting = new ConcurrentHashMap<>();
-  private final AtomicLong count = new AtomicLong();
+  private final Set<CompletableFuture<ChangeResult>> waiting = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
 
   /** Adds a proposal. Returns a failed future if too many are waiting, or after {@link #close}. */
@@ -29,9 +27,8 @@ final class PendingProposals {
           null);
       return result;
     }
-    long number = count.incrementAndGet();
-    waiting.put(number, result);
-    result.whenComplete((done, failure) -> waiting.remove(number));
+    waiting.add(result);
+    result.whenComplete((done, failure) -> waiting.remove(result));
     if (closed) {
       failOnClose(result);
     }
@@ -40,7 +37,7 @@ final class PendingProposals {
 
   void close() {
     closed = true;
-    waiting.values().forEach(PendingProposals::failOnClose);
+    waiting.forEach(PendingProposals::failOnClose);
   }
 
   private static void failOnClose(CompletableFuture<ChangeResult> result) {

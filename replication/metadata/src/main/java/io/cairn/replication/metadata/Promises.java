@@ -128,7 +128,7 @@ final class Promises {
     return ByteBuffer.wrap(bytes).getInt(end) == crc(bytes, start, end);
   }
 
-  private static int crc(byte[] bytes, int start, int end) {
+  static int crc(byte[] bytes, int start, int end) {
     CRC32C crc = new CRC32C();
     crc.update(bytes, start, end - start);
     return (int) crc.getValue();

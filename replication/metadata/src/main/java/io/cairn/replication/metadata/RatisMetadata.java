@@ -34,7 +34,10 @@ public final class RatisMetadata implements MetadataQuorum {
   private final Proposals proposals;
   private final RatisSupervisor supervisor;
 
-  private RatisMetadata(RatisOptions options, Predicate<@Nullable Throwable> stoppedByFullDisk) {
+  /**
+   * @param stoppedByFullDisk decides from a failure whether only a full disk stopped the member
+   */
+  RatisMetadata(RatisOptions options, Predicate<@Nullable Throwable> stoppedByFullDisk) {
     proposals =
         new Proposals(
             "cairn-metadata-proposals", new Route(), options.timing().proposalLimit().toMillis());
@@ -44,40 +47,15 @@ public final class RatisMetadata implements MetadataQuorum {
   /**
    * Creates a member that waits for {@link #begin} or {@link #join}. Until then it has no metadata,
    * and proposals wait.
-   */
-  public static RatisMetadata waiting(RatisOptions options) {
-    return waiting(options, () -> false);
-  }
-
-  /**
+   *
    * @param lacksInodes true if the disk takes no more files, which passes like a full disk
    */
   public static RatisMetadata waiting(RatisOptions options, BooleanSupplier lacksInodes) {
     long needed = 2L * options.storage().segmentBytes();
     DiskErrors.Room room = DiskErrors.Room.of(options.directory(), lacksInodes);
-    return waiting(
+    return new RatisMetadata(
         options,
         cause -> !DiskErrors.isFailedSync(cause) && DiskErrors.SYSTEM.isFull(cause, room, needed));
-  }
-
-  /**
-   * @param stoppedByFullDisk decides from a failure whether only a full disk stopped the member
-   */
-  static RatisMetadata waiting(
-      RatisOptions options, Predicate<@Nullable Throwable> stoppedByFullDisk) {
-    return new RatisMetadata(options, stoppedByFullDisk);
-  }
-
-  /** Does the same as {@link #waiting} and then {@link #begin}. */
-  public static RatisMetadata start(RatisOptions options) throws IOException {
-    RatisMetadata metadata = waiting(options);
-    try {
-      metadata.begin();
-    } catch (IOException | RuntimeException e) {
-      metadata.close();
-      throw e;
-    }
-    return metadata;
   }
 
   /**

@@ -73,14 +73,6 @@ public record RatisOptions(
     return new RatisOptions(self, founders, cluster, directory, value, timing, storage, tls);
   }
 
-  public RatisOptions withTiming(Timing value) {
-    return new RatisOptions(self, founders, cluster, directory, listenHost, value, storage, tls);
-  }
-
-  public RatisOptions withStorage(Storage value) {
-    return new RatisOptions(self, founders, cluster, directory, listenHost, timing, value, tls);
-  }
-
   /** A member of the quorum, and the address at which it listens for the others. */
   public record Peer(int nodeId, String host, int port) {
     public Peer {

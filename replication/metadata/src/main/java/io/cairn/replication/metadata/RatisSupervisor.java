@@ -121,14 +121,10 @@ final class RatisSupervisor implements AutoCloseable {
   void standAside(boolean aside) {
     if (standsAside != aside) {
       standsAside = aside;
-      maybeHandOver();
-    }
-  }
-
-  private void maybeHandOver() {
-    RatisMember running = member;
-    if (running != null) {
-      running.maybeHandOver();
+      RatisMember running = member;
+      if (running != null) {
+        running.maybeHandOver();
+      }
     }
   }
 

@@ -24,22 +24,12 @@ import org.jspecify.annotations.Nullable;
  * check this: a leader would mistake this member for the other, and count one disk as two. Also
  * refuses members of another cluster, in plainer words than Ratis would, and the call to campaign
  * while this member stands aside.
+ *
+ * @param onTerm gets the term of each accepted request before Ratis does
  */
-final class RecipientCheck implements ServerInterceptor {
-  private final RaftPeerId self;
-  private final RaftGroupId group;
-  private final BooleanSupplier standsAside;
-
-  /** Gets the term of each accepted request before Ratis does. */
-  private final LongConsumer onTerm;
-
-  RecipientCheck(
-      RaftPeerId self, RaftGroupId group, BooleanSupplier standsAside, LongConsumer onTerm) {
-    this.onTerm = onTerm;
-    this.standsAside = standsAside;
-    this.self = self;
-    this.group = group;
-  }
+record RecipientCheck(
+    RaftPeerId self, RaftGroupId group, BooleanSupplier standsAside, LongConsumer onTerm)
+    implements ServerInterceptor {
 
   /**
    * Returns a request that is addressed to nobody. A member refuses it here, before Ratis sees it,

@@ -5,6 +5,7 @@ import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ClusterSetting;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.NodeChange;
+import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.Release;
 import java.util.List;
 import java.util.UUID;
@@ -15,9 +16,7 @@ final class Changes {
 
   static MetadataChange register(int nodeId, ClusterMetadata seen) {
     return new NodeChange.Register(
-        nodeId,
-        new UUID(0, nodeId),
-        1,
+        new ProcessId(nodeId, new UUID(0, nodeId), 1),
         List.of("n" + nodeId + ":7401"),
         seen.version(),
         new Release("test", 1, 1));

@@ -33,7 +33,8 @@ class DamagedFilesTest {
   /** Leaves a snapshot, a closed segment, and an open one with a change after the snapshot. */
   DamagedFilesTest(@TempDir Path directory) throws Exception {
     RatisOptions.Storage small = new RatisOptions.Storage(1_000, 1_024);
-    cluster = new RatisCluster(1, 1, directory, options -> options.withStorage(small));
+    cluster =
+        new RatisCluster(1, 1, directory, options -> RatisCluster.withStorage(options, small));
     folder = MemberFolder.of(cluster.options(1));
     root = folder.root();
     RatisCluster.applyBy(cluster.start(1), Changes.minInsyncReplicas(1));
@@ -121,8 +122,7 @@ class DamagedFilesTest {
     File obstacle = new File(folder.vote() + ".tmp");
     // Ratis announces its snapshot before its first election. A restart asks whether the disk is
     // full.
-    try (RatisMetadata member =
-        RatisMetadata.waiting(cluster.options(1), cause -> obstacle.delete())) {
+    try (RatisMetadata member = new RatisMetadata(cluster.options(1), cause -> obstacle.delete())) {
       member.listen(
           loaded -> {
             if (loaded.version() == 1) {

@@ -8,6 +8,7 @@ import io.cairn.replication.core.metadata.ChangeResult.Applied;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.NodeChange.Register;
+import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.Release;
 import io.cairn.replication.core.metadata.ReplicaChange.CreateShard;
 import java.io.DataInputStream;
@@ -63,7 +64,11 @@ class FirstRulesTest {
     List<Step> history = histories().get(0).subList(0, 30);
     List<MetadataChange> log = new ArrayList<>(history.stream().map(Step::change).toList());
     Register successor =
-        new Register(9, new UUID(0, 9), 1, List.of("n9"), 0, new Release("1", 1, newestLevel));
+        new Register(
+            new ProcessId(9, new UUID(0, 9), 1),
+            List.of("n9"),
+            0,
+            new Release("1", 1, newestLevel));
     log.add(successor);
     ClusterMetadata byFirstRules = replay(history.get(29).after(), List.of(successor));
     ClusterMetadata byLevelOne = replay(ClusterMetadata.empty(), log);

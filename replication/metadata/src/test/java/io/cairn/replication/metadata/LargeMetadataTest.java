@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.cairn.replication.core.metadata.ChangeResult.Applied;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.NodeChange;
+import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ReplicaChange.CreateShard;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.metadata.RatisOptions.Storage;
@@ -33,10 +34,11 @@ class LargeMetadataTest {
   @Test
   void itReachesANewMemberAsASnapshotAndAsTheAnswerToAProposal() throws Exception {
     try (RatisCluster cluster =
-        new RatisCluster(2, 1, directory, it -> it.withStorage(new Storage(20, 1_024)))) {
+        new RatisCluster(
+            2, 1, directory, it -> RatisCluster.withStorage(it, new Storage(20, 1_024)))) {
       cluster.start(1);
       cluster.apply(Changes.register(1, ClusterMetadata.empty()));
-      cluster.apply(new NodeChange.Ready(1, new UUID(0, 1), 1, List.of()));
+      cluster.apply(new NodeChange.Ready(new ProcessId(1, new UUID(0, 1), 1), List.of()));
       cluster.apply(new CreateShard(0, List.of(1), 0));
       for (int i = 0; i < 40; i++) { // until the start of the log is purged
         cluster.apply(Changes.minInsyncReplicas(1 + i % 2));

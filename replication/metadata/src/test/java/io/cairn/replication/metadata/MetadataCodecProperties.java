@@ -143,13 +143,17 @@ class MetadataCodecProperties {
   Arbitrary<List<MetadataChange>> histories() {
     List<MetadataChange> beginning =
         List.of(
-            new NodeChange.Register(1, new UUID(1, 1), 1, List.of("a:1", "a:2"), 0, release(1, 2)),
-            new NodeChange.Register(2, new UUID(2, -2), 1, List.of("b:1"), 1, release(1, 1)),
-            new NodeChange.Register(3, new UUID(-3, 3), 1, List.of(), 2, release(1, 2)),
-            new NodeChange.Register(4, new UUID(4, 4), 1, List.of(), 3, release(2, 3)),
+            new NodeChange.Register(
+                new ProcessId(1, new UUID(1, 1), 1), List.of("a:1", "a:2"), 0, release(1, 2)),
+            new NodeChange.Register(
+                new ProcessId(2, new UUID(2, -2), 1), List.of("b:1"), 1, release(1, 1)),
+            new NodeChange.Register(
+                new ProcessId(3, new UUID(-3, 3), 1), List.of(), 2, release(1, 2)),
+            new NodeChange.Register(
+                new ProcessId(4, new UUID(4, 4), 1), List.of(), 3, release(2, 3)),
             new NodeChange.Remove(4),
-            new NodeChange.Ready(1, new UUID(1, 1), 1, List.of()),
-            new NodeChange.Ready(2, new UUID(2, -2), 1, List.of()),
+            new NodeChange.Ready(new ProcessId(1, new UUID(1, 1), 1), List.of()),
+            new NodeChange.Ready(new ProcessId(2, new UUID(2, -2), 1), List.of()),
             new ReplicaChange.CreateShard(0, List.of(1, 2), 0),
             new ReplicaChange.CreateShard(1, Key.of(new byte[] {'m'}), List.of(2, 1), 4),
             new ReplicaChange.CreateShards(
@@ -157,12 +161,14 @@ class MetadataCodecProperties {
                     new ReplicaChange.CreateShard(0, List.of(1, 2), 0),
                     new ReplicaChange.CreateShard(1, Key.of(new byte[] {'m'}), List.of(2, 1), 4))),
             new ReplicaChange.AddReplica(0, 3, 1),
-            new NodeChange.Failed(1, new UUID(1, 1), 1, List.of(new LogEnd(0, 2, 1, 90))),
+            new NodeChange.Failed(
+                new ProcessId(1, new UUID(1, 1), 1), List.of(new LogEnd(0, 2, 1, 90))),
             new IsrChange.ForceLeader(1, 5, 1),
             new ChangeSetting(ClusterSetting.MIN_INSYNC_REPLICAS, 2),
             new ChangeSetting(ClusterSetting.READ_LEASE, 500),
             new ChangeSetting(ClusterSetting.READ_LEASE, 100),
-            new NodeChange.Register(2, new UUID(2, -2), 2, List.of("b:1"), 99, release(1, 2)),
+            new NodeChange.Register(
+                new ProcessId(2, new UUID(2, -2), 2), List.of("b:1"), 99, release(1, 2)),
             new FeatureLevel.Raise(2, true),
             new AssignId("a".repeat(32)));
     return Arbitraries.integers()
@@ -192,18 +198,17 @@ class MetadataCodecProperties {
     Arbitrary<List<String>> texts = Arbitraries.strings().list().ofMaxSize(3);
     Arbitrary<List<LogEnd>> ends =
         Combinators.combine(ints, ints, longs, longs).as(LogEnd::new).list().ofMaxSize(3);
-    Arbitrary<List<ProcessId>> isr =
-        Combinators.combine(ints, ids, longs).as(ProcessId::new).list().ofMaxSize(3);
+    Arbitrary<ProcessId> processes = Combinators.combine(ints, ids, longs).as(ProcessId::new);
+    Arbitrary<List<ProcessId>> isr = processes.list().ofMaxSize(3);
     Arbitrary<Integer> levels = Arbitraries.integers().between(1, 3);
     Arbitrary<Release> releases =
         Combinators.combine(Arbitraries.strings(), levels, levels)
             .as((version, one, other) -> new Release(version, one, one + other));
     List<Arbitrary<? extends MetadataChange>> kinds =
         Arrays.asList(
-            Combinators.combine(ints, ids, longs, texts, longs, releases)
-                .as(NodeChange.Register::new),
-            Combinators.combine(ints, ids, longs, ends).as(NodeChange.Ready::new),
-            Combinators.combine(ints, ids, longs, ends).as(NodeChange.Failed::new),
+            Combinators.combine(processes, texts, longs, releases).as(NodeChange.Register::new),
+            Combinators.combine(processes, ends).as(NodeChange.Ready::new),
+            Combinators.combine(processes, ends).as(NodeChange.Failed::new),
             ints.map(NodeChange.Remove::new),
             Combinators.combine(ints, ints, longs, longs, isr).as(IsrChange.AlterIsr::new),
             Combinators.combine(ints, ints, longs, longs, isr)

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.MetadataUnavailableException;
 import io.cairn.replication.core.metadata.NodeChange;
+import io.cairn.replication.core.metadata.ProcessId;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -27,7 +28,8 @@ class ProposalsTest implements Proposals.Route {
     Proposals proposals = new Proposals("proposals", this, 60_000);
     try {
       CompletableFuture<ChangeResult> failed =
-          proposals.propose(1, new NodeChange.Failed(2, new UUID(1, 2), 3, List.of()));
+          proposals.propose(
+              1, new NodeChange.Failed(new ProcessId(2, new UUID(1, 2), 3), List.of()));
       CompletableFuture<ChangeResult> other = proposals.propose(2, Changes.minInsyncReplicas(1));
       await().until(() -> sent.size() == 2);
 

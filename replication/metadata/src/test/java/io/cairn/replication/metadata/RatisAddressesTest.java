@@ -53,9 +53,10 @@ class RatisAddressesTest {
       List<Peer> peers =
           cluster.peers.stream().map(peer -> peer.nodeId() == moving ? place : peer).toList();
       RatisOptions moved =
-          RatisOptions.of(place, peers, "test", directory.resolve("n" + moving))
-              .withTiming(cluster.options(moving).timing());
-      try (RatisMetadata member = RatisMetadata.start(moved)) {
+          RatisCluster.withTiming(
+              RatisOptions.of(place, peers, "test", directory.resolve("n" + moving)),
+              cluster.options(moving).timing());
+      try (RatisMetadata member = RatisCluster.start(moved)) {
         cluster.members().forEach(other -> other.onFound(place));
 
         RatisCluster.applyBy(member, Changes.minInsyncReplicas(2));

@@ -71,8 +71,40 @@ final class RatisCluster implements AutoCloseable {
     return cluster;
   }
 
+  static RatisOptions withTiming(RatisOptions old, RatisOptions.Timing timing) {
+    return with(old, timing, old.storage());
+  }
+
+  static RatisOptions withStorage(RatisOptions old, RatisOptions.Storage storage) {
+    return with(old, old.timing(), storage);
+  }
+
+  private static RatisOptions with(
+      RatisOptions old, RatisOptions.Timing timing, RatisOptions.Storage storage) {
+    return new RatisOptions(
+        old.self(),
+        old.founders(),
+        old.cluster(),
+        old.directory(),
+        old.listenHost(),
+        timing,
+        storage,
+        old.tls());
+  }
+
+  static RatisMetadata start(RatisOptions options) throws IOException {
+    RatisMetadata member = RatisMetadata.waiting(options, () -> false);
+    try {
+      member.begin();
+    } catch (IOException | RuntimeException e) {
+      member.close();
+      throw e;
+    }
+    return member;
+  }
+
   RatisMetadata start(int nodeId) throws IOException {
-    RatisMetadata member = RatisMetadata.start(options(nodeId));
+    RatisMetadata member = start(options(nodeId));
     running.put(nodeId, member);
     return member;
   }
@@ -82,7 +114,7 @@ final class RatisCluster implements AutoCloseable {
    * is full.
    */
   RatisMetadata startOnDisk(int nodeId, BooleanSupplier isFull) throws IOException {
-    RatisMetadata member = RatisMetadata.waiting(options(nodeId), cause -> isFull.getAsBoolean());
+    RatisMetadata member = new RatisMetadata(options(nodeId), cause -> isFull.getAsBoolean());
     running.put(nodeId, member);
     member.begin();
     return member;
@@ -96,7 +128,7 @@ final class RatisCluster implements AutoCloseable {
   }
 
   RatisMetadata waiting(int nodeId) {
-    RatisMetadata member = RatisMetadata.waiting(options(nodeId));
+    RatisMetadata member = RatisMetadata.waiting(options(nodeId), () -> false);
     running.put(nodeId, member);
     return member;
   }
@@ -110,8 +142,9 @@ final class RatisCluster implements AutoCloseable {
   RatisOptions options(int nodeId) {
     List<Peer> begun = nodeId <= founders ? peers.subList(0, founders) : List.of();
     return options.apply(
-        RatisOptions.of(peers.get(nodeId - 1), begun, "test", directory.resolve("n" + nodeId))
-            .withTiming(PATIENT));
+        withTiming(
+            RatisOptions.of(peers.get(nodeId - 1), begun, "test", directory.resolve("n" + nodeId)),
+            PATIENT));
   }
 
   void wipe(int nodeId) throws IOException {

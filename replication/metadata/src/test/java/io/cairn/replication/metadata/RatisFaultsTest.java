@@ -145,7 +145,7 @@ class RatisFaultsTest {
   @Test
   void withoutAMajorityAProposalIsGivenUp() throws Exception {
     try (RatisCluster cluster =
-        new RatisCluster(3, 3, directory, options -> options.withTiming(SHORT))) {
+        new RatisCluster(3, 3, directory, options -> RatisCluster.withTiming(options, SHORT))) {
       cluster.start(1);
       assertThatThrownBy(
               () -> RatisCluster.applyBy(cluster.member(1), Changes.minInsyncReplicas(1)))
@@ -160,7 +160,7 @@ class RatisFaultsTest {
   void oneThatWasAwayTakesASnapshot() throws Exception {
     Storage small = new Storage(20, 2_048);
     try (RatisCluster cluster =
-        new RatisCluster(3, 3, directory, options -> options.withStorage(small))) {
+        new RatisCluster(3, 3, directory, options -> RatisCluster.withStorage(options, small))) {
       cluster.startAll(1, 2, 3);
       cluster.awaitAllKnow(cluster.apply(Changes.minInsyncReplicas(1)));
       cluster.stop(3);
@@ -335,7 +335,7 @@ class RatisFaultsTest {
       AtomicBoolean full = new AtomicBoolean(true);
       AtomicBoolean forgotten = new AtomicBoolean();
       try (RatisMetadata again =
-          RatisMetadata.waiting(
+          new RatisMetadata(
               cluster.options(3), cause -> looks.incrementAndGet() > 0 && full.get())) {
         again.whenDamaged(damage -> forgotten.set(true));
         again.begin();
@@ -351,7 +351,7 @@ class RatisFaultsTest {
   @Test
   void oneThatWaitsTakesNoPartUntilItBegins() throws Exception {
     try (RatisCluster cluster = new RatisCluster(1, 1, directory, options -> options);
-        RatisMetadata waiting = RatisMetadata.waiting(cluster.options(1))) {
+        RatisMetadata waiting = RatisMetadata.waiting(cluster.options(1), () -> false)) {
       assertThat(waiting.current()).isEqualTo(ClusterMetadata.empty());
       assertThat(waiting.members()).isEmpty();
       assertThat(waiting.isController()).isFalse();
@@ -429,8 +429,8 @@ class RatisFaultsTest {
             directory,
             options ->
                 options.self().nodeId() == 1
-                    ? options.withTls(TLS).withTiming(SHORT)
-                    : options.withTiming(SHORT))) {
+                    ? RatisCluster.withTiming(options.withTls(TLS), SHORT)
+                    : RatisCluster.withTiming(options, SHORT))) {
       cluster.startAll(1, 2);
       for (RatisMetadata member : cluster.members()) {
         assertThatThrownBy(() -> RatisCluster.applyBy(member, Changes.minInsyncReplicas(1)))

@@ -6,6 +6,7 @@ import io.cairn.replication.core.metadata.ChangeResult.Applied;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.NodeChange;
+import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.RandomChanges;
 import io.cairn.replication.core.metadata.Release;
 import io.cairn.replication.core.metadata.ReplicaChange;
@@ -100,7 +101,7 @@ class RecordedChangesTest {
     }
     return number % 2 == 0
         ? new NodeChange.Register(
-            nodeId, disk, 1, List.of("n" + nodeId), number, new Release("1.0", 1, 2))
-        : new NodeChange.Ready(nodeId, disk, 1, List.of());
+            new ProcessId(nodeId, disk, 1), List.of("n" + nodeId), number, new Release("1.0", 1, 2))
+        : new NodeChange.Ready(new ProcessId(nodeId, disk, 1), List.of());
   }
 }

@@ -140,9 +140,11 @@ final class ClusterBug {
                         shard -> {
                           List<IsrMember> isr = new ArrayList<>();
                           for (IsrMember member : shard.isr()) {
-                            boolean same = member.nodeId() == register.nodeId();
+                            boolean same = member.nodeId() == register.process().nodeId();
                             isr.add(
-                                same ? new IsrMember(member.nodeId(), register.storeId()) : member);
+                                same
+                                    ? new IsrMember(member.nodeId(), register.process().storeId())
+                                    : member);
                           }
                           return with(shard, shard.leader(), shard.epoch(), isr);
                         }));
@@ -196,12 +198,12 @@ final class ClusterBug {
               ChangeResult result = metadata.apply(change);
               if (change instanceof Register register
                   && result instanceof ChangeResult.Applied applied
-                  && metadata.nodes().containsKey(register.nodeId())) {
+                  && metadata.nodes().containsKey(register.process().nodeId())) {
                 ShardMetadata before = metadata.shards().get(0);
-                if (before != null && before.leader() == register.nodeId()) {
+                if (before != null && before.leader() == register.process().nodeId()) {
                   ClusterMetadata after = applied.metadata();
                   TreeMap<Integer, NodeMetadata> nodes = new TreeMap<>(after.nodes());
-                  NodeMetadata node = node(after, register.nodeId());
+                  NodeMetadata node = node(after, register.process().nodeId());
                   nodes.put(
                       node.nodeId(),
                       new NodeMetadata(

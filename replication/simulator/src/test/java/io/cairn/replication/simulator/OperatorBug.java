@@ -33,12 +33,10 @@ final class OperatorBug {
             @Override
             public ChangeResult apply(ClusterMetadata metadata, MetadataChange change) {
               if (change instanceof Register register) {
-                NodeMetadata known = metadata.nodes().get(register.nodeId());
+                NodeMetadata known = metadata.nodes().get(register.process().nodeId());
                 if (known != null
                     && known.alive()
-                    && metadata.apply(
-                            new Failed(
-                                known.nodeId(), known.storeId(), known.incarnation(), List.of()))
+                    && metadata.apply(new Failed(known.process(), List.of()))
                         instanceof ChangeResult.Applied failed) {
                   return failed.metadata().apply(change);
                 }
@@ -56,7 +54,7 @@ final class OperatorBug {
             @Override
             public ChangeResult apply(ClusterMetadata metadata, MetadataChange change) {
               if (change instanceof Register register) {
-                NodeMetadata known = metadata.nodes().get(register.nodeId());
+                NodeMetadata known = metadata.nodes().get(register.process().nodeId());
                 if (known != null && !known.endpoints().equals(register.endpoints())) {
                   return new ChangeResult.Refused(ChangeResult.Refusal.NODE_RUNS, "it moved");
                 }

@@ -232,14 +232,8 @@ public final class Migration {
     ProcessId self = directory.process();
     List<MetadataChange> changes =
         List.of(
-            new NodeChange.Register(
-                self.nodeId(),
-                self.storeId(),
-                self.incarnation(),
-                List.of("", ""),
-                0,
-                CairnVersion.release()),
-            new NodeChange.Ready(self.nodeId(), self.storeId(), self.incarnation(), List.of()),
+            new NodeChange.Register(self, List.of("", ""), 0, CairnVersion.release()),
+            new NodeChange.Ready(self, List.of()),
             new CreateShards(List.of(new CreateShard(0, List.of(self.nodeId()), lastEpoch))));
     try (SoleMetadata metadata = SoleMetadata.open(self.nodeId(), directory.soleMetadata())) {
       for (MetadataChange change : changes) {

@@ -101,9 +101,7 @@ final class Enrolment {
       awaitsAnswer = true;
       proposer.propose(
           new NodeChange.Register(
-              self.nodeId(),
-              self.storeId(),
-              self.incarnation(),
+              self,
               endpoints,
               metadataVersion,
               CairnVersion.release(),

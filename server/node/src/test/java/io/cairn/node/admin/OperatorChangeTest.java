@@ -6,6 +6,7 @@ import com.google.common.reflect.Reflection;
 import com.google.protobuf.ByteString;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ClusterSettings;
+import io.cairn.replication.core.metadata.FormerShards;
 import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.NodePlace;
@@ -45,7 +46,8 @@ class OperatorChangeTest {
             ClusterSettings.DEFAULTS,
             new TreeMap<>(Map.of(3, node)),
             new TreeMap<>(),
-            new TreeSet<>());
+            new TreeSet<>(),
+            FormerShards.NONE);
     ChangeRequest.Builder request = ChangeRequest.newBuilder();
 
     request.getRemoveNodeBuilder().setNodeId(3);

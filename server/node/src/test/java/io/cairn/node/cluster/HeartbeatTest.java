@@ -36,7 +36,7 @@ class HeartbeatTest {
                 false,
                 Map.of(
                     0, new Placement.ShardUsage(7, 900, Key.of(new byte[] {'g'}), 50, false, 120),
-                    1, new Placement.ShardUsage(0, 0, null, 3, true)),
+                    1, new Placement.ShardUsage(0, 0, null, 3, true, 0)),
                 Set.of(1)),
             new DiskHealth.Report(true, 900));
     HeartbeatMessage message =

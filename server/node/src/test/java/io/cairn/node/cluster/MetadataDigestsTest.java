@@ -6,6 +6,7 @@ import io.cairn.node.cluster.MetadataDigests.Digest;
 import io.cairn.replication.core.metadata.ChangeResult.Applied;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.NodeChange;
+import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.Release;
 import java.util.List;
 import java.util.UUID;
@@ -21,7 +22,7 @@ class MetadataDigestsTest {
             ClusterMetadata.empty()
                 .apply(
                     new NodeChange.Register(
-                        1, new UUID(0, 1), 1, List.of(address), 0, Release.UNKNOWN)))
+                        new ProcessId(1, new UUID(0, 1), 1), List.of(address), 0, Release.UNKNOWN)))
         .metadata();
   }
 

@@ -8,6 +8,7 @@ import io.cairn.replication.core.metadata.ChangeResult.Applied;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.NodeChange;
+import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.Release;
 import java.util.List;
 import java.util.Map;
@@ -52,9 +53,7 @@ class AddressBookTest {
   private void register(int nodeId, String address) {
     agree(
         new NodeChange.Register(
-            nodeId,
-            new UUID(0, nodeId),
-            1,
+            new ProcessId(nodeId, new UUID(0, nodeId), 1),
             List.of(address, "clients"),
             metadata.version(),
             Release.UNKNOWN));

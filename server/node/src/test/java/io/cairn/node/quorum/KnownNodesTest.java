@@ -8,6 +8,7 @@ import io.cairn.node.peer.AddressBook;
 import io.cairn.replication.core.metadata.ChangeResult.Applied;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.NodeChange;
+import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.Release;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -33,9 +34,7 @@ class KnownNodesTest {
                 ClusterMetadata.empty()
                     .apply(
                         new NodeChange.Register(
-                            4,
-                            new UUID(0, 4),
-                            1,
+                            new ProcessId(4, new UUID(0, 4), 1),
                             List.of("new:7401", "clients"),
                             0,
                             Release.UNKNOWN)))

@@ -7,6 +7,7 @@ import io.cairn.replication.core.TestPorts;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.NodeChange;
+import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.Release;
 import io.cairn.replication.metadata.RatisMetadata;
 import io.cairn.replication.metadata.RatisOptions;
@@ -32,7 +33,7 @@ class NewestStartsTest {
     for (long start : new long[] {17, 5}) {
       NodeChange.Register register =
           new NodeChange.Register(
-              3, DISK, start, List.of("a"), metadata.version(), Release.UNKNOWN);
+              new ProcessId(3, DISK, start), List.of("a"), metadata.version(), Release.UNKNOWN);
       metadata = ((ChangeResult.Applied) metadata.apply(register)).metadata();
       new NewestStarts(file, directory).onMetadata(metadata);
       assertThat(new NewestStarts(file, directory).of(3, DISK)).isEqualTo(start);
@@ -59,7 +60,8 @@ class NewestStartsTest {
 
   private static ClusterMetadata registered(ClusterMetadata before, UUID disk, long start) {
     NodeChange.Register register =
-        new NodeChange.Register(3, disk, start, List.of("a"), before.version(), Release.UNKNOWN);
+        new NodeChange.Register(
+            new ProcessId(3, disk, start), List.of("a"), before.version(), Release.UNKNOWN);
     return ((ChangeResult.Applied) before.apply(register)).metadata();
   }
 
@@ -70,11 +72,15 @@ class NewestStartsTest {
     Path file = directory.resolve("newest-starts");
     RatisOptions.Peer self = new RatisOptions.Peer(1, "127.0.0.1", TestPorts.take(1).get(0));
     try (RatisMetadata quorum =
-        RatisMetadata.start(RatisOptions.of(self, List.of(self), "test", directory))) {
+        RatisMetadata.waiting(
+            RatisOptions.of(self, List.of(self), "test", directory), () -> false)) {
+      quorum.begin();
       quorum.listen(new NewestStarts(file, directory)::onMetadata);
       await().until(quorum::isController);
       quorum
-          .propose(new NodeChange.Register(3, DISK, 17, List.of("a"), 0, new Release("test", 1, 1)))
+          .propose(
+              new NodeChange.Register(
+                  new ProcessId(3, DISK, 17), List.of("a"), 0, new Release("test", 1, 1)))
           .get();
     }
     byte[] sound = Files.readAllBytes(file);

@@ -109,7 +109,7 @@ class QuorumFoundingTest {
     FailStop failStop = new FailStop(failure -> {});
     RatisOptions.Peer self = new RatisOptions.Peer(1, "127.0.0.1", TestPorts.take(1).get(0));
     try (RatisMetadata metadata =
-        RatisMetadata.waiting(RatisOptions.of(self, List.of(self), "test", quorum))) {
+        RatisMetadata.waiting(RatisOptions.of(self, List.of(self), "test", quorum), () -> false)) {
       Hello hello = Hello.newBuilder().setNodeId(1).setStoreId("0".repeat(32)).build();
       QuorumFounding founding =
           new QuorumFounding(
@@ -153,7 +153,7 @@ class QuorumFoundingTest {
     FailStop failStop = new FailStop(failure -> {});
     RatisOptions.Peer self = new RatisOptions.Peer(1, "127.0.0.1", TestPorts.take(1).get(0));
     try (RatisMetadata metadata =
-        RatisMetadata.waiting(RatisOptions.of(self, List.of(self), "test", quorum))) {
+        RatisMetadata.waiting(RatisOptions.of(self, List.of(self), "test", quorum), () -> false)) {
       QuorumFounding founding = founding(quorum, earlierStarts, metadata, failStop);
       assertThat(founding.answer(2, OTHER_STORE).getStarting()).isTrue();
       founding.start();
@@ -175,9 +175,10 @@ class QuorumFoundingTest {
     RatisOptions.Peer stays = new RatisOptions.Peer(2, "127.0.0.1", ports.get(1));
     List<RatisOptions.Peer> both = List.of(self, stays);
     try (RatisMetadata metadata =
-            RatisMetadata.waiting(RatisOptions.of(self, both, "test", quorum));
+            RatisMetadata.waiting(RatisOptions.of(self, both, "test", quorum), () -> false);
         RatisMetadata second =
-            RatisMetadata.waiting(RatisOptions.of(stays, both, "test", directory.resolve("2")))) {
+            RatisMetadata.waiting(
+                RatisOptions.of(stays, both, "test", directory.resolve("2")), () -> false)) {
       QuorumFounding founding = founding(quorum, Set.of(), metadata, failStop);
       metadata.standAside(true);
       second.begin();

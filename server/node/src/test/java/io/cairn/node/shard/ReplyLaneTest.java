@@ -11,6 +11,7 @@ import io.cairn.node.thread.NodeThread;
 import io.cairn.node.thread.Round;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.FormerShards;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ShardKeys;
 import io.cairn.replication.core.metadata.ShardMetadata;
@@ -190,7 +191,8 @@ class ReplyLaneTest {
     ShardKeys keys = ShardKeys.from(Key.of(new byte[] {1}));
     both.put(
         1, new ShardMetadata(1, keys, List.of(1), null, 1, 1, List.of(SELF.member()), 0, 1, 1));
-    return new ClusterMetadata(1, one.level(), one.settings(), one.nodes(), both, one.forgotten());
+    return new ClusterMetadata(
+        1, one.level(), one.settings(), one.nodes(), both, one.forgotten(), FormerShards.NONE);
   }
 
   private Engines enginesIn(Path folder) {

@@ -19,6 +19,7 @@ import io.cairn.replication.core.host.RepairHost;
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.FormerShards;
 import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ShardKeys;
@@ -303,7 +304,7 @@ class ShardsTest {
             version,
             version));
     return new ClusterMetadata(
-        version, one.level(), one.settings(), one.nodes(), all, one.forgotten());
+        version, one.level(), one.settings(), one.nodes(), all, one.forgotten(), FormerShards.NONE);
   }
 
   private Shards open(Engines engines) {

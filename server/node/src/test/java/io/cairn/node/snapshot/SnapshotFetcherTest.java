@@ -81,7 +81,7 @@ class SnapshotFetcherTest {
         DataDirectory directory = TestNodes.openDirectory(temporary.resolve("data"));
         SnapshotFetcher fetcher = fetcher(directory, nodeId -> null, quorum, 1_000)) {
       fetcher.fetch(0);
-      agree(quorum, new Failed(2, OTHER_STORE, 1, List.of()));
+      agree(quorum, new Failed(new ProcessId(2, OTHER_STORE, 1), List.of()));
       assertThat(reopened).isEmpty();
       agree(quorum, new ForceLeader(0, 1, 1));
 
@@ -103,7 +103,10 @@ class SnapshotFetcherTest {
       assertThat(reopened).isEmpty();
 
       long version = quorum.current().version();
-      agree(quorum, new Register(1, new UUID(1, 2), 2, List.of("a"), version, Release.UNKNOWN));
+      agree(
+          quorum,
+          new Register(
+              new ProcessId(1, new UUID(1, 2), 2), List.of("a"), version, Release.UNKNOWN));
       await().untilAsserted(() -> assertThat(reopened).containsExactly("7 false"));
     }
   }
@@ -149,7 +152,7 @@ class SnapshotFetcherTest {
 
       try (SnapshotFetcher fetcher = fetcher(directory, channels, quorum, 1_000)) {
         assertThat(fetcher.problems()).isEmpty();
-        agree(quorum, new Failed(2, OTHER_STORE, 1, List.of()));
+        agree(quorum, new Failed(new ProcessId(2, OTHER_STORE, 1), List.of()));
         agree(quorum, new ForceLeader(0, 1, 1));
         await().until(() -> Files.notExists(directory.snapshot(0)));
       }
@@ -265,10 +268,10 @@ class SnapshotFetcherTest {
   /** Metadata in which only the other node is in sync. */
   private SoleMetadata ledByTheOther() throws IOException {
     SoleMetadata quorum = SoleMetadata.open(1, temporary.resolve("metadata"));
-    agree(quorum, new Register(1, STORE, 1, List.of("a"), 0, Release.UNKNOWN));
-    agree(quorum, new Register(2, OTHER_STORE, 1, List.of("b"), 0, Release.UNKNOWN));
-    agree(quorum, new Ready(1, STORE, 1, List.of()));
-    agree(quorum, new Ready(2, OTHER_STORE, 1, List.of()));
+    agree(quorum, new Register(new ProcessId(1, STORE, 1), List.of("a"), 0, Release.UNKNOWN));
+    agree(quorum, new Register(new ProcessId(2, OTHER_STORE, 1), List.of("b"), 0, Release.UNKNOWN));
+    agree(quorum, new Ready(new ProcessId(1, STORE, 1), List.of()));
+    agree(quorum, new Ready(new ProcessId(2, OTHER_STORE, 1), List.of()));
     agree(quorum, new CreateShard(0, List.of(2, 1), 0));
     agree(quorum, new AlterIsr(0, 2, 1, 1, List.of(OTHER)));
     return quorum;

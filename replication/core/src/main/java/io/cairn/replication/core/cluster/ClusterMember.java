@@ -127,8 +127,7 @@ public final class ClusterMember {
 
   /** The connection to a process broke. */
   public void onLost(ProcessId process) {
-    NodeMetadata node = metadata.nodes().get(process.nodeId());
-    if (node != null && node.process().equals(process)) {
+    if (metadata.isRegistered(process)) {
       onUnreachable(process.nodeId());
     }
   }

@@ -127,7 +127,7 @@ public final class ControllerRole {
     }
     placement.onReport(from.nodeId(), heartbeat, metadata);
     placement.onSite(from.nodeId(), standAside().isDistant(from.nodeId()));
-    detector.sickDisks().onReport(from.nodeId(), heartbeat.disk());
+    standAside().disks().onReport(from.nodeId(), heartbeat.disk());
     boolean standsAside = detector.standAside().standsAside(from.nodeId());
     if (standsAside) {
       placement.avoid(from.nodeId());
@@ -197,7 +197,7 @@ public final class ControllerRole {
     }
     wasController = controller;
     if (elapsedTicks > 0) {
-      detector.sickDisks().tick();
+      standAside().disks().tick();
       campaignTicks = Math.max(0, campaignTicks - 1);
       if (standAside().isCutOff(hearsay.controllerOrNone())) {
         maybeCampaign();
@@ -243,8 +243,7 @@ public final class ControllerRole {
       return;
     }
     for (int member : members) {
-      NodeMetadata node = metadata.nodes().get(member);
-      if (node == null || !node.alive() || !logEnds.containsKey(member)) {
+      if (!metadata.isAlive(member) || !logEnds.containsKey(member)) {
         return;
       }
     }

@@ -42,7 +42,8 @@ final class Links {
   /** By node, the registered process, if the last report has come from another one. */
   private final Map<Integer, ProcessId> superseded = new TreeMap<>();
 
-  private LinkReport sent = new LinkReport(List.of(), 0);
+  private LinkReport sent =
+      new LinkReport(List.of(), true, LinkReport.Distant.UNSET, 0, Stalls.NONE);
   private long sentBytesPerSecond;
   private Stalls stalls = Stalls.NONE;
   private long now;

@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /**
  * The controller's part in {@link Placement}: collects what the nodes report, tracks how long nodes
@@ -195,10 +196,7 @@ final class PlacementRole {
   List<MetadataChange> tick(int elapsedTicks, ClusterMetadata metadata) {
     now += elapsedTicks;
     note(metadata);
-    Set<Integer> living = new TreeSet<>();
-    metadata.nodes().values().stream()
-        .filter(NodeMetadata::alive)
-        .forEach(node -> living.add(node.nodeId()));
+    List<Integer> living = metadata.nodes().keySet().stream().filter(metadata::isAlive).toList();
     if (now - lastPlan < timeouts.planTicks()
         || unanswered > 0
         || !disks.keySet().containsAll(living)) {
@@ -294,14 +292,10 @@ final class PlacementRole {
       ClusterMetadata metadata) {
     int set = metadata.settings().get(setting);
     long ticks = set == 0 ? defaultTicks : set / Timeouts.TICK_MILLIS;
-    Set<Integer> longer = new TreeSet<>();
-    since.forEach(
-        (number, start) -> {
-          if (now - start >= ticks) {
-            longer.add(number);
-          }
-        });
-    return longer;
+    return since.entrySet().stream()
+        .filter(start -> now - start.getValue() >= ticks)
+        .map(Map.Entry::getKey)
+        .collect(Collectors.toCollection(TreeSet::new));
   }
 
   /**

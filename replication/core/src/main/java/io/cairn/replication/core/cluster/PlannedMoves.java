@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * Lets a leader commit what it has before it is moved. Otherwise the move would cut off its newest
  * records. A leader that is slow, silent or too old is moved all the same. Any thread.
  */
-public final class PlannedMoves {
+public record PlannedMoves(int self, Scheduler timer, Host host) {
   private static final long PATIENCE_MILLIS = 250;
   private static final long CHECK_MILLIS = 2;
 
@@ -27,16 +27,6 @@ public final class PlannedMoves {
 
     /** Passes {@link Input.Moving} to a replica and returns its status, or null if none runs. */
     @Nullable ReplicaStatus holdWritesOrNull(int shard, long epoch);
-  }
-
-  private final int self;
-  private final Scheduler timer;
-  private final Host host;
-
-  public PlannedMoves(int self, Scheduler timer, Host host) {
-    this.self = self;
-    this.timer = timer;
-    this.host = host;
   }
 
   /** Runs the task when the change may be proposed, which is at once if it moves no leader. */

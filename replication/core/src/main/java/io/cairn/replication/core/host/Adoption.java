@@ -2,7 +2,6 @@ package io.cairn.replication.core.host;
 
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.metadata.ClusterMetadata;
-import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ShardKeys.Origin;
 import io.cairn.replication.core.metadata.ShardMetadata;
@@ -302,11 +301,6 @@ public final class Adoption {
   boolean isLeft(int shard) {
     ShardMetadata agreed = routed.shards().get(shard);
     return (agreed == null ? routed.isMerged(shard) : !agreed.involves(self.nodeId()))
-        && isRegisteredIn(routed);
-  }
-
-  boolean isRegisteredIn(ClusterMetadata metadata) {
-    NodeMetadata node = metadata.nodes().get(self.nodeId());
-    return node != null && node.process().equals(self);
+        && routed.isRegistered(self);
   }
 }

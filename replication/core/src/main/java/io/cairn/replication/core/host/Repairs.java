@@ -97,7 +97,7 @@ public final class Repairs {
    */
   public void advance(long nowNanos) {
     ClusterMetadata metadata = adoption.newest();
-    boolean isRegistered = adoption.isRegisteredIn(metadata);
+    boolean isRegistered = metadata.isRegistered(self);
     List<Integer> damaged = host.damaged();
     alsoDamaged.keySet().retainAll(damaged);
     handedOverNanos.keySet().retainAll(damaged);

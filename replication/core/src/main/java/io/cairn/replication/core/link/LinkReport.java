@@ -17,11 +17,6 @@ public record LinkReport(
     links = List.copyOf(links);
   }
 
-  /** Creates the report of a voter that has default settings, and never stalls. */
-  public LinkReport(List<Link> links, long sentBytesPerSecond) {
-    this(links, true, Distant.UNSET, sentBytesPerSecond, Stalls.NONE);
-  }
-
   /** The node's setting {@code cluster.distant}. */
   public enum Distant {
     /** The node stays in sync however slow its links are. */

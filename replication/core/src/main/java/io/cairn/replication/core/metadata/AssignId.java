@@ -10,8 +10,8 @@ import io.cairn.replication.core.metadata.ChangeResult.Refusal;
  */
 public record AssignId(String randomId) implements MetadataChange {
   @Override
-  public <R> R accept(Visitor<R> visitor) {
-    return visitor.assignId(this);
+  public void accept(Visitor visitor) {
+    visitor.assignId(this);
   }
 
   @Override

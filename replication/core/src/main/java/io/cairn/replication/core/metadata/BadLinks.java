@@ -105,7 +105,7 @@ final class BadLinks {
     probations.forEach(
         (nodeId, probation) -> {
           boolean isQuick = quick.isEmpty() || quick.contains(nodeId);
-          probation.tick(ticks, isAlive(nodeId, metadata));
+          probation.tick(ticks, metadata.isAlive(nodeId));
           probation.closedTicks = closed.contains(nodeId) ? probation.closedTicks + ticks : 0;
           boolean runs = view.isRunning(nodeId) && !view.hasJustStopped(nodeId);
           probation.runningTicks = runs ? probation.runningTicks + ticks : 0;
@@ -191,7 +191,7 @@ final class BadLinks {
     List<Integer> preferred =
         nodes.stream()
             .sorted(
-                Comparator.comparing((Integer node) -> isAlive(node, metadata) ? 0 : 1)
+                Comparator.comparing((Integer node) -> metadata.isAlive(node) ? 0 : 1)
                     .thenComparing(node -> delays.getOrDefault(node, best) - best >= limit / 5))
             .toList();
     return choose(
@@ -205,7 +205,7 @@ final class BadLinks {
     if (isSlow(a) || isSlow(b)) {
       return view.cautiousDelayMicros(a, b) >= recovered(limit);
     }
-    boolean isInUse = isAlive(a, metadata) && isAlive(b, metadata);
+    boolean isInUse = metadata.isAlive(a) && metadata.isAlive(b);
     return (isInUse ? view.delayMicros(a, b) : view.cautiousDelayMicros(a, b)) >= limit;
   }
 
@@ -253,11 +253,6 @@ final class BadLinks {
       }
     }
     return false;
-  }
-
-  static boolean isAlive(int nodeId, ClusterMetadata metadata) {
-    NodeMetadata node = metadata.nodes().get(nodeId);
-    return node != null && node.alive();
   }
 
   private boolean isSlow(int nodeId) {

@@ -6,8 +6,8 @@ import io.cairn.replication.core.metadata.ChangeResult.Refusal;
 /** Gives a {@linkplain ClusterSetting setting} another value. */
 public record ChangeSetting(ClusterSetting setting, int value) implements MetadataChange {
   @Override
-  public <R> R accept(Visitor<R> visitor) {
-    return visitor.changeSetting(this);
+  public void accept(Visitor visitor) {
+    visitor.changeSetting(this);
   }
 
   @Override

@@ -43,17 +43,6 @@ public record ClusterMetadata(
   private static final int REPLICAS_PER_PATIENCE = 50;
   private static final int MAX_PATIENCE = 8;
 
-  /** Makes the metadata of a cluster in which no shard was ever merged. */
-  public ClusterMetadata(
-      long version,
-      int level,
-      ClusterSettings settings,
-      SortedMap<Integer, NodeMetadata> nodes,
-      SortedMap<Integer, ShardMetadata> shards,
-      SortedSet<Integer> forgotten) {
-    this(version, level, settings, nodes, shards, forgotten, FormerShards.NONE);
-  }
-
   public ClusterMetadata {
     nodes = Collections.unmodifiableSortedMap(new TreeMap<>(nodes));
     shards = Collections.unmodifiableSortedMap(new TreeMap<>(shards));
@@ -100,7 +89,8 @@ public record ClusterMetadata(
         ClusterSettings.DEFAULTS,
         new TreeMap<>(),
         new TreeMap<>(),
-        new TreeSet<>());
+        new TreeSet<>(),
+        FormerShards.NONE);
   }
 
   /** Returns the shards in the order of their keys. */
@@ -215,7 +205,7 @@ public record ClusterMetadata(
       return result;
     }
     ClusterMetadata after = applied.metadata();
-    if (after.isLike(this)) {
+    if (after.equals(this)) {
       return new Applied(this);
     }
     shards.values().stream()
@@ -230,15 +220,6 @@ public record ClusterMetadata(
             after.shards,
             after.forgotten,
             after.former));
-  }
-
-  private boolean isLike(ClusterMetadata other) {
-    return level == other.level
-        && settings.equals(other.settings)
-        && nodes.equals(other.nodes)
-        && shards.equals(other.shards)
-        && forgotten.equals(other.forgotten)
-        && former.equals(other.former);
   }
 
   /** True if the two versions of the metadata differ in nothing that concerns this shard. */
@@ -342,9 +323,15 @@ public record ClusterMetadata(
     return new ClusterMetadata(version, changed, settings, nodes, shards, forgotten, former);
   }
 
-  @Nullable ProcessId processOrNull(int nodeId) {
+  /** True if this process is the last one that has registered as its node. */
+  public boolean isRegistered(ProcessId process) {
+    NodeMetadata node = nodes.get(process.nodeId());
+    return node != null && node.process().equals(process);
+  }
+
+  public boolean isAlive(int nodeId) {
     NodeMetadata node = nodes.get(nodeId);
-    return node == null ? null : node.process();
+    return node != null && node.alive();
   }
 
   public boolean isElectable(IsrMember member) {

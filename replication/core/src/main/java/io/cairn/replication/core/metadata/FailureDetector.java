@@ -138,11 +138,6 @@ public final class FailureDetector {
     }
   }
 
-  /** Returns the comparison of the disks, to which the caller passes reports and ticks. */
-  public SickDisks sickDisks() {
-    return standAside.disks();
-  }
-
   public StandAside standAside() {
     return standAside;
   }
@@ -165,7 +160,7 @@ public final class FailureDetector {
   public void onLeaving(ProcessId id) {
     WatchedProcess process = processes.get(id.nodeId());
     if (process != null && process.is(id)) {
-      process.onLeaving();
+      process.leaving = true;
     }
   }
 
@@ -211,9 +206,9 @@ public final class FailureDetector {
     for (WatchedProcess process : processes.values()) {
       process.mustLeave = standAside.mustLeave(process.node.nodeId(), this::isSound);
       if (process.mustBeFailed() && (hearsMajority || process.leaving) && process.maybePropose()) {
-        changes.add(process.failed(knownEnds()));
+        changes.add(new NodeChange.Failed(process.node.process(), knownEnds()));
       } else if (process.mayBeReady() && process.maybePropose()) {
-        changes.add(process.ready(knownEnds()));
+        changes.add(new NodeChange.Ready(process.node.process(), knownEnds()));
       }
     }
     boolean nodesChange = !changes.isEmpty(); // such a change may elect leaders itself
@@ -396,10 +391,6 @@ public final class FailureDetector {
       reporters.add(reporter);
     }
 
-    void onLeaving() {
-      leaving = true;
-    }
-
     void onController() {
       heardAt = now;
       hintedAt = now;
@@ -470,14 +461,6 @@ public final class FailureDetector {
       }
       proposedAt = now;
       return true;
-    }
-
-    NodeChange.Failed failed(List<LogEnd> knownEnds) {
-      return new NodeChange.Failed(node.nodeId(), node.storeId(), node.incarnation(), knownEnds);
-    }
-
-    NodeChange.Ready ready(List<LogEnd> knownEnds) {
-      return new NodeChange.Ready(node.nodeId(), node.storeId(), node.incarnation(), knownEnds);
     }
   }
 }

@@ -62,8 +62,8 @@ public final class FeatureLevel {
    */
   public record Raise(int level, boolean byOperator) implements MetadataChange {
     @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.raiseLevel(this);
+    public void accept(Visitor visitor) {
+      visitor.raiseLevel(this);
     }
 
     @Override

@@ -17,8 +17,8 @@ public record IsrBatch(List<IsrChange.AlterIsr> changes, List<IsrChange.Elect> e
   }
 
   @Override
-  public <R> R accept(Visitor<R> visitor) {
-    return visitor.isrBatch(this);
+  public void accept(Visitor visitor) {
+    visitor.isrBatch(this);
   }
 
   @Override

@@ -47,8 +47,8 @@ public sealed interface IsrChange extends ShardChange {
     }
 
     @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.alterIsr(this);
+    public void accept(Visitor visitor) {
+      visitor.alterIsr(this);
     }
 
     @Override
@@ -112,10 +112,7 @@ public sealed interface IsrChange extends ShardChange {
       // A member that is named with its present process has just been seen by the leader.
       boolean isSeen =
           isr.stream()
-              .anyMatch(
-                  named ->
-                      named.equals(before.processOrNull(named.nodeId()))
-                          && before.isElectable(named.member()));
+              .anyMatch(named -> before.isRegistered(named) && before.isElectable(named.member()));
       return isSeen || before.election().mayShrink(old, after.isr())
           ? null
           : Election.noCheckedRemains(shard);
@@ -124,8 +121,7 @@ public sealed interface IsrChange extends ShardChange {
     /** Returns the shard with this change applied. The change must have been checked. */
     ShardMetadata shardAfter(ClusterMetadata before, ShardMetadata old) {
       ShardMetadata after = after(before, old);
-      boolean allSeen =
-          isr.stream().allMatch(named -> named.equals(before.processOrNull(named.nodeId())));
+      boolean allSeen = isr.stream().allMatch(before::isRegistered);
       return allSeen ? after.checkedAt(before.version() + 1) : after;
     }
 
@@ -173,8 +169,8 @@ public sealed interface IsrChange extends ShardChange {
     }
 
     @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.elect(this);
+    public void accept(Visitor visitor) {
+      visitor.elect(this);
     }
 
     @Override
@@ -200,8 +196,8 @@ public sealed interface IsrChange extends ShardChange {
    */
   record Resign(int shard, int leader, long epoch) implements IsrChange {
     @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.resign(this);
+    public void accept(Visitor visitor) {
+      visitor.resign(this);
     }
 
     @Override
@@ -232,8 +228,8 @@ public sealed interface IsrChange extends ShardChange {
   /** Makes another in-sync replica the leader. */
   record Transfer(int shard, long epoch, int target) implements IsrChange, ShardBatch.Part {
     @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.transfer(this);
+    public void accept(Visitor visitor) {
+      visitor.transfer(this);
     }
 
     @Override
@@ -274,8 +270,8 @@ public sealed interface IsrChange extends ShardChange {
    */
   record ForceLeader(int shard, long epoch, int target) implements IsrChange {
     @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.forceLeader(this);
+    public void accept(Visitor visitor) {
+      visitor.forceLeader(this);
     }
 
     @Override

@@ -22,8 +22,8 @@ public sealed interface MergeChange extends ShardChange {
    */
   record PlanMerge(int shard, @Nullable MergePlan plan) implements MergeChange {
     @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.planMerge(this);
+    public void accept(Visitor visitor) {
+      visitor.planMerge(this);
     }
 
     @Override
@@ -71,8 +71,8 @@ public sealed interface MergeChange extends ShardChange {
       int shard, int leader, long epoch, long expectedVersion, long lastEpoch, long endOffset)
       implements MergeChange {
     @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.merge(this);
+    public void accept(Visitor visitor) {
+      visitor.merge(this);
     }
 
     @Override

@@ -18,59 +18,56 @@ public sealed interface MetadataChange
   ChangeResult applyTo(ClusterMetadata before);
 
   /** Calls the visitor's method for this kind of change. */
-  <R> R accept(Visitor<R> visitor);
+  void accept(Visitor visitor);
 
-  /**
-   * Returns a result for each kind of change. An implementation does not compile until it handles
-   * every kind.
-   */
-  interface Visitor<R> {
-    R register(NodeChange.Register change);
+  /** An implementation does not compile until it handles every kind of change. */
+  interface Visitor {
+    void register(NodeChange.Register change);
 
-    R ready(NodeChange.Ready change);
+    void ready(NodeChange.Ready change);
 
-    R failed(NodeChange.Failed change);
+    void failed(NodeChange.Failed change);
 
-    R removeNode(NodeChange.Remove change);
+    void removeNode(NodeChange.Remove change);
 
-    R leave(NodeChange.Leave change);
+    void leave(NodeChange.Leave change);
 
-    R alterIsr(IsrChange.AlterIsr change);
+    void alterIsr(IsrChange.AlterIsr change);
 
-    R isrBatch(IsrBatch batch);
+    void isrBatch(IsrBatch batch);
 
-    R elect(IsrChange.Elect change);
+    void elect(IsrChange.Elect change);
 
-    R resign(IsrChange.Resign change);
+    void resign(IsrChange.Resign change);
 
-    R transfer(IsrChange.Transfer change);
+    void transfer(IsrChange.Transfer change);
 
-    R forceLeader(IsrChange.ForceLeader change);
+    void forceLeader(IsrChange.ForceLeader change);
 
-    R createShard(ReplicaChange.CreateShard change);
+    void createShard(ReplicaChange.CreateShard change);
 
-    R createShards(ReplicaChange.CreateShards change);
+    void createShards(ReplicaChange.CreateShards change);
 
-    R addReplica(ReplicaChange.AddReplica change);
+    void addReplica(ReplicaChange.AddReplica change);
 
-    R cancelAdd(ReplicaChange.CancelAdd change);
+    void cancelAdd(ReplicaChange.CancelAdd change);
 
-    R removeReplica(ReplicaChange.RemoveReplica change);
+    void removeReplica(ReplicaChange.RemoveReplica change);
 
-    R planSplit(SplitChange.PlanSplit change);
+    void planSplit(SplitChange.PlanSplit change);
 
-    R split(SplitChange.Split change);
+    void split(SplitChange.Split change);
 
-    R planMerge(MergeChange.PlanMerge change);
+    void planMerge(MergeChange.PlanMerge change);
 
-    R merge(MergeChange.Merge change);
+    void merge(MergeChange.Merge change);
 
-    R shardBatch(ShardBatch batch);
+    void shardBatch(ShardBatch batch);
 
-    R changeSetting(ChangeSetting change);
+    void changeSetting(ChangeSetting change);
 
-    R assignId(AssignId change);
+    void assignId(AssignId change);
 
-    R raiseLevel(FeatureLevel.Raise change);
+    void raiseLevel(FeatureLevel.Raise change);
   }
 }

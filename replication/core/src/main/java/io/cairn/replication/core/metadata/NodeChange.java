@@ -6,7 +6,6 @@ import static io.cairn.replication.core.metadata.ClusterMetadata.unknownNode;
 import io.cairn.replication.core.metadata.ChangeResult.Applied;
 import io.cairn.replication.core.metadata.ChangeResult.Refusal;
 import java.util.List;
-import java.util.UUID;
 import java.util.function.Function;
 
 /** A change of a node: it joins, is ready, fails, or is forgotten. */
@@ -31,9 +30,7 @@ public sealed interface NodeChange extends MetadataChange {
    *     data that it has never known: the cluster's data would replace the node's.
    */
   record Register(
-      int nodeId,
-      UUID storeId,
-      long incarnation,
+      ProcessId process,
       List<String> endpoints,
       long seenVersion,
       Release release,
@@ -46,31 +43,26 @@ public sealed interface NodeChange extends MetadataChange {
     }
 
     /** Registers a process that has an empty data directory and no zone. */
-    public Register(
-        int nodeId,
-        UUID storeId,
-        long incarnation,
-        List<String> endpoints,
-        long seenVersion,
-        Release release) {
-      this(nodeId, storeId, incarnation, endpoints, seenVersion, release, "", false);
+    public Register(ProcessId process, List<String> endpoints, long seenVersion, Release release) {
+      this(process, endpoints, seenVersion, release, "", false);
     }
 
     @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.register(this);
+    public void accept(Visitor visitor) {
+      visitor.register(this);
     }
 
     @Override
     public ChangeResult applyTo(ClusterMetadata before) {
-      if (nodeId <= NodeMetadata.NONE || incarnation <= 0) {
+      int nodeId = process.nodeId();
+      if (nodeId <= NodeMetadata.NONE || process.incarnation() <= 0) {
         return refused(Refusal.INVALID, "node ids and incarnations are 1 or more");
       }
       if (!release.knows(before.level())) {
         return refused(Refusal.OTHER_LEVEL, release.misfit(before.level()));
       }
       NodeMetadata known = before.nodes().get(nodeId);
-      if (known != null && known.process().equals(new ProcessId(nodeId, storeId, incarnation))) {
+      if (before.isRegistered(process)) {
         return new Applied(before); // a retry after the answer was lost
       }
       if (known != null && known.registeredAtVersion() > seenVersion) {
@@ -102,8 +94,8 @@ public sealed interface NodeChange extends MetadataChange {
       NodeMetadata node =
           new NodeMetadata(
               nodeId,
-              storeId,
-              incarnation,
+              process.storeId(),
+              process.incarnation(),
               endpoints,
               false,
               before.version() + 1,
@@ -128,23 +120,22 @@ public sealed interface NodeChange extends MetadataChange {
    * the metadata, or it was wrongly considered failed. A shard without a leader gets one if
    * {@linkplain Election#canElect enough of its in-sync replicas} run now.
    */
-  record Ready(int nodeId, UUID storeId, long incarnation, List<LogEnd> knownEnds)
-      implements NodeChange {
+  record Ready(ProcessId process, List<LogEnd> knownEnds) implements NodeChange {
 
     public Ready {
       knownEnds = List.copyOf(knownEnds);
     }
 
     @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.ready(this);
+    public void accept(Visitor visitor) {
+      visitor.ready(this);
     }
 
     @Override
     public ChangeResult applyTo(ClusterMetadata before) {
       return applyIfNewest(
           before,
-          new ProcessId(nodeId, storeId, incarnation),
+          process,
           node -> {
             ClusterMetadata after = before.withNode(node.withAlive(true));
             var ends = LogEnd.byShard(knownEnds);
@@ -164,32 +155,29 @@ public sealed interface NodeChange extends MetadataChange {
    *
    * @param knownEnds the other replicas' known log ends, used to choose the new leaders
    */
-  record Failed(int nodeId, UUID storeId, long incarnation, List<LogEnd> knownEnds)
-      implements NodeChange {
+  record Failed(ProcessId process, List<LogEnd> knownEnds) implements NodeChange {
 
     public Failed {
       knownEnds = List.copyOf(knownEnds);
     }
 
     @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.failed(this);
+    public void accept(Visitor visitor) {
+      visitor.failed(this);
     }
 
     @Override
     public ChangeResult applyTo(ClusterMetadata before) {
       return applyIfNewest(
-          before,
-          new ProcessId(nodeId, storeId, incarnation),
-          node -> withoutLeader(before, node.withAlive(false), knownEnds));
+          before, process, node -> withoutLeader(before, node.withAlive(false), knownEnds));
     }
   }
 
   /** Removes a node from the metadata. The node must be stopped and must hold no shard. */
   record Remove(int nodeId) implements NodeChange {
     @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.removeNode(this);
+    public void accept(Visitor visitor) {
+      visitor.removeNode(this);
     }
 
     @Override
@@ -215,8 +203,8 @@ public sealed interface NodeChange extends MetadataChange {
   /** Marks a node as leaving, or clears that mark. The shards of a leaving node move elsewhere. */
   record Leave(int nodeId, boolean leaving) implements NodeChange {
     @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.leave(this);
+    public void accept(Visitor visitor) {
+      visitor.leave(this);
     }
 
     @Override

@@ -34,8 +34,8 @@ public sealed interface ReplicaChange extends MetadataChange {
     }
 
     @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.createShard(this);
+    public void accept(Visitor visitor) {
+      visitor.createShard(this);
     }
 
     @Override
@@ -98,8 +98,8 @@ public sealed interface ReplicaChange extends MetadataChange {
     }
 
     @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.createShards(this);
+    public void accept(Visitor visitor) {
+      visitor.createShards(this);
     }
 
     @Override
@@ -129,8 +129,8 @@ public sealed interface ReplicaChange extends MetadataChange {
    */
   record AddReplica(int shard, int adding, int removing) implements ReplicaChange, ShardBatch.Part {
     @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.addReplica(this);
+    public void accept(Visitor visitor) {
+      visitor.addReplica(this);
     }
 
     @Override
@@ -157,8 +157,8 @@ public sealed interface ReplicaChange extends MetadataChange {
   /** Takes back an {@link AddReplica}. */
   record CancelAdd(int shard) implements ReplicaChange, ShardBatch.Part {
     @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.cancelAdd(this);
+    public void accept(Visitor visitor) {
+      visitor.cancelAdd(this);
     }
 
     @Override
@@ -173,8 +173,8 @@ public sealed interface ReplicaChange extends MetadataChange {
   /** Removes a node's replica. If that node is the leader, another in-sync replica takes over. */
   record RemoveReplica(int shard, int removing) implements ReplicaChange, ShardBatch.Part {
     @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.removeReplica(this);
+    public void accept(Visitor visitor) {
+      visitor.removeReplica(this);
     }
 
     @Override

@@ -22,8 +22,8 @@ public record ShardBatch(List<Part> parts) implements MetadataChange {
   }
 
   @Override
-  public <R> R accept(Visitor<R> visitor) {
-    return visitor.shardBatch(this);
+  public void accept(Visitor visitor) {
+    visitor.shardBatch(this);
   }
 
   @Override

@@ -60,7 +60,11 @@ public record ShardMetadata(
         epoch);
     if (leader != NodeMetadata.NONE) {
       Invariant.check(epoch > 0, "a leader has an epoch", epoch);
-      checkMember(leader, isr);
+      Invariant.check(
+          isr.stream().anyMatch(member -> member.nodeId() == leader),
+          "a leader is in its ISR",
+          leader,
+          isr);
     }
     if (pending != null) {
       Invariant.check(!replicas.contains(pending.adding()), "a learner is not a replica", shard);
@@ -77,14 +81,6 @@ public record ShardMetadata(
 
   private static boolean areDistinct(List<Integer> nodeIds) {
     return nodeIds.stream().distinct().count() == nodeIds.size();
-  }
-
-  private static void checkMember(int leader, List<IsrMember> isr) {
-    Invariant.check(
-        isr.stream().anyMatch(member -> member.nodeId() == leader),
-        "a leader is in its ISR",
-        leader,
-        isr);
   }
 
   /** Returns its first key. */
@@ -117,17 +113,7 @@ public record ShardMetadata(
 
   ShardMetadata withLeader(int newLeader) {
     long newEpoch = newLeader == NodeMetadata.NONE ? epoch : epoch + 1;
-    return new ShardMetadata(
-        shard,
-        keys,
-        replicas,
-        pending,
-        newLeader,
-        newEpoch,
-        isr,
-        forcedEpoch,
-        checkedAtVersion,
-        version + 1);
+    return next(keys, replicas, pending, newLeader, newEpoch, isr);
   }
 
   /**
@@ -149,47 +135,17 @@ public record ShardMetadata(
   }
 
   ShardMetadata withIsr(List<IsrMember> newIsr) {
-    return new ShardMetadata(
-        shard,
-        keys,
-        replicas,
-        pending,
-        leader,
-        epoch,
-        newIsr,
-        forcedEpoch,
-        checkedAtVersion,
-        version + 1);
+    return next(keys, replicas, pending, leader, epoch, newIsr);
   }
 
   /** Takes the leader out of the in-sync replicas. The shard then needs an election. */
   ShardMetadata withoutLeader() {
     List<IsrMember> others = isr.stream().filter(member -> member.nodeId() != leader).toList();
-    return new ShardMetadata(
-        shard,
-        keys,
-        replicas,
-        pending,
-        NodeMetadata.NONE,
-        epoch,
-        others,
-        forcedEpoch,
-        checkedAtVersion,
-        version + 1);
+    return next(keys, replicas, pending, NodeMetadata.NONE, epoch, others);
   }
 
   ShardMetadata withPending(@Nullable PendingMembership newPending) {
-    return new ShardMetadata(
-        shard,
-        keys,
-        replicas,
-        newPending,
-        leader,
-        epoch,
-        isr,
-        forcedEpoch,
-        checkedAtVersion,
-        version + 1);
+    return next(keys, replicas, newPending, leader, epoch, isr);
   }
 
   /**
@@ -198,28 +154,29 @@ public record ShardMetadata(
    */
   ShardMetadata withReplicas(List<Integer> newReplicas, List<IsrMember> newIsr) {
     boolean leaderStays = newIsr.stream().anyMatch(member -> member.nodeId() == leader);
-    return new ShardMetadata(
-        shard,
-        keys,
-        newReplicas,
-        null,
-        leaderStays ? leader : NodeMetadata.NONE,
-        epoch,
-        newIsr,
-        forcedEpoch,
-        checkedAtVersion,
-        version + 1);
+    return next(keys, newReplicas, null, leaderStays ? leader : NodeMetadata.NONE, epoch, newIsr);
   }
 
   ShardMetadata withKeys(ShardKeys newKeys) {
+    return next(newKeys, replicas, pending, leader, epoch, isr);
+  }
+
+  /** Returns the shard's next version, which has these parts. */
+  private ShardMetadata next(
+      ShardKeys newKeys,
+      List<Integer> newReplicas,
+      @Nullable PendingMembership newPending,
+      int newLeader,
+      long newEpoch,
+      List<IsrMember> newIsr) {
     return new ShardMetadata(
         shard,
         newKeys,
-        replicas,
-        pending,
-        leader,
-        epoch,
-        isr,
+        newReplicas,
+        newPending,
+        newLeader,
+        newEpoch,
+        newIsr,
         forcedEpoch,
         checkedAtVersion,
         version + 1);

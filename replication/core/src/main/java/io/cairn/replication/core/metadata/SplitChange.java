@@ -25,8 +25,8 @@ public sealed interface SplitChange extends ShardChange {
    */
   record PlanSplit(int shard, @Nullable Key at) implements SplitChange {
     @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.planSplit(this);
+    public void accept(Visitor visitor) {
+      visitor.planSplit(this);
     }
 
     @Override
@@ -72,8 +72,8 @@ public sealed interface SplitChange extends ShardChange {
       int lastCrc)
       implements SplitChange {
     @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.split(this);
+    public void accept(Visitor visitor) {
+      visitor.split(this);
     }
 
     @Override

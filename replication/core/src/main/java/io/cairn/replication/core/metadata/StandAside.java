@@ -53,7 +53,8 @@ public final class StandAside {
     return view;
   }
 
-  SickDisks disks() {
+  /** Returns the comparison of the disks, to which the caller passes reports and ticks. */
+  public SickDisks disks() {
     return disks;
   }
 
@@ -149,8 +150,7 @@ public final class StandAside {
         quorum.members.stream()
             .filter(member -> view.hasReport(member) && !isSuspect(member))
             .sorted(
-                Comparator.comparing((Integer id) -> !BadLinks.isAlive(id, metadata))
-                    .thenComparing(id -> id))
+                Comparator.comparing((Integer id) -> !metadata.isAlive(id)).thenComparing(id -> id))
             .toList();
     long turn = Math.max(0, links.outsideTicks(controller) / timeoutTicks() - 1);
     return fit.isEmpty() ? NodeMetadata.NONE : fit.get((int) (turn % fit.size()));

@@ -8,16 +8,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the replica move that best evens out the disk usage of the nodes. */
-final class DataBalance {
+record DataBalance(ClusterMetadata metadata, ReplicaLayout layout) {
   record Move(ShardMetadata shard, int from, int to, double worth) {}
-
-  private final ClusterMetadata metadata;
-  private final ReplicaLayout layout;
-
-  DataBalance(ClusterMetadata metadata, ReplicaLayout layout) {
-    this.metadata = metadata;
-    this.layout = layout;
-  }
 
   /**
    * Returns the best move, or null if no move is worthwhile.

@@ -24,9 +24,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The part of {@link Placement} that moves leaders, and divides or moves hot shards so that more
- * nodes can lead them.
+ * nodes can lead them. The methods append their results to {@code changes} and {@code obstacles}.
  */
-final class LeaderPlacement {
+record LeaderPlacement(
+    ClusterMetadata metadata,
+    Placement.Facts facts,
+    List<MetadataChange> changes,
+    List<String> obstacles) {
   /**
    * The maximum number of leader transfers at a time. Each transfer makes every replica of the
    * shard begin a new log file.
@@ -55,23 +59,6 @@ final class LeaderPlacement {
 
   /** A shard is divided only for a node that leads less than this share of its leader's load. */
   private static final double RELIEVER_SHARE = 0.75;
-
-  private final ClusterMetadata metadata;
-  private final Placement.Facts facts;
-  private final List<MetadataChange> changes;
-  private final List<String> obstacles;
-
-  /** The methods append their results to {@code changes} and {@code obstacles}. */
-  LeaderPlacement(
-      ClusterMetadata metadata,
-      Placement.Facts facts,
-      List<MetadataChange> changes,
-      List<String> obstacles) {
-    this.metadata = metadata;
-    this.facts = facts;
-    this.changes = changes;
-    this.obstacles = obstacles;
-  }
 
   /**
    * Transfers the leadership to the in-sync replica whose node has the least load from the shards

@@ -14,20 +14,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * The part of {@link Placement} that chooses a shard to be merged, and the neighbour for its keys.
  */
-final class Merges {
+record Merges(ClusterMetadata metadata, Placement.Facts facts) {
   /** To be merged, a shard must be at most {@link Placement.Disk#splitBytes} divided by this. */
   private static final int SMALL = 16;
 
   /** A merge must not fill a disk beyond this fraction of its size. */
   private static final double FULL = 0.95;
-
-  private final ClusterMetadata metadata;
-  private final Placement.Facts facts;
-
-  Merges(ClusterMetadata metadata, Placement.Facts facts) {
-    this.metadata = metadata;
-    this.facts = facts;
-  }
 
   /** Returns the changes that cancel the merge plans which can no longer succeed. */
   static List<PlanMerge> cancellations(ClusterMetadata metadata) {

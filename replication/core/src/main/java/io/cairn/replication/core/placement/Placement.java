@@ -113,16 +113,10 @@ public final class Placement {
       boolean isEmpty,
       long readMillis) {
     /** Before anything was measured. */
-    public static final ShardUsage UNKNOWN = new ShardUsage(0, 0, null, 0, false);
+    public static final ShardUsage UNKNOWN = new ShardUsage(0, 0, null, 0, false, 0);
 
     /** A millisecond of reading the disk weighs as much as this many operations from memory. */
     private static final int OPERATIONS_PER_READ_MILLI = 10;
-
-    /** For a shard that is served from memory. */
-    public ShardUsage(
-        long bytes, long load, @Nullable Key middle, long committed, boolean isEmpty) {
-      this(bytes, load, middle, committed, isEmpty, 0);
-    }
 
     /** Returns what leading the shard asks of a node, in operations a second. */
     public long weight() {
@@ -255,7 +249,7 @@ public final class Placement {
       if (pending != null) {
         boolean isBack =
             facts.repaired.contains(shard.shard())
-                && layout.isAlive(pending.removing())
+                && metadata.isAlive(pending.removing())
                 && !layout.node(pending.removing()).place().leaving();
         if (isBack || facts.lost.contains(pending.adding())) {
           changes.add(new CancelAdd(shard.shard()));
@@ -268,7 +262,7 @@ public final class Placement {
   private void repair() {
     Set<Integer> holders = new TreeSet<>();
     metadata.shards().values().forEach(shard -> holders.addAll(shard.replicas()));
-    long away = holders.stream().filter(nodeId -> !layout.isAlive(nodeId)).count();
+    long away = holders.stream().filter(nodeId -> !metadata.isAlive(nodeId)).count();
     if (anyOf(holders, facts.lost) != null && away * 3 > holders.size()) {
       obstacles.add(
           "More than a third of the nodes are away, so nothing is replaced: a failure of the"
@@ -365,7 +359,7 @@ public final class Placement {
 
   private void relieve() {
     for (int nodeId : metadata.nodes().keySet()) {
-      if (layout.isAlive(nodeId) && layout.fill(nodeId) > FULL && !layout.isGiving(nodeId)) {
+      if (metadata.isAlive(nodeId) && layout.fill(nodeId) > FULL && !layout.isGiving(nodeId)) {
         List<ShardMetadata> largestFirst = new ArrayList<>(movable(false));
         largestFirst.removeIf(
             shard -> !shard.replicas().contains(nodeId) || shard.leader() == nodeId);

@@ -54,7 +54,7 @@ final class ReplicaLayout {
   /** Counts a move as under way. */
   void begin(ShardMetadata shard, int adding, int removing) {
     receiving.add(adding);
-    if (isAlive(adding)) {
+    if (metadata.isAlive(adding)) {
       sending.add(shard.leader());
     }
     weights.merge(adding, weight(shard), Long::sum);
@@ -133,11 +133,6 @@ final class ReplicaLayout {
     return fill(node.nodeId()) + (double) facts.usage(shard).bytes() / disk.totalBytes() > maxFill
         ? "has too little free space"
         : null;
-  }
-
-  boolean isAlive(int nodeId) {
-    NodeMetadata node = metadata.nodes().get(nodeId);
-    return node != null && node.alive();
   }
 
   NodeMetadata node(int nodeId) {

@@ -259,10 +259,8 @@ final class InSyncReplicas {
         || !agreed.involves(follower.nodeId())) {
       return false;
     }
-    NodeMetadata node = metadata.nodes().get(follower.nodeId());
-    return node != null
-        && node.alive()
-        && node.process().equals(follower.process())
+    return metadata.isAlive(follower.nodeId())
+        && metadata.isRegistered(follower.process())
         && follower.hasKeptUp();
   }
 

@@ -6,10 +6,10 @@ import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.log.ReplicaLog.EpochStart;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.FeatureLevel;
+import io.cairn.replication.core.metadata.FormerShards;
 import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.replication.core.metadata.IsrMember;
 import io.cairn.replication.core.metadata.MetadataChange;
-import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.PendingMembership;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ShardMetadata;
@@ -157,7 +157,8 @@ final class Leader {
             metadata.settings(),
             metadata.nodes(),
             Collections.emptySortedMap(),
-            metadata.forgotten());
+            metadata.forgotten(),
+            FormerShards.NONE);
   }
 
   /**
@@ -299,7 +300,11 @@ final class Leader {
   // Followers
 
   void onJoin(ProcessId from, PeerMessage.Join join, Consumer<Effect> effects) {
-    if (!isr.agreed().involves(from.nodeId()) || !isRegistered(from) || isAddedAfter(from, join)) {
+    // Acknowledgements of a replaced process must not count: its records are not on the disk of the
+    // new process, which may be elected.
+    if (!isr.agreed().involves(from.nodeId())
+        || !metadata.isRegistered(from)
+        || isAddedAfter(from, join)) {
       return; // one of the two does not know the newest metadata yet; the follower asks again
     }
     if (followers.hasReplaced(from, join.reopened())) {
@@ -354,15 +359,6 @@ final class Leader {
             from,
             new PeerMessage.JoinAnswer(
                 status.epoch(), join.number(), commonEndOffset, snapshotNeeded)));
-  }
-
-  /**
-   * True if this is the node's registered process. Acknowledgements of a replaced process must not
-   * count: its records are not on the disk of the new process, which may be elected.
-   */
-  private boolean isRegistered(ProcessId process) {
-    NodeMetadata node = metadata.nodes().get(process.nodeId());
-    return node != null && node.process().equals(process);
   }
 
   private boolean isInSync(ProcessId process) {

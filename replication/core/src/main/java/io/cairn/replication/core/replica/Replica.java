@@ -252,10 +252,8 @@ public final class Replica {
   private void onMetadata(Input.MetadataChanged changed, Consumer<Effect> effects) {
     ClusterMetadata metadata = changed.metadata();
     ShardMetadata agreed = metadata.shards().get(shard);
-    NodeMetadata node = metadata.nodes().get(self.nodeId());
     if ((agreed == null && !metadata.isMerged(shard))
-        || node == null
-        || !node.process().equals(self)
+        || !metadata.isRegistered(self)
         || metadata.version() < metadataVersion) {
       return; // out of date, or another process has taken this one's place
     }

@@ -118,25 +118,6 @@ public record ReplicaOptions(
     }
   }
 
-  /** Uses the defaults for {@code maxPendingRanges} and {@code replication}. */
-  public ReplicaOptions(
-      int maxRecordBytes,
-      long maxUnappliedBytes,
-      int maxUnsyncedRecords,
-      int maxWaitingReads,
-      int retryWindowOperations,
-      long retryWindowBytes) {
-    this(
-        maxRecordBytes,
-        maxUnappliedBytes,
-        maxUnsyncedRecords,
-        maxWaitingReads,
-        DEFAULT_MAX_PENDING_RANGES,
-        retryWindowOperations,
-        retryWindowBytes,
-        Replication.defaults());
-  }
-
   private static void positive(String name, long value) {
     if (value < 1) {
       throw new IllegalArgumentException(name + " must be at least 1, not " + value);
@@ -148,6 +129,14 @@ public record ReplicaOptions(
   }
 
   private static ReplicaOptions withWindow(int operations) {
-    return new ReplicaOptions(4 << 20, 64L << 20, 8, 100_000, operations, 64L << 20);
+    return new ReplicaOptions(
+        4 << 20,
+        64L << 20,
+        8,
+        100_000,
+        DEFAULT_MAX_PENDING_RANGES,
+        operations,
+        64L << 20,
+        Replication.defaults());
   }
 }

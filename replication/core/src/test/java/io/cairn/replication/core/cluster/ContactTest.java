@@ -61,7 +61,8 @@ class ContactTest {
   @Test
   void aClosedClientPortFailsNoProbe() {
     LinkReport.Link link = new LinkReport.Link(1, LinkReport.State.CLIENT_UNREACHABLE, 0, 0, false);
-    LinkReport report = new LinkReport(List.of(link), 0);
+    LinkReport report =
+        new LinkReport(List.of(link), true, LinkReport.Distant.UNSET, 0, LinkReport.Stalls.NONE);
     LinkStatus closed =
         new LinkStatus(
             Map.of(2, report, 3, report),
@@ -77,7 +78,10 @@ class ContactTest {
   private static LinkStatus broken(int peer, int aside) {
     LinkReport.Link link = new LinkReport.Link(peer, LinkReport.State.UNREACHABLE, 0, 0, false);
     return new LinkStatus(
-        Map.of(1, new LinkReport(List.of(link), 0)),
+        Map.of(
+            1,
+            new LinkReport(
+                List.of(link), true, LinkReport.Distant.UNSET, 0, LinkReport.Stalls.NONE)),
         Map.of(aside, StandAside.Reason.BROKEN_LINK),
         Set.of(),
         true,

@@ -11,6 +11,7 @@ import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.replication.core.metadata.LogEnd;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.NodeChange;
+import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.Release;
 import io.cairn.replication.core.metadata.ReplicaChange;
 import io.cairn.replication.core.metadata.ShardBatch;
@@ -52,8 +53,8 @@ class PlacementRoleTest {
       UUID disk = new UUID(0, node);
       apply(
           new NodeChange.Register(
-              node, disk, 1, List.of(), metadata.version(), RELEASE, "", false));
-      apply(new NodeChange.Ready(node, disk, 1, List.of()));
+              new ProcessId(node, disk, 1), List.of(), metadata.version(), RELEASE, "", false));
+      apply(new NodeChange.Ready(new ProcessId(node, disk, 1), List.of()));
     }
     for (int shard = 0; shard < 6; shard++) {
       create(shard, 1 + shard % 3);
@@ -68,7 +69,7 @@ class PlacementRoleTest {
 
   @Test
   void noLeaderMovesJustAfterANodeHasFailed() {
-    apply(new NodeChange.Failed(3, new UUID(0, 3), 1, List.of()));
+    apply(new NodeChange.Failed(new ProcessId(3, new UUID(0, 3), 1), List.of()));
     makeNodeOneBusy();
     assertThat(secondsUntilALeaderMoves()).isEqualTo(10);
   }
@@ -84,10 +85,12 @@ class PlacementRoleTest {
   @Test
   void theNewHalfOfASplitIsNotMovedBeforeItsSizeIsKnown() {
     UUID spare = new UUID(0, 4);
-    apply(new NodeChange.Register(4, spare, 1, List.of(), metadata.version(), Release.UNKNOWN));
-    apply(new NodeChange.Ready(4, spare, 1, List.of()));
+    apply(
+        new NodeChange.Register(
+            new ProcessId(4, spare, 1), List.of(), metadata.version(), Release.UNKNOWN));
+    apply(new NodeChange.Ready(new ProcessId(4, spare, 1), List.of()));
     report(4, Map.of());
-    Placement.ShardUsage large = new Placement.ShardUsage(1L << 30, 0, null, 0, false);
+    Placement.ShardUsage large = new Placement.ShardUsage(1L << 30, 0, null, 0, false, 0);
     for (int node = 1; node <= 3; node++) {
       report(node, Map.of(node - 1, large, node + 2, large));
     }
@@ -208,7 +211,7 @@ class PlacementRoleTest {
   @Test
   void theSurvivorsOfTheOnlyLeaderGatherAgain() {
     movesIn(200, 6_000);
-    apply(new NodeChange.Failed(1, new UUID(0, 1), 1, List.of()));
+    apply(new NodeChange.Failed(new ProcessId(1, new UUID(0, 1), 1), List.of()));
     movesIn(30, 6_000);
     assertThat(leaders()).hasSize(1).isSubsetOf(2, 3);
   }
@@ -280,7 +283,7 @@ class PlacementRoleTest {
     aside = 0;
     assertThat(movesIn(1, 0)).isEqualTo(2);
 
-    Placement.ShardUsage busy = new Placement.ShardUsage(0, 50_000, null, 0, false);
+    Placement.ShardUsage busy = new Placement.ShardUsage(0, 50_000, null, 0, false, 0);
     report(3, metadata.shards().keySet().stream().collect(Collectors.toMap(n -> n, n -> busy)));
     for (int second = 0; second < 100; second++) {
       assertThat(role.tick(SECOND_TICKS, metadata)).isEmpty();
@@ -298,14 +301,16 @@ class PlacementRoleTest {
   @ValueSource(booleans = {true, false})
   void aNodeThatStandsAsideIsReplacedOnlyIfItFallsBehind(boolean keepsUp) {
     UUID spare = new UUID(0, 4);
-    apply(new NodeChange.Register(4, spare, 1, List.of(), metadata.version(), Release.UNKNOWN));
-    apply(new NodeChange.Ready(4, spare, 1, List.of()));
+    apply(
+        new NodeChange.Register(
+            new ProcessId(4, spare, 1), List.of(), metadata.version(), Release.UNKNOWN));
+    apply(new NodeChange.Ready(new ProcessId(4, spare, 1), List.of()));
     report(4, Map.of());
-    apply(new NodeChange.Failed(3, new UUID(0, 3), 1, List.of()));
+    apply(new NodeChange.Failed(new ProcessId(3, new UUID(0, 3), 1), List.of()));
 
     boolean isReplaced = false;
     for (int second = 10; second < 700; second++) {
-      report(1, Map.of(0, new Placement.ShardUsage(0, 1, null, second, false)));
+      report(1, Map.of(0, new Placement.ShardUsage(0, 1, null, second, false, 0)));
       role.onFollowing(3, List.of(new LogEnd(0, 3, 1, keepsUp ? second - 5 : 5)), metadata);
       for (MetadataChange change : role.tick(SECOND_TICKS, metadata)) {
         isReplaced |= change instanceof ReplicaChange.AddReplica add && add.removing() == 3;
@@ -320,10 +325,12 @@ class PlacementRoleTest {
   @Test
   void aMoveToANodeThatStandsAsideIsCancelledEvenIfItKeepsUp() {
     UUID spare = new UUID(0, 4);
-    apply(new NodeChange.Register(4, spare, 1, List.of(), metadata.version(), Release.UNKNOWN));
-    apply(new NodeChange.Ready(4, spare, 1, List.of()));
+    apply(
+        new NodeChange.Register(
+            new ProcessId(4, spare, 1), List.of(), metadata.version(), Release.UNKNOWN));
+    apply(new NodeChange.Ready(new ProcessId(4, spare, 1), List.of()));
     apply(new ReplicaChange.AddReplica(0, 4, 3));
-    apply(new NodeChange.Failed(4, spare, 1, List.of()));
+    apply(new NodeChange.Failed(new ProcessId(4, spare, 1), List.of()));
 
     List<MetadataChange> changes = new ArrayList<>();
     for (int second = 0; second < 700; second++) {
@@ -335,7 +342,7 @@ class PlacementRoleTest {
   }
 
   private void makeNodeOneBusy() {
-    Placement.ShardUsage busy = new Placement.ShardUsage(0, 50_000, null, 0, false);
+    Placement.ShardUsage busy = new Placement.ShardUsage(0, 50_000, null, 0, false, 0);
     report(1, Map.of(0, busy, 3, busy));
   }
 

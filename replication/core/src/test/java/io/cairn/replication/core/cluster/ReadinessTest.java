@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ClusterSettings;
+import io.cairn.replication.core.metadata.FormerShards;
 import io.cairn.replication.core.metadata.IsrMember;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.NodePlace;
@@ -45,7 +46,8 @@ class ReadinessTest {
     }
     TreeMap<Integer, ShardMetadata> byNumber = new TreeMap<>();
     Arrays.stream(shards).forEach(shard -> byNumber.put(shard.shard(), shard));
-    return new ClusterMetadata(9, 1, ClusterSettings.DEFAULTS, nodes, byNumber, new TreeSet<>());
+    return new ClusterMetadata(
+        9, 1, ClusterSettings.DEFAULTS, nodes, byNumber, new TreeSet<>(), FormerShards.NONE);
   }
 
   private static UUID store(int nodeId) {

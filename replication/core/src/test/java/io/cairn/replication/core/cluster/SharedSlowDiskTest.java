@@ -10,6 +10,7 @@ import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.NodeChange;
 import io.cairn.replication.core.metadata.NodeMetadata;
+import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.Release;
 import io.cairn.replication.core.metadata.ReplicaChange;
 import io.cairn.replication.core.metadata.ShardMetadata;
@@ -40,8 +41,10 @@ class SharedSlowDiskTest {
   void movesForLoadAndMovesForDataComeToAnEnd() {
     for (int node = 1; node <= 6; node++) {
       UUID disk = new UUID(0, node);
-      apply(new NodeChange.Register(node, disk, 1, List.of(), metadata.version(), Release.UNKNOWN));
-      apply(new NodeChange.Ready(node, disk, 1, List.of()));
+      apply(
+          new NodeChange.Register(
+              new ProcessId(node, disk, 1), List.of(), metadata.version(), Release.UNKNOWN));
+      apply(new NodeChange.Ready(new ProcessId(node, disk, 1), List.of()));
     }
     for (int shard = 0; shard < 3; shard++) {
       List<Integer> replicas = List.of(1 + shard, 1 + (shard + 1) % 3, 1 + (shard + 2) % 3);

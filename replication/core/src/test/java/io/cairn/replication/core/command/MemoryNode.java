@@ -12,6 +12,7 @@ import io.cairn.replication.core.commit.Participant;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.FormerShards;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ShardMetadata;
@@ -34,6 +35,7 @@ import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.ShardClock;
 import io.cairn.replication.core.replica.Start;
 import io.cairn.replication.core.replica.TestMetadata;
+import io.cairn.replication.core.replica.TestOptions;
 import io.cairn.replication.core.replica.WriteResult;
 import io.cairn.replication.core.transaction.OpenTransactions;
 import io.cairn.replication.core.transaction.TransactionId;
@@ -97,7 +99,13 @@ final class MemoryNode {
             shard, old.keys(), old.replicas(), null, 1, epoch, old.isr(), epoch, version, version));
     metadata =
         new ClusterMetadata(
-            version, 1, metadata.settings(), metadata.nodes(), all, metadata.forgotten());
+            version,
+            1,
+            metadata.settings(),
+            metadata.nodes(),
+            all,
+            metadata.forgotten(),
+            FormerShards.NONE);
     shard(shard).step(new Input.MetadataChanged(metadata, 0, 0, 0));
     runTasks();
   }
@@ -212,7 +220,7 @@ final class MemoryNode {
 
     Shard(int number) {
       this.number = number;
-      ReplicaOptions options = new ReplicaOptions(2 << 20, 8 << 20, 1, 100, 1000, 1 << 20);
+      ReplicaOptions options = TestOptions.of(2 << 20, 8 << 20, 1, 100, 1000, 1 << 20);
       replica = new Replica(SELF, number, options, Start.empty());
       coordinator = new Coordinator(number, this);
       participant = new Participant(number, this);

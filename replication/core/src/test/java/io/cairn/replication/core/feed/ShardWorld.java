@@ -11,6 +11,7 @@ import io.cairn.replication.core.metadata.MergeChange;
 import io.cairn.replication.core.metadata.MergedShard;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.NodeChange;
+import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.Release;
 import io.cairn.replication.core.metadata.ReplicaChange;
 import io.cairn.replication.core.metadata.ShardKeys.MergePlan;
@@ -63,8 +64,8 @@ final class ShardWorld {
       UUID disk = new UUID(0, id);
       apply(
           new NodeChange.Register(
-              id, disk, 1, List.of("n" + id), metadata.version(), Release.UNKNOWN));
-      apply(new NodeChange.Ready(id, disk, 1, List.of()));
+              new ProcessId(id, disk, 1), List.of("n" + id), metadata.version(), Release.UNKNOWN));
+      apply(new NodeChange.Ready(new ProcessId(id, disk, 1), List.of()));
     }
     apply(new ReplicaChange.CreateShard(0, List.of(1, 2, 3), 0));
     logs.put(0, new Log(null, new ArrayList<>()));

@@ -267,7 +267,7 @@ class AdoptionTest {
       all.put(shard.shard(), shard);
     }
     return new ClusterMetadata(
-        version, one.level(), one.settings(), one.nodes(), all, one.forgotten());
+        version, one.level(), one.settings(), one.nodes(), all, one.forgotten(), FormerShards.NONE);
   }
 
   /** Notes the steps that it is asked for. Its replicas get their inputs only at {@link #work}. */

@@ -179,9 +179,7 @@ class BadLinksTest {
       NodeChange.Register plain = cluster.register(id, id, 2);
       cluster.apply(
           new NodeChange.Register(
-              id,
-              plain.storeId(),
-              2,
+              new ProcessId(id, plain.process().storeId(), 2),
               plain.endpoints(),
               plain.seenVersion(),
               plain.release(),
@@ -381,7 +379,8 @@ class BadLinksTest {
   @Test
   void aNodeThatStoodAsideIsNotTheFirstToReplaceTheController() {
     NodeMetadata far = MetadataFixture.node(cluster.metadata, 1);
-    cluster.apply(new NodeChange.Failed(1, far.storeId(), far.incarnation(), List.of()));
+    cluster.apply(
+        new NodeChange.Failed(new ProcessId(1, far.storeId(), far.incarnation()), List.of()));
     rule.onMetadata(cluster.metadata);
 
     assertThat(asideAfter(1, third(State.UNREACHABLE, 1, 0))).containsExactly(3);
@@ -448,7 +447,7 @@ class BadLinksTest {
       detector.tick(1).forEach(cluster::apply);
       detector.onMetadata(cluster.metadata);
     }
-    return NODES.stream().filter(node -> BadLinks.isAlive(node, cluster.metadata)).toList();
+    return NODES.stream().filter(cluster.metadata::isAlive).toList();
   }
 
   private void tick(BiFunction<Integer, Integer, Link> network) {

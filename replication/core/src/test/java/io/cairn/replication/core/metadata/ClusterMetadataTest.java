@@ -288,15 +288,20 @@ class ClusterMetadataTest {
     NodeChange.Register ofACopy = cluster.register(3, 93, 6);
     cluster.start(3, 93, 5);
     cluster.refuse(ofACopy, Refusal.STALE_VERSION);
-    cluster.refuse(new NodeChange.Ready(3, disk(93), 1, List.of()), Refusal.STALE_INCARNATION);
-    cluster.refuse(new NodeChange.Failed(3, disk(93), 1, List.of()), Refusal.STALE_INCARNATION);
+    cluster.refuse(
+        new NodeChange.Ready(new ProcessId(3, disk(93), 1), List.of()), Refusal.STALE_INCARNATION);
+    cluster.refuse(
+        new NodeChange.Failed(new ProcessId(3, disk(93), 1), List.of()), Refusal.STALE_INCARNATION);
   }
 
   @Test
   void aNodeThatRunsKeepsItsPlace() {
     NodeChange.Register elsewhere =
         new NodeChange.Register(
-            3, disk(3), 2, List.of("copy:7401"), cluster.metadata.version(), Release.UNKNOWN);
+            new ProcessId(3, disk(3), 2),
+            List.of("copy:7401"),
+            cluster.metadata.version(),
+            Release.UNKNOWN);
     cluster.refuse(elsewhere, Refusal.NODE_RUNS);
     cluster.fail(3);
     cluster.apply(elsewhere);

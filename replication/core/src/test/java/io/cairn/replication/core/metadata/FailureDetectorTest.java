@@ -250,7 +250,8 @@ class FailureDetectorTest {
   @Test
   void aControllerThatMissesMostReportsFailsNobody() {
     StandAside links = detector.standAside();
-    LinkReport report = new LinkReport(List.of(), 0);
+    LinkReport report =
+        new LinkReport(List.of(), true, LinkReport.Distant.UNSET, 0, LinkReport.Stalls.NONE);
     links.view().onReport(2, report);
     links.tick(60, new StandAside.Quorum(1, List.of(1, 2, 3)));
     assertThat(ticksWith(2 * TIMEOUT_TICKS, 1, 2)).isEmpty();
@@ -364,7 +365,7 @@ class FailureDetectorTest {
 
   private void restart(int nodeId) {
     applyAll(cluster.register(nodeId, nodeId, 2));
-    applyAll(new NodeChange.Ready(nodeId, disk(nodeId), 2, List.of()));
+    applyAll(new NodeChange.Ready(new ProcessId(nodeId, disk(nodeId), 2), List.of()));
   }
 
   private ProcessId process(int nodeId) {
@@ -449,11 +450,11 @@ class FailureDetectorTest {
 
   private NodeChange.Failed failed(int nodeId, LogEnd... ends) {
     NodeMetadata node = MetadataFixture.node(cluster.metadata, nodeId);
-    return new NodeChange.Failed(nodeId, node.storeId(), node.incarnation(), List.of(ends));
+    return new NodeChange.Failed(node.process(), List.of(ends));
   }
 
   private NodeChange.Ready ready(int nodeId, LogEnd... ends) {
     NodeMetadata node = MetadataFixture.node(cluster.metadata, nodeId);
-    return new NodeChange.Ready(nodeId, node.storeId(), node.incarnation(), List.of(ends));
+    return new NodeChange.Ready(node.process(), List.of(ends));
   }
 }

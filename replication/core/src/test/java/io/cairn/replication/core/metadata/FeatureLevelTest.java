@@ -20,9 +20,7 @@ class FeatureLevelTest {
 
   private NodeChange.Register register(int nodeId, long incarnation, Release release) {
     return new NodeChange.Register(
-        nodeId,
-        MetadataFixture.disk(nodeId),
-        incarnation,
+        new ProcessId(nodeId, MetadataFixture.disk(nodeId), incarnation),
         List.of("n" + nodeId + ":7401"),
         cluster.metadata.version(),
         release);
@@ -79,7 +77,7 @@ class FeatureLevelTest {
     if (cluster.metadata.level() >= FeatureLevel.CLUSTER_ID) {
       cluster.apply(new AssignId("a".repeat(32)));
     }
-    cluster.apply(new NodeChange.Failed(1, MetadataFixture.disk(1), 1, List.of()));
+    cluster.apply(new NodeChange.Failed(new ProcessId(1, MetadataFixture.disk(1), 1), List.of()));
     return cluster.metadata.shards().values().stream()
         .collect(Collectors.groupingBy(ShardMetadata::leader, Collectors.counting()));
   }

@@ -69,9 +69,7 @@ public final class MetadataFixture {
 
   NodeChange.Register register(int nodeId, long disk, long incarnation) {
     return new NodeChange.Register(
-        nodeId,
-        disk(disk),
-        incarnation,
+        new ProcessId(nodeId, disk(disk), incarnation),
         List.of("n" + nodeId + ":7401"),
         metadata.version(),
         Release.UNKNOWN);
@@ -97,9 +95,7 @@ public final class MetadataFixture {
     NodeMetadata node = node(metadata, nodeId);
     apply(
         new NodeChange.Register(
-            nodeId,
-            node.storeId(),
-            node.incarnation() + 1,
+            new ProcessId(nodeId, node.storeId(), node.incarnation() + 1),
             node.endpoints(),
             metadata.version(),
             new Release("", 1, FeatureLevel.NEWEST)));
@@ -108,12 +104,12 @@ public final class MetadataFixture {
 
   void ready(int nodeId, LogEnd... ends) {
     NodeMetadata node = node(metadata, nodeId);
-    apply(new NodeChange.Ready(nodeId, node.storeId(), node.incarnation(), List.of(ends)));
+    apply(new NodeChange.Ready(node.process(), List.of(ends)));
   }
 
   void fail(int nodeId, LogEnd... ends) {
     NodeMetadata node = node(metadata, nodeId);
-    apply(new NodeChange.Failed(nodeId, node.storeId(), node.incarnation(), List.of(ends)));
+    apply(new NodeChange.Failed(node.process(), List.of(ends)));
   }
 
   /** Returns a proposal of the current leader, with the current processes of these nodes. */

@@ -19,9 +19,7 @@ public final class RandomChanges {
     ShardMetadata shard = shards.get(place);
     if (node == null) {
       return new NodeChange.Register(
-          nodeId,
-          MetadataFixture.disk(nodeId),
-          1,
+          new ProcessId(nodeId, MetadataFixture.disk(nodeId), 1),
           List.of(),
           metadata.version(),
           release(random, metadata));
@@ -31,19 +29,19 @@ public final class RandomChanges {
     return switch (random.nextInt(22)) {
       case 0 ->
           new NodeChange.Register(
-              nodeId,
-              random.nextInt(4) == 0
-                  ? MetadataFixture.disk(10 * nodeId + random.nextInt(2))
-                  : node.storeId(),
-              node.incarnation() + 1 - random.nextInt(2),
+              new ProcessId(
+                  nodeId,
+                  random.nextInt(4) == 0
+                      ? MetadataFixture.disk(10 * nodeId + random.nextInt(2))
+                      : node.storeId(),
+                  node.incarnation() + 1 - random.nextInt(2)),
               List.of(),
               metadata.version() - random.nextInt(2),
               release(random, metadata),
               random.nextInt(4) == 0 ? "rack" + random.nextInt(3) : "",
               random.nextBoolean());
-      case 1, 2, 3 ->
-          new NodeChange.Ready(nodeId, node.storeId(), node.incarnation(), ends(random));
-      case 4 -> new NodeChange.Failed(nodeId, node.storeId(), node.incarnation(), ends(random));
+      case 1, 2, 3 -> new NodeChange.Ready(node.process(), ends(random));
+      case 4 -> new NodeChange.Failed(node.process(), ends(random));
       case 5 ->
           random.nextBoolean()
               ? new NodeChange.Remove(nodeId)

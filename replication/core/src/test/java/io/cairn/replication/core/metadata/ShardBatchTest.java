@@ -14,9 +14,7 @@ class ShardBatchTest {
     for (int id = 1; id <= 3; id++) {
       cluster.apply(
           new NodeChange.Register(
-              id,
-              MetadataFixture.disk(id),
-              1,
+              new ProcessId(id, MetadataFixture.disk(id), 1),
               List.of("n" + id),
               cluster.metadata.version(),
               new Release("2.0", 1, FeatureLevel.SHARD_BATCH)));

@@ -120,9 +120,9 @@ class SickDisksTest {
             true,
             List.of(),
             cluster.metadata.version());
-        detector.sickDisks().onReport(id, disks.get(id - 1).report());
+        detector.standAside().disks().onReport(id, disks.get(id - 1).report());
       }
-      detector.sickDisks().tick();
+      detector.standAside().disks().tick();
       for (MetadataChange change : detector.tick(1)) {
         changes.add(change.getClass().getSimpleName());
         cluster.apply(change);

@@ -73,20 +73,18 @@ class PlacementProperties {
   private void start(int nodeId, String zone) {
     apply(
         new NodeChange.Register(
-            nodeId,
-            MetadataFixture.disk(nodeId),
-            1,
+            new ProcessId(nodeId, MetadataFixture.disk(nodeId), 1),
             List.of(),
             metadata.version(),
             Release.UNKNOWN,
             zone,
             false));
-    apply(new NodeChange.Ready(nodeId, MetadataFixture.disk(nodeId), 1, List.of()));
+    apply(new NodeChange.Ready(new ProcessId(nodeId, MetadataFixture.disk(nodeId), 1), List.of()));
     disks.put(nodeId, new Disk(1000 * GIB, 1000 * GIB));
   }
 
   private void lose(int nodeId) {
-    apply(new NodeChange.Failed(nodeId, MetadataFixture.disk(nodeId), 1, List.of()));
+    apply(new NodeChange.Failed(new ProcessId(nodeId, MetadataFixture.disk(nodeId), 1), List.of()));
     metadata.shards().values().forEach(this::letInAll);
     lost.add(nodeId);
   }
@@ -711,7 +709,7 @@ class PlacementProperties {
     assertThat(plan().changes()).containsExactly(new ReplicaChange.AddReplica(0, 4, 3));
     apply(new ReplicaChange.AddReplica(0, 4, 3));
     assertThat(plan().changes()).isEmpty();
-    apply(new NodeChange.Ready(3, MetadataFixture.disk(3), 1, List.of()));
+    apply(new NodeChange.Ready(new ProcessId(3, MetadataFixture.disk(3), 1), List.of()));
     assertThat(Placement.next(metadata, facts(Set.of(), Set.of(0))).changes())
         .containsExactly(new ReplicaChange.CancelAdd(0));
   }

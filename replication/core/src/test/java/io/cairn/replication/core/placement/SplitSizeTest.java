@@ -154,7 +154,8 @@ class SplitSizeTest {
   }
 
   private void fail(int nodeId) {
-    cluster.apply(new NodeChange.Failed(nodeId, MetadataFixture.disk(nodeId), 1, List.of()));
+    cluster.apply(
+        new NodeChange.Failed(new ProcessId(nodeId, MetadataFixture.disk(nodeId), 1), List.of()));
   }
 
   private static ProcessId process(int nodeId) {

@@ -39,7 +39,7 @@ class AbsentReplicasTest {
   @BeforeEach
   void twoFail() {
     for (ProcessId failed : List.of(THREE, TWO)) {
-      agree(new NodeChange.Failed(failed.nodeId(), failed.storeId(), 1, List.of()));
+      agree(new NodeChange.Failed(new ProcessId(failed.nodeId(), failed.storeId(), 1), List.of()));
     }
     step(new Input.LogDurable(0, 61, 60));
   }
@@ -88,7 +88,7 @@ class AbsentReplicasTest {
   /** Node 3 may have been killed a moment before node 2 stopped. */
   @Test
   void aReplicaThatHasNotJoinedIsDoubtedForAWhile() {
-    agree(new NodeChange.Ready(3, THREE.storeId(), 1, List.of()));
+    agree(new NodeChange.Ready(new ProcessId(3, THREE.storeId(), 1), List.of()));
     read();
     int doubt = 4 * ReplicaOptions.Replication.defaults().isrLagTicks();
     assertThat(proposedWithin(doubt - 1)).isEmpty();
@@ -110,12 +110,13 @@ class AbsentReplicasTest {
   private void addTwoNodes() {
     for (int nodeId = 4; nodeId <= 5; nodeId++) {
       agree(register(nodeId, new UUID(0, nodeId)));
-      agree(new NodeChange.Ready(nodeId, new UUID(0, nodeId), 1, List.of()));
+      agree(new NodeChange.Ready(new ProcessId(nodeId, new UUID(0, nodeId), 1), List.of()));
     }
   }
 
   private MetadataChange register(int nodeId, UUID disk) {
-    return new NodeChange.Register(nodeId, disk, 1, List.of(), metadata.version(), Release.UNKNOWN);
+    return new NodeChange.Register(
+        new ProcessId(nodeId, disk, 1), List.of(), metadata.version(), Release.UNKNOWN);
   }
 
   private void agree(MetadataChange change) {

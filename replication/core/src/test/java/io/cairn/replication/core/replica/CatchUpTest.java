@@ -19,8 +19,7 @@ class CatchUpTest {
   private static final ProcessId ONE = TestMetadata.process(1);
   private static final ProcessId TWO = TestMetadata.process(2);
   private static final List<ProcessId> BOTH = List.of(ONE, TWO);
-  private static final ReplicaOptions OPTIONS =
-      new ReplicaOptions(1000, 1000, 8, 100, 1000, 10_000);
+  private static final ReplicaOptions OPTIONS = TestOptions.of(1000, 1000, 8, 100, 1000, 10_000);
 
   private static ClusterMetadata ledByOne() {
     return TestMetadata.of(1, 1, 1, BOTH, BOTH);

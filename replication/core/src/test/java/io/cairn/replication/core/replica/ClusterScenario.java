@@ -47,7 +47,7 @@ final class ClusterScenario {
   private static final long TICK_NANOS = 50_000_000;
   private static final List<ProcessId> ALL = Stream.of(1, 2, 3).map(TestMetadata::process).toList();
   private static final ReplicaOptions OPTIONS =
-      new ReplicaOptions(1000, 100_000, 8, 100, 1000, 100_000);
+      TestOptions.of(1000, 100_000, 8, 100, 1000, 100_000);
 
   private final List<String> output = new ArrayList<>();
   private final Queue<Runnable> events = new ArrayDeque<>();
@@ -142,7 +142,9 @@ final class ClusterScenario {
   }
 
   private void fail(Node node) {
-    agree(new NodeChange.Failed(node.process.nodeId(), node.process.storeId(), 1, ends()));
+    agree(
+        new NodeChange.Failed(
+            new ProcessId(node.process.nodeId(), node.process.storeId(), 1), ends()));
   }
 
   private void comeBack(Node node) {
@@ -154,7 +156,9 @@ final class ClusterScenario {
           node.hear(new Input.PeerConnected(other.process));
         });
     node.hear(new Input.MetadataChanged(metadata, 0, 0, 0));
-    agree(new NodeChange.Ready(node.process.nodeId(), node.process.storeId(), 1, ends()));
+    agree(
+        new NodeChange.Ready(
+            new ProcessId(node.process.nodeId(), node.process.storeId(), 1), ends()));
   }
 
   private void eachOther(Node node, Consumer<Node> action) {

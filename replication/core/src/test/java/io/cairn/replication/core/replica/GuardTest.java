@@ -18,7 +18,7 @@ class GuardTest {
   private static final ProcessId SELF = TestMetadata.process(1);
 
   private final Replica replica =
-      new Replica(SELF, 0, new ReplicaOptions(1000, 100_000, 1, 100, 1000, 100_000), Start.empty());
+      new Replica(SELF, 0, TestOptions.of(1000, 100_000, 1, 100, 1000, 100_000), Start.empty());
   private final List<Effect> effects = new ArrayList<>();
 
   /** The state of the key that the last guard was asked about. */

@@ -20,8 +20,7 @@ class OffersTest {
   private static final ProcessId ONE = TestMetadata.process(1);
   private static final ProcessId TWO = TestMetadata.process(2);
   private static final List<ProcessId> BOTH = List.of(ONE, TWO);
-  private static final ReplicaOptions OPTIONS =
-      new ReplicaOptions(1000, 10_000, 8, 100, 1000, 10_000);
+  private static final ReplicaOptions OPTIONS = TestOptions.of(1000, 10_000, 8, 100, 1000, 10_000);
   private static final long CLIENT = 9;
   private static final Input TICK = new Input.Tick(0);
   private static final ShardClock CLOCK = new ShardClock(ShardClock.Mark.NONE);
@@ -176,7 +175,7 @@ class OffersTest {
 
   @Test
   void whatOnlyGathersIsNewerToo() {
-    ReplicaOptions oneAtATime = new ReplicaOptions(1000, 10_000, 1, 100, 1000, 10_000);
+    ReplicaOptions oneAtATime = TestOptions.of(1000, 10_000, 1, 100, 1000, 10_000);
     Replica leader = leader(oneAtATime);
     propose(leader, put("x", "in the log"));
     propose(leader, put("a", "gathered"));
@@ -187,7 +186,7 @@ class OffersTest {
 
   @Test
   void anOfferWaitsForRoom() {
-    ReplicaOptions narrow = new ReplicaOptions(400, 400, 8, 100, 1000, 10_000);
+    ReplicaOptions narrow = TestOptions.of(400, 400, 8, 100, 1000, 10_000);
     Replica leader = leader(narrow);
     propose(leader, put("x", "y".repeat(200)));
     offer(leader, 1, write(5, put("a", "old")));
@@ -222,7 +221,7 @@ class OffersTest {
   /** The node that offers may have a higher limit than the leader. */
   @Test
   void anOfferIsPlacedOnlyAsFarAsTheMemoryLimitAllows() {
-    Replica leader = leader(new ReplicaOptions(400, 400, 8, 100, 1000, 10_000));
+    Replica leader = leader(TestOptions.of(400, 400, 8, 100, 1000, 10_000));
     String large = "x".repeat(500);
     offer(leader, 1, write(5, put("a", large)), write(6, put("b", "1")), write(7, put("c", "1")));
     logRead(leader, 0);
@@ -278,7 +277,7 @@ class OffersTest {
    */
   @Test
   void aPlacedWriteIsNotAppliedAgainWhenItsClientHadSeenMoreThanAForcedLeaderHas() {
-    Replica leader = leader(new ReplicaOptions(1000, 10_000, 8, 100, 2, 10_000));
+    Replica leader = leader(TestOptions.of(1000, 10_000, 8, 100, 2, 10_000));
     byte[] write = identified("a", "once", 1);
     assertThat(place(leader, write(6, write))).isTrue();
     Proposal retry = new Proposal(write, Consistency.EVENTUAL, CLIENT, 1, 6, false, "retry");
@@ -404,7 +403,7 @@ class OffersTest {
 
   @Test
   void notMoreIsOfferedThanTheLimitHolds() {
-    ReplicaOptions narrow = new ReplicaOptions(400, 400, 8, 100, 1000, 10_000);
+    ReplicaOptions narrow = TestOptions.of(400, 400, 8, 100, 1000, 10_000);
     CutOffWrites cutOff = new CutOffWrites(narrow, CLOCK, 0);
     cutOff.add(0, List.of(record(0, put("a", "1"), put("b", "1"), put("c", "1"))));
     PeerMessage.Offer offer = Invariant.checkPresent(cutOff.nextOfferOrNull(3), "an offer");

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.cairn.replication.core.log.ReplicaLog.EpochStart;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.FeatureLevel;
+import io.cairn.replication.core.metadata.FormerShards;
 import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.replication.core.metadata.MetadataFixture;
 import io.cairn.replication.core.metadata.NodeMetadata;
@@ -79,7 +80,13 @@ class OldDiskTest {
         upgraded,
         new Input.MetadataChanged(
             new ClusterMetadata(
-                99, FeatureLevel.NEWEST, old.settings(), nodes, old.shards(), old.forgotten()),
+                99,
+                FeatureLevel.NEWEST,
+                old.settings(),
+                nodes,
+                old.shards(),
+                old.forgotten(),
+                FormerShards.NONE),
             0,
             0,
             0));

@@ -54,8 +54,11 @@ class ReplacementTest {
     List<MetadataChange> changes =
         List.of(
             new NodeChange.Register(
-                4, FOUR.storeId(), FOUR.incarnation(), List.of(), 1, Release.UNKNOWN),
-            new NodeChange.Ready(4, FOUR.storeId(), FOUR.incarnation(), List.of()),
+                new ProcessId(4, FOUR.storeId(), FOUR.incarnation()),
+                List.of(),
+                1,
+                Release.UNKNOWN),
+            new NodeChange.Ready(new ProcessId(4, FOUR.storeId(), FOUR.incarnation()), List.of()),
             new ReplicaChange.AddReplica(0, 4, replaced));
     metadata = TestMetadata.of(1, 1, 1, List.of(ONE, TWO, THREE), List.of(ONE));
     agree(changes);

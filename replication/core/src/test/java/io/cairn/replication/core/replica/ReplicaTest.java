@@ -219,11 +219,11 @@ class ReplicaTest {
 
   @Test
   void optionsAreCheckedWhole() {
-    assertThatThrownBy(() -> new ReplicaOptions(0, 100, 1, 1, 1, 1))
+    assertThatThrownBy(() -> TestOptions.of(0, 100, 1, 1, 1, 1))
         .hasMessage("maxRecordBytes must be at least 1, not 0");
-    assertThatThrownBy(() -> new ReplicaOptions(100, 99, 1, 1, 1, 1))
+    assertThatThrownBy(() -> TestOptions.of(100, 99, 1, 1, 1, 1))
         .hasMessage("maxUnappliedBytes (99) must be at least maxRecordBytes (100)");
-    assertThatThrownBy(() -> new ReplicaOptions(100, 100, 1, 1, 1 << 27, 1))
+    assertThatThrownBy(() -> TestOptions.of(100, 100, 1, 1, 1 << 27, 1))
         .hasMessage("retryWindowOperations must be at most 67108864, not 134217728");
   }
 

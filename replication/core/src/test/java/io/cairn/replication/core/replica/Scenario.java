@@ -39,7 +39,7 @@ final class Scenario {
 
   private final List<String> output = new ArrayList<>();
   private final List<LogRecord> log = new ArrayList<>();
-  private ReplicaOptions options = new ReplicaOptions(RECORD, 100_000, 8, 100, 1000, 100_000);
+  private ReplicaOptions options = TestOptions.of(RECORD, 100_000, 8, 100, 1000, 100_000);
   private Replica replica = new Replica(SELF, 0, options, Start.empty());
   private String lastState = state();
   private int writes;

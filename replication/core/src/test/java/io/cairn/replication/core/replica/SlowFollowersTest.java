@@ -42,8 +42,8 @@ class SlowFollowersTest {
   void write() {
     for (int nodeId = 4; nodeId <= 5; nodeId++) {
       UUID disk = new UUID(0, nodeId);
-      agree(new NodeChange.Register(nodeId, disk, 1, List.of(), 1, Release.UNKNOWN));
-      agree(new NodeChange.Ready(nodeId, disk, 1, List.of()));
+      agree(new NodeChange.Register(new ProcessId(nodeId, disk, 1), List.of(), 1, Release.UNKNOWN));
+      agree(new NodeChange.Ready(new ProcessId(nodeId, disk, 1), List.of()));
     }
     Proposal proposal =
         new Proposal(
@@ -109,7 +109,7 @@ class SlowFollowersTest {
   }
 
   private void fail(ProcessId node) {
-    agree(new NodeChange.Failed(node.nodeId(), node.storeId(), 1, List.of()));
+    agree(new NodeChange.Failed(new ProcessId(node.nodeId(), node.storeId(), 1), List.of()));
   }
 
   /** Lets ticks pass, while the quorum agrees to each proposal that is still valid. */

@@ -2,6 +2,7 @@ package io.cairn.replication.core.replica;
 
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ClusterSettings;
+import io.cairn.replication.core.metadata.FormerShards;
 import io.cairn.replication.core.metadata.IsrMember;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.NodePlace;
@@ -62,6 +63,6 @@ public final class TestMetadata {
             version,
             version));
     return new ClusterMetadata(
-        version, 1, ClusterSettings.DEFAULTS, nodes, shards, new TreeSet<>());
+        version, 1, ClusterSettings.DEFAULTS, nodes, shards, new TreeSet<>(), FormerShards.NONE);
   }
 }

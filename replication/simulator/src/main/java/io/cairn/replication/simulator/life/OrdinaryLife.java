@@ -301,9 +301,9 @@ public final class OrdinaryLife {
     moves.onAgreed(change, cluster.metadata().shards().size());
     if (change instanceof NodeChange.Failed failed) {
       Failure.require(
-          hasFault || failed.nodeId() == restarted,
+          hasFault || failed.process().nodeId() == restarted,
           "node {} counts as failed without a fault",
-          failed.nodeId());
+          failed.process().nodeId());
     }
   }
 

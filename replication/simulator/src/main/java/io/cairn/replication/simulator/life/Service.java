@@ -214,7 +214,7 @@ final class Service extends Environment {
         if (own != null) {
           led.put(
               shard.shard(),
-              new Placement.ShardUsage(bytes(shard), (long) load, null, own.committed(), false));
+              new Placement.ShardUsage(bytes(shard), (long) load, null, own.committed(), false, 0));
         }
       }
     }

@@ -211,7 +211,7 @@ public final class Authority {
     if (result instanceof ChangeResult.Applied applied
         && applied.metadata().version() > metadata.version()) {
       if (change instanceof Register register) {
-        cluster.second.onRegistered(register, metadata.nodes().get(register.nodeId()));
+        cluster.second.onRegistered(register, metadata.nodes().get(register.process().nodeId()));
       }
       metadata = applied.metadata();
       recent.add(0, metadata);

@@ -88,9 +88,7 @@ final class MetadataAgent implements QuorumView {
         .wiring()
         .propose(
             new Register(
-                self.nodeId(),
-                self.storeId(),
-                self.incarnation(),
+                self,
                 List.of(process.node().address(), Integer.toString(self.nodeId())),
                 seen.version(),
                 RELEASE,
@@ -177,7 +175,7 @@ final class MetadataAgent implements QuorumView {
         Placement.ShardUsage before = usage.shards().get(replica.shard());
         long load = before == null ? 0 : (committed - before.committed()) * world.shape.loadScale();
         led.put(
-            replica.shard(), new Placement.ShardUsage(bytes, load, null, committed, bytes == 0));
+            replica.shard(), new Placement.ShardUsage(bytes, load, null, committed, bytes == 0, 0));
       }
     }
     usage =

@@ -41,11 +41,12 @@ public final class SecondMachine {
    */
   boolean isHarmful(Register register) {
     return isSecond(register)
-        && (runningOrNull() == null || !cluster.mayGoBack(cluster.node(register.nodeId())));
+        && (runningOrNull() == null
+            || !cluster.mayGoBack(cluster.node(register.process().nodeId())));
   }
 
   private boolean isSecond(Register register) {
-    return second != null && second.hasRun(register.incarnation());
+    return second != null && second.hasRun(register.process().incarnation());
   }
 
   /**
@@ -60,7 +61,7 @@ public final class SecondMachine {
     Failure.require(
         before == null || !before.alive(),
         "a copy has taken the place of node {}, which still runs",
-        register.nodeId());
+        register.process().nodeId());
     cluster.world.count(Event.TAKEOVERS);
     SimulatedNode first = cluster.replace(successor);
     first.forgetUnmounted();

@@ -36,7 +36,10 @@ class SecondMachineTest {
 
     Register late =
         new Register(
-            1, earlier.storeId(), earlier.incarnation(), List.of("copy"), 0, Release.UNKNOWN);
+            new ProcessId(1, earlier.storeId(), earlier.incarnation()),
+            List.of("copy"),
+            0,
+            Release.UNKNOWN);
     assertThat(cluster.second.isHarmful(late)).isTrue();
   }
 }
