@@ -24,6 +24,7 @@
     <module>storage-engine</module>
     <module>replication</module>
     <module>server</module>
+    <module>benchmarks/timing</module>
     <module>benchmarks</module>
   </modules>
 
@@ -119,6 +120,7 @@
       <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-cli</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.cairn</groupId><artifactId>cairn-test</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.cairn</groupId><artifactId>cairn-test-defaults</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.cairn</groupId><artifactId>cairn-timing</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.cairn</groupId><artifactId>cairn-replication-core</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>org.junit</groupId><artifactId>junit-bom</artifactId><version>${junit.version}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-bom</artifactId><version>${protobuf.version}</version><type>pom</type><scope>import</scope></dependency>

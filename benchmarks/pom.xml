@@ -17,6 +17,7 @@
   <dependencies>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-node</artifactId></dependency>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-rig</artifactId></dependency>
+    <dependency><groupId>io.cairn</groupId><artifactId>cairn-timing</artifactId></dependency>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-client</artifactId></dependency>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-storage-engine</artifactId></dependency>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-replication-core</artifactId></dependency>

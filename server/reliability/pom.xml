@@ -20,6 +20,7 @@
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-client</artifactId></dependency>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-node</artifactId></dependency>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-rig</artifactId></dependency>
+    <dependency><groupId>io.cairn</groupId><artifactId>cairn-timing</artifactId></dependency>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-replication-core</artifactId></dependency>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-replication-journal</artifactId></dependency>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-replication-simulator</artifactId></dependency>

@@ -3,11 +3,11 @@ package io.cairn.benchmarks;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.cairn.client.CairnClient;
-import io.cairn.rig.load.Lanes;
 import io.cairn.rig.load.Operations;
-import io.cairn.rig.load.ProcessorTime;
-import io.cairn.rig.load.Turn;
-import io.cairn.rig.load.Turns;
+import io.cairn.timing.Lanes;
+import io.cairn.timing.ProcessorTime;
+import io.cairn.timing.Turn;
+import io.cairn.timing.Turns;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;

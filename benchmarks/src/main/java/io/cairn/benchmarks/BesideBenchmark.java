@@ -4,7 +4,7 @@ import io.cairn.client.AsyncCairnClient;
 import io.cairn.client.CairnClient;
 import io.cairn.client.Watch;
 import io.cairn.client.WatchOptions;
-import io.cairn.rig.load.Lanes;
+import io.cairn.timing.Lanes;
 import java.io.IOException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;

@@ -2,8 +2,8 @@ package io.cairn.benchmarks;
 
 import io.cairn.client.CairnClient;
 import io.cairn.rig.LocalNode;
-import io.cairn.rig.load.Lanes;
 import io.cairn.rig.load.Timeline;
+import io.cairn.timing.Lanes;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.ByteBuffer;

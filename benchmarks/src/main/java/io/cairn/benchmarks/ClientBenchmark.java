@@ -4,7 +4,7 @@ import io.cairn.client.AsyncCairnClient;
 import io.cairn.client.CairnClient;
 import io.cairn.client.Condition;
 import io.cairn.client.Txn;
-import io.cairn.rig.load.Lanes;
+import io.cairn.timing.Lanes;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.cairn.benchmarks;
 
-import io.cairn.rig.load.Lanes;
+import io.cairn.timing.Lanes;
 import io.cairn.v1.Consistency;
 import java.io.IOException;
 import java.util.Locale;

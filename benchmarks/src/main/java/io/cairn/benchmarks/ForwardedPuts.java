@@ -1,7 +1,7 @@
 package io.cairn.benchmarks;
 
 import io.cairn.api.Forwarding;
-import io.cairn.rig.load.Turns;
+import io.cairn.timing.Turns;
 import io.cairn.v1.Consistency;
 import io.grpc.stub.MetadataUtils;
 import java.io.IOException;

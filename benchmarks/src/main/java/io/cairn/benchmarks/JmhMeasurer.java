@@ -1,6 +1,6 @@
 package io.cairn.benchmarks;
 
-import io.cairn.rig.load.Spread;
+import io.cairn.timing.Spread;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;

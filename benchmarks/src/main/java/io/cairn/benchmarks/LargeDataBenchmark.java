@@ -2,7 +2,7 @@ package io.cairn.benchmarks;
 
 import io.cairn.client.AsyncCairnClient;
 import io.cairn.client.CairnClient;
-import io.cairn.rig.load.Lanes;
+import io.cairn.timing.Lanes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Map;

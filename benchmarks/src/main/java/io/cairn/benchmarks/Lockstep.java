@@ -1,7 +1,7 @@
 package io.cairn.benchmarks;
 
 import com.sun.management.ThreadMXBean;
-import io.cairn.rig.load.Spread;
+import io.cairn.timing.Spread;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.lang.management.ManagementFactory;

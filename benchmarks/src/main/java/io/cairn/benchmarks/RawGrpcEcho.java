@@ -1,6 +1,6 @@
 package io.cairn.benchmarks;
 
-import io.cairn.rig.load.Lanes;
+import io.cairn.timing.Lanes;
 import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;

@@ -2,7 +2,7 @@ package io.cairn.benchmarks;
 
 import io.cairn.client.CairnClient;
 import io.cairn.rig.Waits;
-import io.cairn.rig.load.Lanes;
+import io.cairn.timing.Lanes;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.SetSetting;
 import io.cairn.v1.ShardDescription;

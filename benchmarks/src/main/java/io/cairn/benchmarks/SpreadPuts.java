@@ -1,11 +1,11 @@
 package io.cairn.benchmarks;
 
 import io.cairn.client.CairnClient;
-import io.cairn.rig.load.Lanes;
 import io.cairn.rig.load.Operations;
 import io.cairn.rig.load.Timeline;
-import io.cairn.rig.load.Turn;
-import io.cairn.rig.load.Turns;
+import io.cairn.timing.Lanes;
+import io.cairn.timing.Turn;
+import io.cairn.timing.Turns;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;

@@ -2,8 +2,8 @@ package io.cairn.benchmarks;
 
 import com.google.protobuf.ByteString;
 import io.cairn.rig.load.Answer;
-import io.cairn.rig.load.Lanes;
 import io.cairn.rig.load.Operations;
+import io.cairn.timing.Lanes;
 import io.cairn.v1.Consistency;
 import io.cairn.v1.GetRequest;
 import io.cairn.v1.KvGrpc;

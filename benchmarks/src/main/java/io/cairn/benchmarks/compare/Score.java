@@ -5,7 +5,7 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
-import io.cairn.rig.load.Spread;
+import io.cairn.timing.Spread;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

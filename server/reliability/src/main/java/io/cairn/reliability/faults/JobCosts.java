@@ -15,7 +15,7 @@ import io.cairn.reliability.bed.Standalone;
 import io.cairn.reliability.bed.Usage;
 import io.cairn.reliability.load.Documents;
 import io.cairn.rig.LocalNodes;
-import io.cairn.rig.load.Lanes;
+import io.cairn.timing.Lanes;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

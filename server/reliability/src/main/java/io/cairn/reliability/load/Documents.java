@@ -6,7 +6,7 @@ import io.cairn.client.CairnClient;
 import io.cairn.client.KeyRange;
 import io.cairn.client.ScanOptions;
 import io.cairn.reliability.bed.Keys;
-import io.cairn.rig.load.Lanes;
+import io.cairn.timing.Lanes;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.zip.CRC32C;
 

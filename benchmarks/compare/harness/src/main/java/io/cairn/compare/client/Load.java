@@ -1,12 +1,12 @@
 package io.cairn.compare.client;
 
 import io.cairn.compare.Work;
-import io.cairn.rig.load.Lanes;
 import io.cairn.rig.load.LoopClock;
 import io.cairn.rig.load.Operations;
 import io.cairn.rig.load.PacedLoop;
 import io.cairn.rig.load.Schedule;
 import io.cairn.rig.load.Timeline;
+import io.cairn.timing.Lanes;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.IntSupplier;
 

@@ -1,6 +1,6 @@
 package io.cairn.compare.process;
 
-import io.cairn.rig.load.ProcessorTime;
+import io.cairn.timing.ProcessorTime;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.cairn.compare.report;
 
-import io.cairn.rig.load.Spread;
+import io.cairn.timing.Spread;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

@@ -4,7 +4,7 @@ import io.cairn.compare.Sample;
 import io.cairn.compare.Sample.Costs;
 import io.cairn.compare.Work;
 import io.cairn.compare.client.Measured;
-import io.cairn.rig.load.Spread;
+import io.cairn.timing.Spread;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

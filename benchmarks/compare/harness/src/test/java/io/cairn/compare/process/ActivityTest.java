@@ -3,7 +3,7 @@ package io.cairn.compare.process;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
-import io.cairn.rig.load.ProcessorTime;
+import io.cairn.timing.ProcessorTime;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Objects;

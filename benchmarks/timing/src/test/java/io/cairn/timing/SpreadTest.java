@@ -1,4 +1,4 @@
-package io.cairn.rig.load;
+package io.cairn.timing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;

@@ -1,5 +1,8 @@
-package io.cairn.rig.load;
+package io.cairn.timing;
 
+import io.cairn.rig.load.Answer;
+import io.cairn.rig.load.Operations;
+import io.cairn.rig.load.Timeline;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;

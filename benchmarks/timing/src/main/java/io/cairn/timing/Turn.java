@@ -1,5 +1,6 @@
-package io.cairn.rig.load;
+package io.cairn.timing;
 
+import io.cairn.rig.load.Timeline;
 import java.io.IOException;
 import java.util.List;
 

@@ -1,4 +1,4 @@
-package io.cairn.rig.load;
+package io.cairn.timing;
 
 import java.util.Collection;
 

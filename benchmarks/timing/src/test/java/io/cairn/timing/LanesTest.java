@@ -1,8 +1,12 @@
-package io.cairn.rig.load;
+package io.cairn.timing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.cairn.rig.load.Answer;
+import io.cairn.rig.load.ConfirmedKeys;
+import io.cairn.rig.load.Operations;
+import io.cairn.rig.load.Timeline;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,10 +1,11 @@
-package io.cairn.rig.load;
+package io.cairn.timing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.cairn.rig.load.ProcessorTime.Reading;
-import io.cairn.rig.load.ProcessorTime.ThreadTime;
-import io.cairn.rig.load.ProcessorTime.Used;
+import io.cairn.rig.load.Timeline;
+import io.cairn.timing.ProcessorTime.Reading;
+import io.cairn.timing.ProcessorTime.ThreadTime;
+import io.cairn.timing.ProcessorTime.Used;
 import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
