@@ -40,6 +40,7 @@ final class FailingEngines implements PlainEngines {
   private final AtomicInteger appliesToFail = new AtomicInteger();
   private volatile boolean cursorFails;
   private final AtomicReference<@Nullable CountDownLatch> nextCopyWaits = new AtomicReference<>();
+  private volatile Consumer<Path> onCopied = copy -> {};
   private volatile long wallAheadMillis;
   private volatile Runnable onDeadlines = () -> {};
   private volatile @Nullable LogSpace space;
@@ -102,6 +103,11 @@ final class FailingEngines implements PlainEngines {
   /** Blocks the next copy of a store until the latch is open. */
   void holdNextCopy(CountDownLatch until) {
     nextCopyWaits.set(until);
+  }
+
+  /** Runs the task on the directory of each copy of a store, before its maker sees the copy. */
+  void onCopied(Consumer<Path> task) {
+    onCopied = task;
   }
 
   boolean hasAdapted() {
@@ -282,6 +288,9 @@ final class FailingEngines implements PlainEngines {
           beforeCall(method.getName());
           try {
             Object result = method.invoke(wrapped, arguments);
+            if (method.getName().equals("checkpoint")) {
+              onCopied.accept((Path) arguments[0]);
+            }
             if (result instanceof ClockMark mark) {
               return new ClockMark(mark.millis(), mark.wallMillis() - wallAheadMillis);
             }

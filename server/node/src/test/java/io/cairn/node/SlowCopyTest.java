@@ -28,6 +28,7 @@ import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -142,6 +143,30 @@ class SlowCopyTest extends OwnNodeTest {
 
     await().atMost(PATIENCE).until(() -> DurableFiles.list(copies).isEmpty());
     assertThatThrownBy(() -> rest(slow)).hasMessageContaining("disk is too full");
+  }
+
+  @Test
+  void aCopyAlsoGivesUpFilesThatWereCompactedWhileItWasMade() throws IOException {
+    Assumptions.assumeTrue(Files.getFileStore(directory).supportsFileAttributeView("unix"));
+    engines.onCopied(SlowCopyTest::unshare);
+    Iterator<SnapshotPart> slow = fetch(FetchSnapshotRequest.newBuilder());
+    slow.next();
+    engines.plantShortage();
+    await().atMost(PATIENCE).until(() -> DurableFiles.list(copies).isEmpty());
+    assertThatThrownBy(() -> rest(slow)).hasMessageContaining("disk is too full");
+  }
+
+  /** Leaves the copy with the only link to each of its files, as a compaction of the store does. */
+  private static void unshare(Path copy) {
+    try {
+      for (Path file : DurableFiles.list(copy)) {
+        byte[] bytes = Files.readAllBytes(file);
+        Files.delete(file);
+        Files.write(file, bytes);
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   @Test

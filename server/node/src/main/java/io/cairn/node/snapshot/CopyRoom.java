@@ -97,7 +97,7 @@ final class CopyRoom {
     return Files.notExists(store)
         ? 0
         : DurableFiles.list(store).stream()
-            .mapToLong(file -> file.toFile().length() / SnapshotCopy.links(file))
+            .mapToLong(file -> file.toFile().length() / Math.max(1, SnapshotCopy.links(file)))
             .sum();
   }
 

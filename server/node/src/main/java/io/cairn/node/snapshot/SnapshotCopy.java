@@ -13,7 +13,6 @@ import io.cairn.storage.StoreCopies;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -39,10 +38,6 @@ final class SnapshotCopy implements AutoCloseable {
   private final ReplicaLog log;
   private final Shard.Copy made;
   private final List<String> files;
-
-  /** The files that the copy shared with the store when it was made, and so took no space. */
-  private final List<Path> linked = new ArrayList<>();
-
   private Map<String, Long> reusedBytes = Map.of();
   private final long totalBytes;
   private final History history;
@@ -70,9 +65,6 @@ final class SnapshotCopy implements AutoCloseable {
       List<Path> found = all.filter(Files::isRegularFile).sorted().toList();
       for (Path file : found) {
         bytes += Files.size(file);
-        if (isLinked(file)) {
-          linked.add(file);
-        }
       }
       files = found.stream().map(file -> directory.relativize(file).toString()).toList();
     }
@@ -80,16 +72,12 @@ final class SnapshotCopy implements AutoCloseable {
     pin.onCopied(made.appliedOffset());
   }
 
-  private static boolean isLinked(Path file) {
-    return links(file) > 1;
-  }
-
-  /** Returns the number of a file's hard links; 1 if that is unknown. */
+  /** Returns the number of a file's hard links; 0 if that is unknown. */
   static int links(Path file) {
     try {
-      return Math.max(1, (Integer) Files.getAttribute(file, "unix:nlink"));
+      return (Integer) Files.getAttribute(file, "unix:nlink");
     } catch (IOException | UnsupportedOperationException | IllegalArgumentException unknown) {
-      return 1;
+      return 0;
     }
   }
 
@@ -130,7 +118,12 @@ final class SnapshotCopy implements AutoCloseable {
   /** True if the log has dropped records that follow the copy, or the disk needs its files. */
   boolean mustGiveWay() {
     return log.startOffset() > made.appliedOffset()
-        || (isShortOfSpace() && !linked.stream().allMatch(SnapshotCopy::isLinked));
+        || (isShortOfSpace() && files.stream().anyMatch(this::isCompactedAway));
+  }
+
+  /** A copy shares its tables with the store, so they take space only once the store drops them. */
+  private boolean isCompactedAway(String file) {
+    return file.endsWith(".sst") && links(directory.resolve(file)) == 1;
   }
 
   boolean predatesSplit(SplitRemains remains) {
