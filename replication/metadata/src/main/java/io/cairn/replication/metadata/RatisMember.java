@@ -16,6 +16,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.apache.ratis.client.RaftClientRpc;
@@ -36,6 +37,7 @@ import org.apache.ratis.protocol.exceptions.LeaderNotReadyException;
 import org.apache.ratis.protocol.exceptions.NotLeaderException;
 import org.apache.ratis.protocol.exceptions.TimeoutIOException;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
@@ -68,6 +70,9 @@ final class RatisMember implements AutoCloseable {
   private final ExecutorService aside =
       Executors.newCachedThreadPool(RatisSupervisor.daemon("cairn-metadata-aside"));
 
+  /** The last entry of the newest candidate that has asked for a vote since the last tick. */
+  private final AtomicReference<@Nullable TermIndex> candidate = new AtomicReference<>();
+
   private @Nullable ScheduledFuture<?> ticking;
   private volatile boolean closing;
 
@@ -91,7 +96,8 @@ final class RatisMember implements AutoCloseable {
     DurableAcks acks = new DurableAcks(() -> forcedIndex(machine), this::term);
     watch = new QuorumWatch(options.self().nodeId());
     BooleanSupplier declinesRole = () -> standsAside.getAsBoolean() || watch.isCutOff();
-    Parameters parameters = RatisSettings.parameters(options, declinesRole, machine::onTerm, acks);
+    Parameters parameters =
+        RatisSettings.parameters(options, declinesRole, machine::onTerm, candidate::set, acks);
     tls = GrpcConfigKeys.TLS.conf(parameters);
     server =
         RaftServer.newBuilder()
@@ -144,6 +150,7 @@ final class RatisMember implements AutoCloseable {
       return;
     }
     maybeHandOver();
+    maybeOutbid(candidate.getAndSet(null));
     RatisSettings.endFirstElection(server.getProperties());
   }
 
@@ -183,6 +190,13 @@ final class RatisMember implements AutoCloseable {
   void maybeHandOver() {
     if (succession.needsSuccessor()) {
       aside(succession::handOver).exceptionally(RatisMember::notElected);
+    }
+  }
+
+  @SuppressWarnings("FutureReturnValueIgnored") // it logs its failure
+  private void maybeOutbid(@Nullable TermIndex lastOfCandidate) {
+    if (lastOfCandidate != null) {
+      aside(() -> succession.maybeOutbid(lastOfCandidate)).exceptionally(RatisMember::notElected);
     }
   }
 

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.apache.ratis.client.RaftClientConfigKeys;
 import org.apache.ratis.conf.Parameters;
@@ -19,6 +20,7 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 
@@ -122,11 +124,19 @@ final class RatisSettings {
   }
 
   static Parameters parameters(
-      RatisOptions options, BooleanSupplier standsAside, LongConsumer onTerm, DurableAcks acks) {
+      RatisOptions options,
+      BooleanSupplier standsAside,
+      LongConsumer onTerm,
+      Consumer<TermIndex> onCandidate,
+      DurableAcks acks) {
     Parameters parameters = new Parameters();
     RecipientCheck check =
         new RecipientCheck(
-            peerId(options.self().nodeId()), group(options).getGroupId(), standsAside, onTerm);
+            peerId(options.self().nodeId()),
+            group(options).getGroupId(),
+            standsAside,
+            onTerm,
+            onCandidate);
     GrpcConfigKeys.Server.setServicesCustomizer(
         parameters,
         (server, services) -> ConnectionLimit.addTo(server).intercept(acks).intercept(check));

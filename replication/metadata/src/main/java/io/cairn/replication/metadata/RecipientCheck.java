@@ -1,6 +1,7 @@
 package io.cairn.replication.metadata;
 
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
@@ -11,6 +12,7 @@ import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftGroupMemberId;
 import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
@@ -26,9 +28,14 @@ import org.jspecify.annotations.Nullable;
  * while this member stands aside.
  *
  * @param onTerm gets the term of each accepted request before Ratis does
+ * @param onCandidate gets the last entry of each candidate that asks for a real vote
  */
 record RecipientCheck(
-    RaftPeerId self, RaftGroupId group, BooleanSupplier standsAside, LongConsumer onTerm)
+    RaftPeerId self,
+    RaftGroupId group,
+    BooleanSupplier standsAside,
+    LongConsumer onTerm,
+    Consumer<TermIndex> onCandidate)
     implements ServerInterceptor {
 
   /**
@@ -68,6 +75,9 @@ record RecipientCheck(
         if (problem == null) {
           onTerm.accept(termOf(message));
           super.onMessage(message);
+          if (message instanceof RequestVoteRequestProto vote && !vote.getPreVote()) {
+            onCandidate.accept(TermIndex.valueOf(vote.getCandidateLastEntry()));
+          }
         } else if (!refused) {
           refused = true;
           call.close(Status.FAILED_PRECONDITION.withDescription(problem), new Metadata());

@@ -2,6 +2,7 @@ package io.cairn.replication.metadata;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.reflect.Method;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
@@ -117,6 +118,36 @@ final class Succession {
           .startLeaderElection(request(leader == null ? self : leader, self, lastEntry));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
+    }
+  }
+
+  /**
+   * Ends this member's election timeout if a candidate with a shorter log has not won. A candidate
+   * that was asked to campaign tries again and again without a pre-vote, and each attempt restarts
+   * the timeouts of the members that could win. {@link #campaign} would not do, because Ratis
+   * refuses it once the term is newer than the last entry.
+   */
+  void maybeOutbid(TermIndex lastOfCandidate) {
+    TermIndex lastEntry = division.getRaftLog().getLastEntryTermIndex();
+    if (standsAside.getAsBoolean()
+        || lastEntry == null
+        || lastEntry.compareTo(lastOfCandidate) <= 0) {
+      return;
+    }
+    synchronized (division) { // Ratis changes roles under this lock
+      if (info.isFollower() && info.isAlive() && info.getLeaderId() == null) {
+        beginPreVote();
+      }
+    }
+  }
+
+  private void beginPreVote() {
+    try {
+      Method begin = division.getClass().getDeclaredMethod("changeToCandidate", boolean.class);
+      begin.setAccessible(true);
+      begin.invoke(division, false);
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException("this version of Apache Ratis is not supported", e);
     }
   }
 

@@ -4,7 +4,11 @@ import static io.cairn.replication.metadata.RatisCluster.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.cairn.replication.metadata.RatisOptions.Timing;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -31,6 +35,45 @@ class StandAsideTest {
         cluster.awaitAllKnow(cluster.apply(Changes.minInsyncReplicas(well)));
         cluster.member(well).standAside(true);
       }
+    }
+  }
+
+  /**
+   * A successor may lack the leader's newest entry. It then asks for votes again and again, and
+   * each request restarts the election timeout of the only member that could win.
+   */
+  @Test
+  void aMemberThatRefusesACandidateWithAShorterLogStandsItself() throws Exception {
+    Duration never = Duration.ofMinutes(10);
+    AtomicReference<UnaryOperator<RatisOptions>> options = new AtomicReference<>(same -> same);
+    try (RatisCluster cluster = new RatisCluster(3, 3, directory, o -> options.get().apply(o))) {
+      cluster.startAll(1, 2, 3);
+      cluster.awaitAllKnow(cluster.apply(Changes.minInsyncReplicas(1)));
+      cluster.stop(3);
+      cluster.awaitAllKnow(cluster.apply(Changes.minInsyncReplicas(2)));
+      cluster.stop(1);
+      cluster.stop(2);
+      Timing patient = new Timing(never, never.plusSeconds(1), never.plusSeconds(2));
+      options.set(usual -> RatisCluster.withTiming(usual, patient));
+      RatisMetadata longer = cluster.start(2);
+      // By then its quick first election is over.
+      await().atMost(LIMIT).until(() -> longer.unreachedMembers().contains(3));
+      RatisMetadata shorter = cluster.start(3);
+      await()
+          .atMost(LIMIT)
+          .until(() -> shorter.isVoting() && !longer.unreachedMembers().contains(3));
+
+      await()
+          .atMost(LIMIT)
+          .pollInterval(Duration.ofMillis(500))
+          .until(
+              () -> {
+                if (longer.isController()) {
+                  return true;
+                }
+                shorter.campaign();
+                return false;
+              });
     }
   }
 
