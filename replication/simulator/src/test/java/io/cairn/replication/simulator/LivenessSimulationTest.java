@@ -49,13 +49,23 @@ class LivenessSimulationTest {
 
   /**
    * A lost answer to a Join, ties that strand a shard, a second failure, sparse losses, a leader
-   * that loses its followers' connections before any report says so, and a drained leader whose
-   * only successor stands aside.
+   * that loses its followers' connections before any report says so, a drained leader whose only
+   * successor stands aside, and a burst from a leader whose links lose packets.
    */
   @Test
   void rareFaultsAreSurvived() {
     assertAllPass(
-        LongStream.of(857, 2300, 3091, 5476, 5683, 8604, 8870, 68275062707L, 29179765862664L)
+        LongStream.of(
+                857,
+                2300,
+                3091,
+                5476,
+                5683,
+                8604,
+                8870,
+                68275062707L,
+                29179765862664L,
+                1742133665514L)
             .mapToObj(LivenessCase::seed));
   }
 

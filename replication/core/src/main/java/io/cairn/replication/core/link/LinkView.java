@@ -41,6 +41,9 @@ public final class LinkView {
   /** Below this rate, a node's backlog comes from a pause or a reconnection, and not from load. */
   private static final long LOAD_BYTES_PER_SECOND = 256 << 10;
 
+  /** The queue of a saturated link makes its round trip at least this long. */
+  private static final long QUEUE_MICROS = 5_000;
+
   private record Entry(LinkReport report, Map<Integer, Link> byPeer, long at, long votesSince) {}
 
   private final SortedMap<Integer, Entry> entries = new TreeMap<>();
@@ -78,7 +81,7 @@ public final class LinkView {
     now += ticks;
     entries.values().removeIf(entry -> now - entry.at > Timeouts.REPORT_EXPIRY_TICKS);
     lastEntries.values().removeIf(entry -> now - entry.at > 5 * Timeouts.REPORT_EXPIRY_TICKS);
-    queueing = entries.keySet().stream().filter(node -> fullLinks(node) > 0).toList();
+    queueing = entries.keySet().stream().filter(this::hasFullLink).toList();
     if (isSaturated()) {
       sharedLoad.onSaturated(
           ofBetterLinks(this::leastRoundTripMicros), ofBetterLinks(this::losses));
@@ -88,17 +91,30 @@ public final class LinkView {
 
   /**
    * True if records queue on links that no faulty minority explains: within every majority of the
-   * nodes, or on several links of the node that {@link #sendsMost}.
+   * nodes, or at a node that {@link #saturatesOwnLink}.
    */
   private boolean isSaturated() {
     List<Integer> nodes = List.copyOf(entries.keySet());
     return !queueing.isEmpty()
         && (HealthySet.of(nodes, nodes, this::isFull).isEmpty()
-            || queueing.stream().anyMatch(node -> fullLinks(node) > 1 && sendsMost(node)));
+            || queueing.stream().anyMatch(this::saturatesOwnLink));
   }
 
-  private long fullLinks(int nodeId) {
-    return entries.keySet().stream().filter(other -> isFull(nodeId, other)).count();
+  /**
+   * True if the node {@link #sendsMost}, and its probes to several others wait in a queue. A
+   * backlog alone proves nothing, because records also wait for the packets that a bad cable loses.
+   */
+  private boolean saturatesOwnLink(int nodeId) {
+    long queues =
+        entries.keySet().stream()
+            .filter(
+                other -> isFull(nodeId, other) && roundTripMicros(nodeId, other) >= QUEUE_MICROS)
+            .count();
+    return queues > 1 && sendsMost(nodeId);
+  }
+
+  private boolean hasFullLink(int nodeId) {
+    return entries.keySet().stream().anyMatch(other -> isFull(nodeId, other));
   }
 
   private boolean isFull(int a, int b) {

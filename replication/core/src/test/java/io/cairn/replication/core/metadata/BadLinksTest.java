@@ -75,6 +75,15 @@ class BadLinksTest {
     assertNobodyAsideFor(15, third(State.UP, 1, 3));
   }
 
+  /** Records also back up behind lost packets, but then no queue lengthens the round trip. */
+  @Test
+  void aBurstDoesNotExcuseTheLossesThatHeldItUp() {
+    send(3);
+    asideAfter(3, (from, to) -> new Link(to, State.UP, 1_000, from == 3 ? 5 : 0, from == 3));
+    send();
+    assertThat(asideAfter(3, third(State.UP, 1, 4))).containsExactly(3);
+  }
+
   @Test
   void aLinkThatAloneIsSaturatedIsSlow() {
     send(1, 2, 3);
