@@ -40,7 +40,7 @@ final class PlacementRole {
    */
   private record Transferred(int target, long atTick, List<Integer> choices) {}
 
-  private static final long CALM_FACTOR = 240;
+  private static final long CALM_FACTOR = 720;
 
   private final Timeouts timeouts;
   private final boolean gathersLeaders;
@@ -347,24 +347,35 @@ final class PlacementRole {
             restless.add(shard);
           }
         });
-    transferred.entrySet().removeIf(entry -> !holds(entry.getKey(), entry.getValue(), metadata));
-    restless.addAll(transferred.keySet());
+    transferred.entrySet().removeIf(entry -> !stands(entry.getKey(), entry.getValue(), metadata));
+    transferred.forEach(
+        (shard, transfer) -> {
+          if (holds(transfer)) {
+            restless.add(shard);
+          }
+        });
     return restless;
   }
 
   /**
-   * A transfer holds for some time, unless it had no effect, or another node can lead now. A node
-   * that starts late would otherwise have to wait for its share. It holds for hours while its node
-   * copes and nothing else has happened, because following the daily load would gain nothing.
+   * A transfer is forgotten if it had no effect, or if another node can lead now. A node that
+   * starts late would otherwise have to wait for its share.
    */
-  private boolean holds(int shard, Transferred transfer, ClusterMetadata metadata) {
+  private boolean stands(int shard, Transferred transfer, ClusterMetadata metadata) {
+    return leaderOf(metadata, shard) == transfer.target
+        && transfer.choices.containsAll(choices(shard, metadata));
+  }
+
+  /**
+   * A transfer holds for some time. It holds for a day whenever its node copes and nothing else has
+   * happened, because following the daily load would gain nothing.
+   */
+  private boolean holds(Transferred transfer) {
     boolean isCalm =
         transfer.atTick > disturbedAt
             && !busy.contains(transfer.target)
             && !saturated.contains(transfer.target);
-    return now - transfer.atTick < timeouts.balancedTicks() * (isCalm ? CALM_FACTOR : 1)
-        && leaderOf(metadata, shard) == transfer.target
-        && transfer.choices.containsAll(choices(shard, metadata));
+    return now - transfer.atTick < timeouts.balancedTicks() * (isCalm ? CALM_FACTOR : 1);
   }
 
   private List<Integer> choices(int number, ClusterMetadata metadata) {

@@ -159,7 +159,7 @@ record LeaderPlacement(
 
     Tally() {
       for (ShardMetadata shard : metadata.shards().values()) {
-        noise.merge(shard.leader(), (load(shard) - MIN_LOAD) / NOISE_DIVISOR, Long::sum);
+        noise.merge(shard.leader(), noiseOf(load(shard)), Long::sum);
         counts.merge(shard.leader(), 1, Integer::sum);
         busiest.merge(shard.leader(), load(shard), Math::max);
       }
@@ -177,8 +177,15 @@ record LeaderPlacement(
 
     /** The errors of many shards cancel out, but those of the two busiest ones may add up. */
     private long margin(int leader, int target) {
-      long two = busiest.getOrDefault(leader, MIN_LOAD) + busiest.getOrDefault(target, MIN_LOAD);
-      return Math.max(noise.getOrDefault(leader, 0L), (two - 2 * MIN_LOAD) / NOISE_DIVISOR);
+      long two =
+          noiseOf(busiest.getOrDefault(leader, MIN_LOAD))
+              + noiseOf(busiest.getOrDefault(target, MIN_LOAD));
+      return Math.max(noise.getOrDefault(leader, 0L), two);
+    }
+
+    /** The load that a quiet shard is assumed to have does not fluctuate. */
+    private static long noiseOf(long load) {
+      return load == MIN_LOAD ? 0 : load / NOISE_DIVISOR;
     }
 
     private boolean evensOut(ShardMetadata shard, int target) {

@@ -292,6 +292,32 @@ class PlacementRoleTest {
   }
 
   @Test
+  void aMovedLeaderLeavesOnlyABusyNodeOnTheSameDay() {
+    movesIn(60, 6_000);
+    int target = leaders().iterator().next() % 3 + 1;
+    role = new PlacementRole(Timeouts.of(SECOND_TICKS), false, line -> {});
+    assertThat(movesIn(30, 0)).isPositive();
+    crowded = target;
+    assertThat(movesIn(300, 0)).isZero();
+
+    crowded = 0;
+    capacity = Long.MAX_VALUE;
+    Placement.ShardUsage used = new Placement.ShardUsage(0, 50_000, null, 0, false, 0);
+    Map<Integer, Placement.ShardUsage> led =
+        metadata.shards().keySet().stream()
+            .filter(shard -> metadata.shards().get(shard).leader() == target)
+            .collect(Collectors.toMap(shard -> shard, shard -> used));
+    report(target, led);
+    for (int hour = 0; hour < 23; hour++) {
+      assertThat(role.tick(3_600 * SECOND_TICKS, metadata)).isEmpty();
+    }
+
+    crowded = target;
+    report(target, led);
+    assertThat(secondsUntilALeaderMoves()).isZero();
+  }
+
+  @Test
   void otherwiseOneMovesAtOnce() {
     makeNodeOneBusy();
     assertThat(secondsUntilALeaderMoves()).isZero();

@@ -532,6 +532,24 @@ class PlacementProperties {
   }
 
   @Test
+  void aTenthMoreOrLessOnModestShardsMovesNoQuietOne() {
+    for (int nodeId = 1; nodeId <= 3; nodeId++) {
+      start(nodeId, "");
+    }
+    for (int number = 0; number < 13; number++) {
+      Key start = number == 0 ? Key.EMPTY : Key.of(new byte[] {(byte) number});
+      List<Integer> replicas = List.of(number % 3 + 1, (number + 1) % 3 + 1, (number + 2) % 3 + 1);
+      apply(new ReplicaChange.CreateShard(number, start, replicas, 0));
+      shardLoad.put(number, shard(number).leader() == 1 ? 2_200L : 1_800L);
+    }
+    shardLoad.remove(12);
+    assertThat(plan().changes()).isEmpty();
+
+    shardLoad.put(0, 3_200L);
+    assertThat(plan().changes()).isNotEmpty();
+  }
+
+  @Test
   void aBusyShardWithoutAMiddleStaysWhole() {
     for (int nodeId = 1; nodeId <= 3; nodeId++) {
       start(nodeId, "");
