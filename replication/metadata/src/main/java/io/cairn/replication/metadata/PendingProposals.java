@@ -2,16 +2,18 @@ package io.cairn.replication.metadata;
 
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.MetadataUnavailableException;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /** Proposals that wait for their results, at most {@link #LIMIT}. Closing fails them all. */
 final class PendingProposals {
   static final int LIMIT = 1_000;
 
-  private final Set<CompletableFuture<ChangeResult>> waiting = ConcurrentHashMap.newKeySet();
+  private final Map<Long, CompletableFuture<ChangeResult>> waiting = new ConcurrentHashMap<>();
+  private final AtomicLong count = new AtomicLong();
   private volatile boolean closed;
 
   /** Adds a proposal. Returns a failed future if too many are waiting, or after {@link #close}. */
@@ -27,8 +29,9 @@ final class PendingProposals {
           null);
       return result;
     }
-    waiting.add(result);
-    result.whenComplete((done, failure) -> waiting.remove(result));
+    long number = count.incrementAndGet();
+    waiting.put(number, result);
+    result.whenComplete((done, failure) -> waiting.remove(number));
     if (closed) {
       failOnClose(result);
     }
@@ -37,7 +40,7 @@ final class PendingProposals {
 
   void close() {
     closed = true;
-    waiting.forEach(PendingProposals::failOnClose);
+    waiting.values().forEach(PendingProposals::failOnClose);
   }
 
   private static void failOnClose(CompletableFuture<ChangeResult> result) {

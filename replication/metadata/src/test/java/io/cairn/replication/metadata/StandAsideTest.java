@@ -1,6 +1,7 @@
 package io.cairn.replication.metadata;
 
 import static io.cairn.replication.metadata.RatisCluster.LIMIT;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -46,7 +47,8 @@ class StandAsideTest {
   void aMemberThatRefusesACandidateWithAShorterLogStandsItself() throws Exception {
     Duration never = Duration.ofMinutes(10);
     AtomicReference<UnaryOperator<RatisOptions>> options = new AtomicReference<>(same -> same);
-    try (RatisCluster cluster = new RatisCluster(3, 3, directory, o -> options.get().apply(o))) {
+    try (RatisCluster cluster =
+        new RatisCluster(3, 3, directory, o -> requireNonNull(options.get()).apply(o))) {
       cluster.startAll(1, 2, 3);
       cluster.awaitAllKnow(cluster.apply(Changes.minInsyncReplicas(1)));
       cluster.stop(3);

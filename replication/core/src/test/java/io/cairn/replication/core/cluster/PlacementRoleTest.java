@@ -305,7 +305,8 @@ class PlacementRoleTest {
     Placement.ShardUsage used = new Placement.ShardUsage(0, 50_000, null, 0, false, 0);
     Map<Integer, Placement.ShardUsage> led =
         metadata.shards().keySet().stream()
-            .filter(shard -> metadata.shards().get(shard).leader() == target)
+            .filter(
+                shard -> Objects.requireNonNull(metadata.shards().get(shard)).leader() == target)
             .collect(Collectors.toMap(shard -> shard, shard -> used));
     report(target, led);
     for (int hour = 0; hour < 23; hour++) {
