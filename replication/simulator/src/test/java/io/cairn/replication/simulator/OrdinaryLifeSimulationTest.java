@@ -18,11 +18,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Runs {@link OrdinaryLife}. {@code -Dcairn.first.seed=S} begins with another seed, and {@code
- * -Dcairn.life.transcript=true} prints the events of each run.
+ * Runs {@link OrdinaryLife}. {@code -Dcairn.first.seed=S} begins with another seed, {@code
+ * -Dcairn.life.seeds=N} limits the seeds of each cluster, and {@code -Dcairn.life.transcript=true}
+ * prints the events of each run.
  */
 class OrdinaryLifeSimulationTest {
   private static final long FIRST_SEED = Long.getLong("cairn.first.seed", 1);
+  private static final int MOST_SEEDS = Integer.getInteger("cairn.life.seeds", Integer.MAX_VALUE);
 
   @ParameterizedTest
   @CsvSource({"3, 6, 24", "5, 10, 24"})
@@ -36,7 +38,7 @@ class OrdinaryLifeSimulationTest {
   @ParameterizedTest
   @CsvSource({"30, 90, 1", "5, 40, 6", "3, 24, 12"})
   void weeksPassQuietly(int nodes, int shards, int seeds) {
-    for (long seed = FIRST_SEED; seed < FIRST_SEED + seeds; seed++) {
+    for (long seed = FIRST_SEED; seed < FIRST_SEED + Math.min(seeds, MOST_SEEDS); seed++) {
       Chance chance = new Chance(~seed);
       double peakLoad = chance.pick(List.of(0.02, 0.3, 0.6, 0.8));
       boolean hasFarSite = nodes == 3 && chance.perMille(300);
@@ -56,7 +58,7 @@ class OrdinaryLifeSimulationTest {
   @ParameterizedTest
   @CsvSource({"3, 1, 6", "6, 1, 6", "6, 12, 3"})
   void weeksPassQuietlyOnSlowDisks(int nodes, int shards, int seeds) {
-    for (long seed = FIRST_SEED; seed < FIRST_SEED + seeds; seed++) {
+    for (long seed = FIRST_SEED; seed < FIRST_SEED + Math.min(seeds, MOST_SEEDS); seed++) {
       double peakLoad = new Chance(~seed).pick(List.of(0.3, 0.5, 0.75));
       live(new Setup(seed, nodes, shards, peakLoad, false, false, true), 14 * 24);
     }
