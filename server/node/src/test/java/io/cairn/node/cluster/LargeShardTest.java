@@ -34,6 +34,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -219,7 +220,10 @@ class LargeShardTest {
     isScattered = true;
     loadOneShard();
     int full = follower();
-    SmallDisks.leaveFree(cluster.dataDirectory(full), DATA_MIB << 19);
+    Path disk = cluster.dataDirectory(full);
+    awaitSteadyUse(disk);
+    // The files that the split rewrites would fit, but not beside the reserve.
+    SmallDisks.leaveFree(disk, shard(full).store().bytesAcross(bytes("key 8")));
     ChangeRequest.Builder split = ChangeRequest.newBuilder();
     split.getSplitShardBuilder().setAt(TestNodes.bytes("key 8"));
     assertRefused(split, "the disk of node " + full + " lacks");
@@ -265,6 +269,19 @@ class LargeShardTest {
           .toList()
           .forEach(CompletableFuture::join);
     }
+  }
+
+  /** After a load, compactions and the trimming of the log still change the files. */
+  private static void awaitSteadyUse(Path disk) {
+    AtomicLong before = new AtomicLong();
+    await()
+        .during(Duration.ofSeconds(3))
+        .atMost(Duration.ofMinutes(2))
+        .until(
+            () -> {
+              long used = SmallDisks.usedBytes(disk) >> 20;
+              return before.getAndSet(used) == used;
+            });
   }
 
   private void writeUntil(Callable<Boolean> condition) {
