@@ -8,8 +8,13 @@ import static org.awaitility.Awaitility.await;
 import io.cairn.replication.metadata.RatisOptions.Timing;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.UnaryOperator;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
+import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -58,24 +63,40 @@ class StandAsideTest {
       Timing patient = new Timing(never, never.plusSeconds(1), never.plusSeconds(2));
       options.set(usual -> RatisCluster.withTiming(usual, patient));
       RatisMetadata longer = cluster.start(2);
-      // By then its quick first election is over.
-      await().atMost(LIMIT).until(() -> longer.unreachedMembers().contains(3));
-      RatisMetadata shorter = cluster.start(3);
-      await()
-          .atMost(LIMIT)
-          .until(() -> shorter.isVoting() && !longer.unreachedMembers().contains(3));
+      await().atMost(LIMIT).until(longer::isVoting); // its quick first election is over
+      cluster.start(3);
 
+      AtomicLong term = new AtomicLong(1_000);
       await()
           .atMost(LIMIT)
-          .pollInterval(Duration.ofMillis(500))
-          .until(
-              () -> {
-                if (longer.isController()) {
-                  return true;
-                }
-                shorter.campaign();
-                return false;
-              });
+          .pollDelay(Duration.ZERO)
+          .pollInterval(Duration.ofSeconds(4))
+          .until(() -> longer.isController() || votesForEmptyLog(cluster, term.addAndGet(10)));
+      assertThat(longer.isController()).isTrue();
+    }
+  }
+
+  /** Asks member 2 for its vote, in the name of member 3. */
+  private static boolean votesForEmptyLog(RatisCluster cluster, long term) {
+    RequestVoteRequestProto.Builder request = RequestVoteRequestProto.newBuilder();
+    request.setCandidateTerm(term).getCandidateLastEntryBuilder().setTerm(1).setIndex(0);
+    request
+        .getServerRequestBuilder()
+        .setRequestorId(RatisSettings.peerId(3).toByteString())
+        .setReplyId(RatisSettings.peerId(2).toByteString())
+        .getRaftGroupIdBuilder()
+        .setId(RatisSettings.group(cluster.options(2)).getGroupId().toByteString());
+    ManagedChannel channel =
+        NettyChannelBuilder.forAddress("127.0.0.1", cluster.peers.get(1).port())
+            .usePlaintext()
+            .build();
+    try {
+      return RaftServerProtocolServiceGrpc.newBlockingStub(channel)
+          .requestVote(request.build())
+          .getServerReply()
+          .getSuccess();
+    } finally {
+      channel.shutdownNow();
     }
   }
 
