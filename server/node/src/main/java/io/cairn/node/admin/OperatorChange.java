@@ -29,7 +29,9 @@ import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -147,7 +149,7 @@ final class OperatorChange {
               ? "The cluster has no shards yet: wait until all of its first nodes run."
               : "There is nothing to change: no shard matches the request.");
     } else {
-      next(new ArrayDeque<>(together(changes)), metadata.version());
+      next(new ArrayDeque<>(together(changes)), metadata);
     }
   }
 
@@ -209,14 +211,38 @@ final class OperatorChange {
         .limit(1);
   }
 
-  @SuppressWarnings("FutureReturnValueIgnored") // its callback handles both endings
-  private void next(Deque<MetadataChange> changes, long version) {
+  private void next(Deque<MetadataChange> changes, ClusterMetadata known) {
     MetadataChange change = changes.poll();
     if (change == null) {
-      observer.onNext(ChangeResponse.newBuilder().setHeader(header).setVersion(version).build());
+      observer.onNext(
+          ChangeResponse.newBuilder().setHeader(header).setVersion(known.version()).build());
       observer.onCompleted();
-      return;
+    } else if (isPlanned(change, known)) {
+      // Planning it again would raise the shard's version, and so void the leader's own changes,
+      // among them the split. But this node may be behind: a change of nothing asks the quorum.
+      submit(
+          new FeatureLevel.Raise(known.level(), false),
+          agreed -> {
+            if (!isPlanned(change, agreed)) {
+              changes.addFirst(change);
+            }
+            next(changes, agreed);
+          });
+    } else {
+      submit(change, agreed -> next(changes, agreed));
     }
+  }
+
+  private static boolean isPlanned(MetadataChange change, ClusterMetadata known) {
+    if (!(change instanceof SplitChange.PlanSplit plan)) {
+      return false;
+    }
+    ShardMetadata shard = known.shards().get(plan.shard());
+    return shard != null && plan.at() != null && Objects.equals(plan.at(), shard.keys().splitAt());
+  }
+
+  @SuppressWarnings("FutureReturnValueIgnored") // its callback handles both endings
+  private void submit(MetadataChange change, Consumer<ClusterMetadata> then) {
     quorum
         .propose(change)
         .whenComplete(
@@ -231,7 +257,7 @@ final class OperatorChange {
                         .toException());
               } else {
                 result.handTo(
-                    applied -> next(changes, applied.metadata().version()),
+                    applied -> then.accept(applied.metadata()),
                     refused -> refuse(refused.sentence() + "."));
               }
             });
