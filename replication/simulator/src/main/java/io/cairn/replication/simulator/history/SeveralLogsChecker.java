@@ -6,7 +6,9 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,10 +49,14 @@ public final class SeveralLogsChecker {
   public record Change(long offset, boolean exists, int writer) {}
 
   private final List<Transaction> transactions;
+  private final int writers;
+
+  /** The edges of each writer, and after them those of each {@linkplain #addTimes moment}. */
   private final List<List<Integer>> next = new ArrayList<>();
 
   private SeveralLogsChecker(List<Transaction> transactions, int writers) {
     this.transactions = transactions;
+    this.writers = writers;
     for (int i = 0; i < writers; i++) {
       next.add(new ArrayList<>());
     }
@@ -66,8 +72,8 @@ public final class SeveralLogsChecker {
       Map<String, List<Change>> changes, List<Transaction> transactions, int writers) {
     SeveralLogsChecker checker = new SeveralLogsChecker(transactions, writers);
     changes.values().forEach(checker::addWrites);
+    checker.addTimes();
     for (int i = 0; i < transactions.size(); i++) {
-      checker.addTimes(i);
       for (Map.Entry<String, Long> read : transactions.get(i).reads().entrySet()) {
         String wrong =
             checker.addRead(i, read.getValue(), changes.getOrDefault(read.getKey(), List.of()));
@@ -91,10 +97,26 @@ public final class SeveralLogsChecker {
     }
   }
 
-  private void addTimes(int first) {
+  /**
+   * Chains the moments at which transactions began, and puts each transaction between its own
+   * moment and the first one after its return. That orders all pairs with a linear number of edges.
+   */
+  private void addTimes() {
+    TreeMap<Long, Integer> moments = new TreeMap<>();
+    for (long time :
+        transactions.stream().map(Transaction::invokeTime).sorted().distinct().toList()) {
+      int moment = next.size();
+      next.add(new ArrayList<>());
+      if (!moments.isEmpty()) {
+        addEdge(moment - 1, moment);
+      }
+      moments.put(time, moment);
+    }
     for (int i = 0; i < transactions.size(); i++) {
-      if (transactions.get(first).returnTime() < transactions.get(i).invokeTime()) {
-        addEdge(first, i);
+      addEdge(Objects.requireNonNull(moments.get(transactions.get(i).invokeTime())), i);
+      Map.Entry<Long, Integer> after = moments.higherEntry(transactions.get(i).returnTime());
+      if (after != null) {
+        addEdge(i, after.getValue());
       }
     }
   }
@@ -169,7 +191,7 @@ public final class SeveralLogsChecker {
     boolean inside = false;
     for (int each : path) {
       inside |= each == from;
-      if (inside) {
+      if (inside && each < writers) {
         text.append("\n  ")
             .append(each)
             .append(' ')

@@ -110,6 +110,22 @@ class SeveralLogsCheckerProperties {
     }
   }
 
+  /** A fast machine makes this many in a round. An edge for each pair would not fit the heap. */
+  @Example
+  void aLongHistoryIsChecked() {
+    List<Transaction> history = new ArrayList<>();
+    for (long time = 0; time < 200_000; time += 2) {
+      history.add(new Transaction(time, time + 1, new TreeMap<>()));
+    }
+    int last = history.size() - 1;
+    Map<String, List<Change>> changes = Map.of("k", List.of(new Change(7, true, 0)));
+    assertThat(SeveralLogsChecker.violationOrNull(changes, history, history.size())).isNull();
+
+    history.get(last).reads().put("k", SeveralLogsChecker.ABSENT);
+    assertThat(SeveralLogsChecker.violationOrNull(changes, history, history.size()))
+        .contains("each must come before the next", history.get(last).toString());
+  }
+
   @Property(tries = 3_000)
   void agreesWithASearch(@ForAll long seed) {
     Small history = new Small(new Random(seed));
