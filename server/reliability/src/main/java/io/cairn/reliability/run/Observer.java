@@ -53,6 +53,13 @@ final class Observer implements AutoCloseable {
         .toList();
   }
 
+  /** True if the status of any node says that a node stands aside. */
+  static boolean isAnyAside(Cluster cluster) {
+    return cluster.members().stream()
+        .flatMap(member -> member.status().stream())
+        .anyMatch(status -> status.getNetwork().getAsideCount() > 0);
+  }
+
   /** Nodes with their data in memory are right to warn of that. */
   private static Stream<String> problems(Cluster cluster, StatusResponse status) {
     boolean isInMemory = cluster.installation().disk() == Installation.Disk.MEMORY;

@@ -140,6 +140,9 @@ final class Round implements Trial.Setting {
   private void prepare(boolean isBusy) {
     cluster.extendWaitsBy(options.isTimed() ? 0 : Trial.UNTIMED_SECONDS);
     site.roles().awaitWell();
+    // Each node counts its own quiet period after a fault, which may outlast the controller's.
+    cluster.await(
+        "the end of all quiet periods", LONGEST_FAULT_SECONDS, () -> !Observer.isAnyAside(cluster));
     if (!isBusy && site.installation().isLean()) {
       cluster.ids().forEach(site.roles()::lead);
     }
