@@ -121,10 +121,10 @@ final class BadLinks {
             // The time in which the link only seemed slow counts towards the longer limit alone.
             int limitTicks = probation.cutOffTicks >= timeoutTicks ? timeoutTicks : slowTicks;
             probation.onOutside(Reason.BROKEN_LINK, ticks, limitTicks);
-          } else if (!isQuick && !probation.isDistant && !view.sendsMost(nodeId)) {
-            probation.onOutside(Reason.SLOW_LINK, ticks, slowTicks);
-          } else {
+          } else if (isQuick || probation.isDistant) {
             probation.onInside(ticks);
+          } else if (!view.sendsMost(nodeId)) { // its own burst neither blames nor clears a node
+            probation.onOutside(Reason.SLOW_LINK, ticks, slowTicks);
           }
         });
     recallWhereNeeded(quorum.members());

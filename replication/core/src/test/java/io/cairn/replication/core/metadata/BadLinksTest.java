@@ -75,6 +75,29 @@ class BadLinksTest {
     assertNobodyAsideFor(15, third(State.UP, 1, 3));
   }
 
+  @Test
+  void frequentBurstsDoNotHideALinkThatStaysSlowBetweenThem() {
+    for (int burst = 0; burst < 4; burst++) {
+      send(3);
+      asideAfter(1, third(State.UP, 200, 0));
+      send();
+      asideAfter(1, third(State.UP, 200, 0));
+    }
+    send(3);
+    assertThat(asideAfter(30, third(State.UP, 200, 0))).containsExactly(3);
+  }
+
+  @Test
+  void frequentBurstsDoNotAddUpIfTheirQueuesDrain() {
+    for (int burst = 0; burst < 10; burst++) {
+      send(3);
+      assertNobodyAsideFor(1, onlyThirdSaturated());
+      send();
+      assertNobodyAsideFor(1, onlyThirdSaturated());
+      assertNobodyAsideFor(1, third(State.UP, 1, 0));
+    }
+  }
+
   /** Records also back up behind lost packets, but then no queue lengthens the round trip. */
   @Test
   void aBurstDoesNotExcuseTheLossesThatHeldItUp() {
