@@ -20,12 +20,14 @@ import java.util.stream.IntStream;
  *     majority
  * @param spared the nodes of all such majorities, of which the cluster may choose any
  * @param evenDelayMicros the delay that all links have alike, in each direction
+ * @param onlySlows true if no link is closed, so that the load may look like the fault
  */
 public record LastingFault(
     String name,
     List<Integer> healthy,
     Set<Integer> spared,
     int evenDelayMicros,
+    boolean onlySlows,
     Demand demand,
     Consumer<World> strike) {
 
@@ -54,7 +56,8 @@ public record LastingFault(
   }
 
   /** What happens to each route that a fault hits. */
-  private record Damage(String name, Demand demand, BiConsumer<Route, World> action) {}
+  private record Damage(
+      String name, boolean onlySlows, Demand demand, BiConsumer<Route, World> action) {}
 
   /**
    * Closes links between three nodes.
@@ -81,7 +84,7 @@ public record LastingFault(
       int micros = chance.maybe(5_000, 100_000);
       LastingFault even = of(delay(micros), links(nodes), healthy, nodes);
       return new LastingFault(
-          even.name, healthy, even.spared, micros, Demand.NO_CHANGE, even.strike);
+          even.name, healthy, even.spared, micros, true, Demand.NO_CHANGE, even.strike);
     }
     Set<Link> hit = new LinkedHashSet<>();
     for (int left = chance.between(1, nodes / 2); left > 0; left--) {
@@ -112,6 +115,7 @@ public record LastingFault(
         int perMille = chance.between(50, 300);
         yield new Damage(
             "loss of " + perMille + " per mille",
+            true,
             Demand.FULL_SPEED,
             (route, world) -> route.setLoss(perMille));
       }
@@ -120,6 +124,7 @@ public record LastingFault(
         int up = chance.between(300_000, 3_000_000);
         yield new Damage(
             "flapping, " + down + " us down and " + up + " us up,",
+            false,
             Demand.FULL_SPEED,
             (route, world) -> route.flap(world.nowMicros(), down, up));
       }
@@ -127,7 +132,10 @@ public record LastingFault(
         // A replica that keeps up over a thin link stays in sync, and writes wait for it.
         int megabits = chance.between(5, 100);
         yield new Damage(
-            megabits + " Mbit/s", Demand.PROGRESS, (route, world) -> route.setBandwidth(megabits));
+            megabits + " Mbit/s",
+            true,
+            Demand.PROGRESS,
+            (route, world) -> route.setBandwidth(megabits));
       }
       default ->
           closed(chance.pick(PORTS), chance.coin() ? Route.Firewall.DROP : Route.Firewall.REFUSE);
@@ -136,12 +144,16 @@ public record LastingFault(
 
   private static Damage delay(int micros) {
     return new Damage(
-        "delay of " + micros + " us", Demand.FULL_SPEED, (route, world) -> route.setDelay(micros));
+        "delay of " + micros + " us",
+        true,
+        Demand.FULL_SPEED,
+        (route, world) -> route.setDelay(micros));
   }
 
   private static Damage closed(List<Route.Port> ports, Route.Firewall rule) {
     return new Damage(
         rule + " at " + ports,
+        false,
         Demand.FULL_SPEED,
         (route, world) -> ports.forEach(port -> route.setFirewall(port, rule)));
   }
@@ -152,6 +164,7 @@ public record LastingFault(
         healthy,
         spared(hit, nodes),
         0,
+        damage.onlySlows,
         hit.isEmpty() ? Demand.NO_CHANGE : damage.demand,
         world ->
             hit.forEach(

@@ -1,6 +1,7 @@
 package io.cairn.replication.simulator;
 
 import io.cairn.replication.core.Invariant;
+import io.cairn.replication.core.Timeouts;
 import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.ShardMetadata;
@@ -102,6 +103,10 @@ public final class LivenessSimulation {
     clients.forEach(SimulatedClient::stop);
     world.endFaults(); // stops the operator, and leaves the routes as they are
     operator.endMerges();
+    long latest = world.nowMicros() + PROMISE_MICROS;
+    while (isHiddenByLoad(fault, clients) && world.nowMicros() < latest) {
+      pass(LOOK_MICROS, check);
+    }
     pass(PROMISE_MICROS - world.shape.faultsMicros(), check);
     if (!fault.healthy().isEmpty()) {
       Runnable serves =
@@ -113,7 +118,9 @@ public final class LivenessSimulation {
         canary.keepTo(chosenMajority(fault), callMicros / 2);
       }
       pass(mayBeNeeded ? callMicros : 0, check); // for a call that begins now
-      pass(reshapes ? PROMISE_MICROS : 0, serves); // placement finishes its moves
+      // Placement finishes its moves. A leader that it has just moved must first stay for a while.
+      long stayMicros = 1_000L * Timeouts.TICK_MILLIS * world.shape.timeouts().balancedTicks();
+      pass(reshapes ? Math.max(PROMISE_MICROS, stayMicros) : 0, serves);
       boolean settles = fault.demand() != LastingFault.Demand.PROGRESS && !mayBeNeeded;
       onAgreed = settles ? this::forbid : onAgreed;
       canary.takeTimes();
@@ -123,6 +130,31 @@ public final class LivenessSimulation {
       }
     }
     return finish(canary);
+  }
+
+  /**
+   * True while the load keeps the cluster from telling that a node's links are slow. The manual
+   * names these limits: a burst excuses the node that sends it, a saturated network excuses all
+   * links, and a thin link is slow only while records queue on it.
+   */
+  private boolean isHiddenByLoad(LastingFault fault, List<SimulatedClient> clients) {
+    if (!fault.onlySlows()) {
+      return false;
+    }
+    boolean loadsThinLink =
+        fault.demand() == LastingFault.Demand.PROGRESS
+            && !clients.stream().allMatch(SimulatedClient::isDone);
+    return fault.healthy().stream()
+        .map(node -> cluster.member(node).standAside())
+        .anyMatch(
+            judge ->
+                nodeIds().stream()
+                    .filter(node -> !fault.healthy().contains(node) && !judge.standsAside(node))
+                    .anyMatch(
+                        node ->
+                            loadsThinLink
+                                || judge.view().sendsMost(node)
+                                || judge.view().allowsForLoad()));
   }
 
   /**
@@ -224,9 +256,31 @@ public final class LivenessSimulation {
   private Map<Event, Integer> finish(Canary canary) {
     canary.stop();
     pass(LOOK_MICROS);
+    if (mayHaveOpenTransactions()) { // their writes are whole only once all shards have them
+      onAgreed = change -> {};
+      nodeIds().forEach(from -> nodeIds().forEach(to -> world.network.route(from, to).heal()));
+      long latest = world.nowMicros() + 3L * PROMISE_MICROS;
+      while (mayHaveOpenTransactions()) {
+        Failure.require(world.nowMicros() < latest, "a transaction has not ended");
+        pass(LOOK_MICROS);
+      }
+    }
     new HistoryChecks(cluster.truth).check();
     cluster.truth.requireNothingIsLost();
     return world.counts();
+  }
+
+  private boolean mayHaveOpenTransactions() {
+    for (ShardMetadata shard : cluster.metadata().shards().values()) {
+      SimulatedProcess process =
+          shard.hasLeader() ? cluster.node(shard.leader()).processOrNull() : null;
+      RunningReplica leader =
+          process == null ? null : process.shards().replicaOrNull(shard.shard());
+      if (leader == null || !leader.folder().store.transactions().isEmpty()) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private List<Integer> nodeIds() {

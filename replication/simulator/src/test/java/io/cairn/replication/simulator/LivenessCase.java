@@ -64,7 +64,13 @@ record LivenessCase(
         older == NodeMetadata.NONE || drawn.isHarmless()
             ? drawn
             : new LastingFault(
-                drawn.name(), List.of(), drawn.spared(), 0, drawn.demand(), drawn.strike());
+                drawn.name(),
+                List.of(),
+                drawn.spared(),
+                0,
+                drawn.onlySlows(),
+                drawn.demand(),
+                drawn.strike());
     // Most runs are short, and some outlast the longest quiet period.
     int watchSeconds = chance.perMille(10) ? 80 : chance.perMille(100) ? 20 : 3;
     return new LivenessCase(

@@ -36,6 +36,14 @@ class LivenessSimulationTest {
   /** The graph in which nobody reaches node 1, although its own calls get out. */
   private static final int CLOSED_PORT = 0b010100;
 
+  private static final Parts NO_LINK_REPORTS =
+      new Parts() {
+        @Override
+        public boolean reportsLinks(int nodeId) {
+          return false;
+        }
+      };
+
   @Test
   @Tag("slow")
   void aHealthyMajorityServesInEveryGraphOfThreeNodes() {
@@ -50,7 +58,8 @@ class LivenessSimulationTest {
   /**
    * A lost answer to a Join, ties that strand a shard, a second failure, sparse losses, a leader
    * that loses its followers' connections before any report says so, a drained leader whose only
-   * successor stands aside, and a burst from a leader whose links lose packets.
+   * successor stands aside, a burst from a leader whose links lose packets, and a slow controller
+   * that sends in bursts.
    */
   @Test
   void rareFaultsAreSurvived() {
@@ -63,22 +72,36 @@ class LivenessSimulationTest {
                 5683,
                 8604,
                 8870,
+                36129,
                 68275062707L,
                 29179765862664L,
                 1742133665514L)
             .mapToObj(LivenessCase::seed));
   }
 
+  /**
+   * Slow disk reads in a small sample, a busy leader behind a long and behind a lossy link, thin
+   * links that fill one after the other, a leader that may move again only after 18 s, losses after
+   * a burst, and a transaction that is under way at the end.
+   */
+  @Test
+  void theChecksDemandNoMoreThanTheManualPromises() {
+    assertAllPass(
+        LongStream.of(15338792052054L, 20122, 23470, 24093, 26664, 31142, 35703)
+            .mapToObj(LivenessCase::seed));
+  }
+
   @Test
   void aClosedPortStopsTheClusterIfLinksAreNotReported() {
-    Parts bug =
-        new Parts() {
-          @Override
-          public boolean reportsLinks(int nodeId) {
-            return false;
-          }
-        };
-    assertFinds(bug, closedPorts(), "a healthy majority does not serve");
+    assertFinds(NO_LINK_REPORTS, closedPorts(), "a healthy majority does not serve");
+  }
+
+  @Test
+  void aBadLinkSlowsTheClusterIfLinksAreNotReported() {
+    assertFinds(
+        NO_LINK_REPORTS,
+        LongStream.range(0, 200).mapToObj(LivenessCase::seed),
+        "a healthy majority is slowed down");
   }
 
   @Test

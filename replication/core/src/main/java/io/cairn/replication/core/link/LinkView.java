@@ -122,6 +122,11 @@ public final class LinkView {
         || (isBacklogged(linkOrNull(b, a)) && sentBytesPerSecond(b) >= LOAD_BYTES_PER_SECOND);
   }
 
+  /** True while a recent saturation of the network excuses some delay and losses on each link. */
+  public boolean allowsForLoad() {
+    return sharedLoad.allowedLosses() > 0;
+  }
+
   /** Returns the lower quartile of all links, since most of them may touch a faulty minority. */
   private long ofBetterLinks(ToLongBiFunction<Integer, Integer> figure) {
     List<Long> figures = new ArrayList<>();

@@ -33,6 +33,7 @@ public final class Cluster {
   private final List<Integer> voters;
   private int disks;
   private long starts;
+  private long diskReadMicros;
 
   public Cluster(World world, Parts parts) {
     this(world, parts, new Environment());
@@ -68,6 +69,15 @@ public final class Cluster {
   public @Nullable MemberWiring memberOrNull(int id) {
     SimulatedProcess process = node(id).processOrNull();
     return process == null ? null : (MemberWiring) process.wiring();
+  }
+
+  /** Returns how long all gets so far have had to wait for a disk. */
+  public long diskReadMicros() {
+    return diskReadMicros;
+  }
+
+  void onDiskRead(int micros) {
+    diskReadMicros += micros;
   }
 
   /** Returns the members of the metadata quorum. */

@@ -62,7 +62,9 @@ final class RequestHandler {
 
   /** Runs a step when the disk has been read, which may outlast a change of leader. */
   void afterDiskRead(Runnable step) {
-    after(process.chance.between(50, process.stalls() ? 200_000 : 3_000), step);
+    int micros = process.chance.between(50, process.stalls() ? 200_000 : 3_000);
+    process.cluster.onDiskRead(micros);
+    after(micros, step);
   }
 
   private void after(int micros, Runnable step) {

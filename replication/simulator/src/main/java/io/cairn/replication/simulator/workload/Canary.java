@@ -78,7 +78,11 @@ public final class Canary {
     pauseMicros = 1_000;
   }
 
-  /** Returns the microseconds that puts and gets have taken since the last call of this method. */
+  /**
+   * Returns the microseconds that puts and gets have taken since the last call of this method. Disk
+   * reads are left out, because their random times would decide the mean of a few calls. That is
+   * exact only while no other client reads.
+   */
   public LongSummaryStatistics takeTimes() {
     LongSummaryStatistics taken = times;
     times = new LongSummaryStatistics();
@@ -123,7 +127,7 @@ public final class Canary {
       return;
     }
     long mine = ++attempt;
-    long sentMicros = world.nowMicros();
+    long sentMicros = microsWithoutDiskReads();
     Request request = begin(kind, keys);
     Consumer<@Nullable Response> end =
         response -> {
@@ -134,7 +138,7 @@ public final class Canary {
           world.log(() -> "canary: " + current + " gets " + response);
           if (response != null && succeeds(request, response)) {
             if (kind != Kind.TRANSACTION) {
-              times.accept(world.nowMicros() - sentMicros);
+              times.accept(microsWithoutDiskReads() - sentMicros);
             }
             onDone();
           } else {
@@ -147,6 +151,10 @@ public final class Canary {
     SimulatedNode node = cluster.node(leaderKnownTo(asked, request.firstKey()));
     world.network.deliver(() -> node.run(process -> process.receive(request, end)));
     world.schedule(timeoutMicros, () -> end.accept(null));
+  }
+
+  private long microsWithoutDiskReads() {
+    return world.nowMicros() - cluster.diskReadMicros();
   }
 
   /** Returns the asked node itself if it knows no leader. */

@@ -18,10 +18,12 @@ public final class Route {
   /** A router queues at most this much. The rest of a bulk transfer waits at its sender. */
   private static final long ROUTER_QUEUE_MICROS = 50_000;
 
+  private static final long FULL_BITS_PER_MICRO = 10_000;
+
   private Firewall peerPort = Firewall.ACCEPT;
   private Firewall metadataPort = Firewall.ACCEPT;
   private int delayMicros;
-  private long bitsPerMicro = 10_000;
+  private long bitsPerMicro = FULL_BITS_PER_MICRO;
   private int lossPerMille;
   private long flapsSinceMicros;
   private int downMicros;
@@ -61,6 +63,16 @@ public final class Route {
     flapsSinceMicros = sinceMicros;
     this.downMicros = downMicros;
     this.upMicros = upMicros;
+  }
+
+  /** Ends every fault. */
+  public void heal() {
+    peerPort = Firewall.ACCEPT;
+    metadataPort = Firewall.ACCEPT;
+    delayMicros = 0;
+    bitsPerMicro = FULL_BITS_PER_MICRO;
+    lossPerMille = 0;
+    downMicros = 0;
   }
 
   boolean isDown(long atMicros) {
