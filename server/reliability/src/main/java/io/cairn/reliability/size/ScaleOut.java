@@ -1,5 +1,6 @@
 package io.cairn.reliability.size;
 
+import com.sun.management.OperatingSystemMXBean;
 import io.cairn.client.CairnClient;
 import io.cairn.reliability.FaultyDisk;
 import io.cairn.reliability.load.Documents;
@@ -9,6 +10,7 @@ import io.cairn.rig.Waits;
 import io.cairn.rig.load.Timeline;
 import io.cairn.timing.Lanes;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -24,11 +26,14 @@ public final class ScaleOut {
   private static final int READ_MILLIS = 8;
 
   /**
-   * A machine that does fewer gets a second without any delay gets disks that are slower in
-   * proportion. Six nodes would otherwise keep its processors so busy that the cluster splits no
-   * further shard.
+   * All nodes share this machine's processors, and the cluster splits no shard for a node whose
+   * machine is more than 70 % busy. So a read takes a millisecond longer after each period in which
+   * more than this share was used. One node's rate falls in proportion.
    */
-  private static final double LEAST_CONTROL = 70_000;
+  private static final double MOST_PROCESSOR_SHARE = 0.6;
+
+  private static final OperatingSystemMXBean MACHINE =
+      ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
 
   private static final int UNDER_WAY = 256;
   private static final Duration PATIENCE = Duration.ofMinutes(10);
@@ -45,10 +50,13 @@ public final class ScaleOut {
           "CAIRN_LOG_MAX_RECORD", "256KiB");
 
   private final LocalCluster cluster;
+  private final FaultyDisk disk;
   private final Lanes gets;
+  private int readMillis = READ_MILLIS;
 
-  private ScaleOut(LocalCluster cluster, Lanes gets) {
+  private ScaleOut(LocalCluster cluster, FaultyDisk disk, Lanes gets) {
     this.cluster = cluster;
+    this.disk = disk;
     this.gets = gets;
   }
 
@@ -69,26 +77,14 @@ public final class ScaleOut {
                 UNDER_WAY,
                 number -> true,
                 (number, answer) -> answer.from(client.async().get(documents.anyKey())));
-        ScaleOut run = new ScaleOut(cluster, gets.start());
-        disk.delayReads(run.readMillis());
-        return run.grows();
+        return new ScaleOut(cluster, disk, gets.start()).grows();
       }
     }
   }
 
-  /** Measures the control, and returns the delay that suits the machine. */
-  private int readMillis() {
-    double control = Math.max(rate(), rate());
-    int millis = (int) Math.round(READ_MILLIS * Math.max(1, LEAST_CONTROL / control));
-    System.out.printf(
-        Locale.ROOT,
-        "one node: %.0f gets a second without a delay, so a read takes %d ms%n",
-        control,
-        millis);
-    return millis;
-  }
-
   private boolean grows() throws InterruptedException {
+    rate(); // warms up the nodes
+    disk.delayReads(readMillis);
     long beganNanos = System.nanoTime();
     double ofOne = Math.max(rate(), rate()); // a split needs longer than these two periods
     System.out.printf(Locale.ROOT, "one node: %.0f gets a second%n", ofOne);
@@ -109,18 +105,25 @@ public final class ScaleOut {
   private boolean reaches(double times, double ofOne, long beganNanos) {
     double before = 0;
     while (System.nanoTime() - beganNanos < PATIENCE.toNanos()) {
-      double now = rate() / ofOne;
+      MACHINE.getCpuLoad(); // begins a measurement
+      double now = rate() / (ofOne * READ_MILLIS / readMillis);
+      double used = MACHINE.getCpuLoad();
       System.out.printf(
           Locale.ROOT,
-          "%d nodes after %d s: %.2f times one node, with %d shards%n",
+          "%d nodes after %d s: %.2f times one node, with %d shards; a read takes %d ms, CPU %.0f %%%n",
           cluster.nodes().size(),
           Duration.ofNanos(System.nanoTime() - beganNanos).toSeconds(),
           now,
-          cluster.awaitView("any view", PATIENCE, view -> true).getShardsCount());
+          cluster.awaitView("any view", PATIENCE, view -> true).getShardsCount(),
+          readMillis,
+          100 * used);
       if (Math.min(before, now) >= times) {
         return true;
       }
       before = now;
+      if (used > MOST_PROCESSOR_SHARE) {
+        disk.delayReads(++readMillis);
+      }
     }
     return false;
   }
