@@ -108,11 +108,12 @@ static long now_micros(void) {
   return now.tv_sec * 1000000 + now.tv_nsec / 1000;
 }
 
-// Waits in short steps, because the delay may change. It goes by the clock, so that late wake-ups do not add up.
+// A long delay is waited out in short steps, because it may change. A short one takes one step, since each wake-up
+// costs processor time that the nodes need. It goes by the clock, so that late wake-ups do not add up.
 static void linger(_Atomic long *millis) {
   long began = now_micros();
   for (long waited = 0, wanted; waited / 1000 < (wanted = *millis); waited = now_micros() - began)
-    usleep(wanted - waited / 1000 > 5 ? 5000 : 1000 * wanted - waited);
+    usleep(wanted > 50 && wanted - waited / 1000 > 5 ? 5000 : 1000 * wanted - waited);
 }
 
 // What this thread has last had read into the file cache, by descriptor. A compaction reads several files in turn.
