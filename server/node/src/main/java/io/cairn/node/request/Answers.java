@@ -287,13 +287,26 @@ public final class Answers {
     };
   }
 
-  /** Like {@link #of(Throwable)}, for a read of a log or a store that other nodes may have too. */
+  /**
+   * Like {@link #of(Throwable)}, for a read of a log or a store. The client may repeat it unless it
+   * has met damage in the last copy: another node may answer, or this one after its restart.
+   */
   public FailureStatus ofUnread(Throwable failed) {
-    return Damage.isCauseOf(failed) && othersServe.getAsBoolean()
-        ? FailureStatus.ofRead(
-            Failure.NOT_SERVING,
-            "This node's replica is damaged, and another takes over: try again.")
-        : of(failed);
+    if (Damage.isCauseOf(failed)) {
+      return othersServe.getAsBoolean()
+          ? FailureStatus.ofRead(
+              Failure.NOT_SERVING,
+              "This node's replica is damaged, and another takes over: try again.")
+          : of(failed);
+    }
+    if (failed instanceof ReplicaLog.LogFailedException
+        || (failed instanceof StoreException store
+            && store.category() == StoreException.Category.FAILED)) {
+      LOG.warn("A request could not read this node's files: {}", failed.getMessage());
+      return FailureStatus.ofRead(
+          Failure.NOT_SERVING, "This node cannot read its files now: " + failed.getMessage());
+    }
+    return of(failed);
   }
 
   public static FailureStatus of(Throwable failed) {
