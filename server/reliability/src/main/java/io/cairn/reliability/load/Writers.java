@@ -1,5 +1,6 @@
 package io.cairn.reliability.load;
 
+import io.cairn.client.BelowLevelException;
 import io.cairn.client.ConsistencyLevel;
 import io.cairn.reliability.bed.Installation;
 import io.cairn.reliability.bed.Moment;
@@ -51,12 +52,21 @@ final class Writers {
       boolean isStrong = installation.nodes() > 1 || random.nextBoolean();
       writes.add(load.ledger().write(key, bytes(random), true, sender(writer, isStrong)));
     }
-    try {
-      CompletableFuture.allOf(writes.toArray(CompletableFuture<?>[]::new)).join();
-    } catch (CompletionException failed) {
-      if (writer == 0) {
-        load.patientFailures().add(Moment.now(), String.valueOf(failed.getMessage()));
+    boolean hasFailed = false;
+    for (CompletableFuture<Long> write : writes) {
+      try {
+        write.join();
+      } catch (CompletionException failed) {
+        hasFailed = true;
+        // Of two nodes, one that stops leaves too few in sync. The client rightly reports that.
+        boolean isDue =
+            installation.nodes() == 2 && failed.getCause() instanceof BelowLevelException;
+        if (writer == 0 && !isDue) {
+          load.patientFailures().add(Moment.now(), String.valueOf(failed.getMessage()));
+        }
       }
+    }
+    if (hasFailed) {
       Waits.pauseMillis(200);
     }
   }
