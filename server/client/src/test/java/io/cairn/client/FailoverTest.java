@@ -176,6 +176,37 @@ class FailoverTest extends FakeClusterTest {
     assertThat(requests(1)).isEqualTo(1);
   }
 
+  /** The thread that hands out a map can be overtaken by one that has fetched the next. */
+  @Test
+  void anOvertakenMapDoesNotKeepWaitingCallsSpinning() {
+    client.put(KEY, VALUE);
+    fixture.timer.hold = true;
+    List<CompletableFuture<Long>> puts = new ArrayList<>();
+    client
+        .state()
+        .cluster()
+        .fetch()
+        .thenRun(
+            () -> {
+              cluster.lead(0, FakeCluster.NOBODY);
+              client.state().cluster().refresh();
+              fixture.timer.held.remove().run();
+              for (int i = 0; i < 90; i++) {
+                puts.add(client.async().put(KEY, VALUE));
+              }
+              fixture.timer.delaysNanos.clear();
+            });
+
+    fixture.timer.held.remove().run();
+
+    assertThat(fixture.timer.delaysNanos.size()).as("further pauses").isZero();
+    cluster.lead(0, 1);
+    while (!puts.stream().allMatch(CompletableFuture::isDone)) {
+      fixture.timer.held.remove().run();
+    }
+    assertThat(puts).hasSize(90).allSatisfy(put -> assertThat(put).isCompleted());
+  }
+
   /** Failures of a leader that stops, after which another node takes over. */
   @ParameterizedTest
   @EnumSource(

@@ -30,6 +30,9 @@ final class ManualTimer implements Timer {
   @Override
   public void schedule(Runnable task, long delayNanos) {
     delaysNanos.add(delayNanos);
+    if (held.size() > 100_000) {
+      throw new AssertionError("tasks are scheduled without end");
+    }
     if (hold) {
       held.add(task);
     } else {

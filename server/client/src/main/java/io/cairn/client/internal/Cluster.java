@@ -9,6 +9,7 @@ import io.cairn.v1.Seen;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -58,7 +59,7 @@ public final class Cluster implements AutoCloseable {
    * Creates the state of a client that has not contacted any node yet.
    *
    * @param describe asks any node to describe the cluster
-   * @param onMap called with each map that was fetched
+   * @param onMap called with the newest map after each fetch
    */
   Cluster(
       Nodes nodes,
@@ -179,7 +180,7 @@ public final class Cluster implements AutoCloseable {
             mine.completeExceptionally(new NoMapException(call.failedFor(), error.getMessage()));
           } else {
             mine.complete(fetched);
-            onMap.accept(fetched);
+            onMap.accept(Objects.requireNonNull(map)); // another fetch may have overtaken this one
           }
         });
   }

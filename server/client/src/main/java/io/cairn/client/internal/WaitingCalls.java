@@ -1,6 +1,7 @@
 package io.cairn.client.internal;
 
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -83,16 +84,19 @@ final class WaitingCalls {
    * Continues the calls whose shard has another leader in a new map. While others still wait for a
    * leader, the map is fetched again from the next node, because the node just asked may be cut off
    * from the cluster.
+   *
+   * <p>It works on copies of the sets. An attempt that fails at once puts its call back, and an
+   * iterator of the set itself could then meet that call again and again.
    */
   void onMap(ShardMap map) {
     Node asked = client.nodes().preferred();
-    atSilentLeaders.forEach(call -> call.leaveFormerLeader(map));
+    List.copyOf(atSilentLeaders).forEach(call -> call.leaveFormerLeader(map));
     takeDetours();
     Set<Node> failed = new HashSet<>();
     patient.onMap(map, failed);
     boolean anyAwaits = !atSilentLeaders.isEmpty() || !failed.isEmpty();
     atSilentLeaders.forEach(call -> call.route().addFailed(failed));
-    for (Call<?, ?, ?> call : pausing) {
+    for (Call<?, ?, ?> call : List.copyOf(pausing)) {
       Route route = call.route();
       if (route.awaitsLeader()) {
         if (route.goesElsewhere(map)) {
@@ -120,7 +124,7 @@ final class WaitingCalls {
 
   /** Moves the calls at silent leaders to detours. One needs both an outage and a current map. */
   void takeDetours() {
-    atSilentLeaders.forEach(Call::leaveSilentPath);
+    List.copyOf(atSilentLeaders).forEach(Call::leaveSilentPath);
   }
 
   /** Makes the next attempt of all calls now. */
