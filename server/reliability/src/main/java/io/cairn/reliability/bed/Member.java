@@ -81,6 +81,12 @@ public final class Member {
     disk.delaySyncs(installation.syncMillis());
     environment.putAll(equipment.environment(host));
     environment.putAll(disk.environment());
+    // A JVM that runs out of heap would say so only on its standard output, which nobody reads.
+    environment.merge(
+        "CAIRN_JAVA_OPTS",
+        " -XX:+DisplayVMOutputToStderr -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath="
+            + equipment.folder().resolve("node-" + host + ".hprof"),
+        String::concat);
     runAtLevels("1-" + installation.level());
     Map<String, String> settings =
         new TreeMap<>(LocalNodes.single(id, data, "0.0.0.0:" + CLIENT_PORT));
