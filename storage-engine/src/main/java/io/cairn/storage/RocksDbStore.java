@@ -24,6 +24,7 @@ public final class RocksDbStore implements KeyValueStore {
 
   private final Path path;
   private final RocksHandles handles;
+  private final int metaId; // kept, because its native handle is freed when the store closes
   private final KeyReader reader;
   private final MetaReader meta;
   private final Tidying tidying;
@@ -33,6 +34,7 @@ public final class RocksDbStore implements KeyValueStore {
   private RocksDbStore(Path path, RocksHandles handles) {
     this.path = path;
     this.handles = handles;
+    metaId = handles.meta.getID();
     reader = new KeyReader(handles);
     meta = new MetaReader(handles);
     tidying = new Tidying(handles);
@@ -174,7 +176,7 @@ public final class RocksDbStore implements KeyValueStore {
 
   @Override
   public StoreBatch newBatch() {
-    return new RocksDbBatch(handles.meta.getID());
+    return new RocksDbBatch(metaId);
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.cairn.storage;
 
 import static io.cairn.storage.StoreTesting.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.management.ThreadMXBean;
@@ -58,6 +59,14 @@ class StoreConcurrencyTest {
       }
       assertThat(ends).hasSize(calls.size()).allMatch(IllegalStateException.class::isInstance);
     }
+  }
+
+  @Test
+  void aNewBatchTouchesNoNativeObjectOfAClosedStore() {
+    KeyValueStore store = open(StoreTesting.SMALL);
+    store.close();
+    assertThatThrownBy(() -> StoreTesting.apply(store, "a", "1", 0))
+        .isInstanceOf(StoreClosedException.class);
   }
 
   private static void repeat(Runnable call, CountDownLatch warm, Queue<Throwable> ends) {
