@@ -182,23 +182,25 @@ class FailoverTest extends FakeClusterTest {
     client.put(KEY, VALUE);
     fixture.timer.hold = true;
     List<CompletableFuture<Long>> puts = new ArrayList<>();
-    client
-        .state()
-        .cluster()
-        .fetch()
-        .thenRun(
-            () -> {
-              cluster.lead(0, FakeCluster.NOBODY);
-              client.state().cluster().refresh();
-              fixture.timer.held.remove().run();
-              for (int i = 0; i < 90; i++) {
-                puts.add(client.async().put(KEY, VALUE));
-              }
-              fixture.timer.delaysNanos.clear();
-            });
+    CompletableFuture<Void> overtaking =
+        client
+            .state()
+            .cluster()
+            .fetch()
+            .thenRun(
+                () -> {
+                  cluster.lead(0, FakeCluster.NOBODY);
+                  client.state().cluster().refresh();
+                  fixture.timer.held.remove().run();
+                  for (int i = 0; i < 90; i++) {
+                    puts.add(client.async().put(KEY, VALUE));
+                  }
+                  fixture.timer.delaysNanos.clear();
+                });
 
     fixture.timer.held.remove().run();
 
+    assertThat(overtaking).isCompleted();
     assertThat(fixture.timer.delaysNanos.size()).as("further pauses").isZero();
     cluster.lead(0, 1);
     while (!puts.stream().allMatch(CompletableFuture::isDone)) {
