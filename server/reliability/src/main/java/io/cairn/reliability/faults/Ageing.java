@@ -122,6 +122,14 @@ final class Ageing {
         faults++;
       }
     }
+    List<String> doubts = trends.settleAllButDoubts();
+    if (!doubts.isEmpty()) {
+      trial.tell("watching for as long again: " + String.join("; ", doubts));
+      for (long taken = 1; taken <= samples; taken++) {
+        Waits.pauseMillis(millis / samples);
+        sample(load, follow);
+      }
+    }
     load.finish();
     readers.finish();
     trial.requireNone("calls that failed", load.failures());

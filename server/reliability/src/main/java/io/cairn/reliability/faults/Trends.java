@@ -2,9 +2,11 @@ package io.cairn.reliability.faults;
 
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 
 /** Samples of figures that must level off under a steady load. One thread. */
@@ -36,7 +38,11 @@ final class Trends {
     /** The first quarter is left to caches and logs. A leak also goes on in the second half. */
     boolean grows() {
       double growth = Math.min(slope(2), slope(3)) * samples.size() / 2;
-      return Double.isNaN(median(4)) || growth > Math.max(MOST_GROWTH * median(2), noise);
+      return isMissing() || growth > Math.max(MOST_GROWTH * median(2), noise);
+    }
+
+    boolean isMissing() {
+      return Double.isNaN(median(4));
     }
 
     boolean isTooHigh() {
@@ -49,6 +55,7 @@ final class Trends {
   }
 
   private final Map<String, Series> all = new TreeMap<>();
+  private final Set<String> settled = new HashSet<>();
 
   /**
    * @param noise a difference that means nothing, in the figure's unit
@@ -61,9 +68,26 @@ final class Trends {
    * @param ceiling the level above which the figure must not stay, even if it does not grow
    */
   void add(String name, double noise, double ceiling, double value) {
-    all.computeIfAbsent(name, unused -> new Series(noise, ceiling, new ArrayList<>()))
-        .samples
-        .add(value);
+    if (!settled.contains(name)) {
+      all.computeIfAbsent(name, unused -> new Series(noise, ceiling, new ArrayList<>()))
+          .samples
+          .add(value);
+    }
+  }
+
+  /**
+   * Makes the verdict final for each figure that does not merely grow, and returns the others.
+   * Their growth may be a single rise, as when a node gets more shards to lead. With as many
+   * samples again, that rise lies in the first half, and a leak counts double.
+   */
+  List<String> settleAllButDoubts() {
+    all.forEach(
+        (name, series) -> {
+          if (!series.grows() || series.isTooHigh() || series.isMissing()) {
+            settled.add(name);
+          }
+        });
+    return all.keySet().stream().filter(name -> !settled.contains(name)).toList();
   }
 
   /** Returns a sentence for each figure that grows or stays too high. */

@@ -42,6 +42,38 @@ class TrendsTest {
   }
 
   @Test
+  void asManySamplesAgainTellOneRiseFromTheSlowestLeak() {
+    Trends trends = new Trends();
+    for (int i = 0; i < 180; i++) {
+      if (i == 90) {
+        assertThat(trends.findings())
+            .containsExactly("a leak keeps growing", "a rise that ends keeps growing");
+        assertThat(trends.settleAllButDoubts()).containsExactly("a leak", "a rise that ends");
+      }
+      trends.add("a leak", 0, 290 * (1 + 0.11 * i / 90));
+      trends.add("a rise that ends", 0, Math.max(290, Math.min(230 + i, 320)));
+    }
+
+    assertThat(trends.findings()).containsExactly("a leak keeps growing");
+  }
+
+  @Test
+  void onlyGrowthGetsMoreTime() {
+    Trends trends = new Trends();
+    for (int i = 0; i < 180; i++) {
+      if (i == 90) {
+        assertThat(trends.settleAllButDoubts()).isEmpty();
+      }
+      trends.add("level so far", 0, Math.max(90, i));
+      trends.add("too high", 1, 10, i < 90 ? i : 0);
+      trends.add("unknown", 1, i < 90 ? Double.NaN : 0);
+    }
+
+    assertThat(trends.findings())
+        .containsExactly("too high keeps growing", "unknown keeps growing");
+  }
+
+  @Test
   void aBacklogMustNotStayHighEither() {
     Trends trends = new Trends();
     for (int i = 0; i < 100; i++) {
