@@ -81,7 +81,7 @@ public final class LinkView {
     now += ticks;
     entries.values().removeIf(entry -> now - entry.at > Timeouts.REPORT_EXPIRY_TICKS);
     lastEntries.values().removeIf(entry -> now - entry.at > 5 * Timeouts.REPORT_EXPIRY_TICKS);
-    queueing = entries.keySet().stream().filter(this::hasFullLink).toList();
+    queueing = entries.keySet().stream().filter(node -> fullLinks(node) > 0).toList();
     if (isSaturated()) {
       sharedLoad.onSaturated(
           ofBetterLinks(this::leastRoundTripMicros), ofBetterLinks(this::losses));
@@ -101,20 +101,20 @@ public final class LinkView {
   }
 
   /**
-   * True if the node {@link #sendsMost}, and its probes to several others wait in a queue. A
-   * backlog alone proves nothing, because records also wait for the packets that a bad cable loses.
+   * True if the node {@link #sendsMost}, and its probes wait in a queue on more links than a faulty
+   * minority has. A backlog alone proves nothing, because records also wait for the packets that a
+   * bad cable loses.
    */
   private boolean saturatesOwnLink(int nodeId) {
     long queues =
         entries.keySet().stream()
-            .filter(
-                other -> isFull(nodeId, other) && roundTripMicros(nodeId, other) >= QUEUE_MICROS)
+            .filter(other -> roundTripMicros(nodeId, other) >= QUEUE_MICROS)
             .count();
-    return queues > 1 && sendsMost(nodeId);
+    return queues > entries.size() / 2 && fullLinks(nodeId) > 1 && sendsMost(nodeId);
   }
 
-  private boolean hasFullLink(int nodeId) {
-    return entries.keySet().stream().anyMatch(other -> isFull(nodeId, other));
+  private long fullLinks(int nodeId) {
+    return entries.keySet().stream().filter(other -> isFull(nodeId, other)).count();
   }
 
   private boolean isFull(int a, int b) {
