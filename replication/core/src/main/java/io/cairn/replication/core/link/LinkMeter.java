@@ -38,6 +38,7 @@ public final class LinkMeter {
   private final int peer;
   private final long[] samples = new long[SAMPLES];
   private long sampleCount;
+  private long sampledAt;
   private long roundTripMicros;
 
   /** The ticks of the recent losses, oldest first. */
@@ -118,7 +119,8 @@ public final class LinkMeter {
 
   /**
    * Notes the echo of a probe. The round trip is the lower quartile of the last echoes, because a
-   * busy processor delays some echoes, and a slow link delays all.
+   * busy processor delays some echoes, and a slow link delays all. Of echoes that arrive together
+   * only the last counts, because one outage has held up all of them.
    *
    * @param retransmitted true if TCP has retransmitted anything since the last echo
    */
@@ -127,7 +129,11 @@ public final class LinkMeter {
     if (retransmitted && micros >= roundTripMicros + LATE_MICROS) {
       losses.add(now);
     }
-    samples[(int) (sampleCount++ % SAMPLES)] = micros;
+    if (sampleCount == 0 || sampledAt != now) {
+      sampleCount++;
+    }
+    sampledAt = now;
+    samples[(int) ((sampleCount - 1) % SAMPLES)] = micros;
     long[] sorted = Arrays.copyOf(samples, (int) Math.min(sampleCount, SAMPLES));
     Arrays.sort(sorted);
     roundTripMicros = Math.max(1, sorted[(sorted.length - 1) / 4]);

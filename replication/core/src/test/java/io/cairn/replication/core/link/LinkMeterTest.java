@@ -40,6 +40,15 @@ class LinkMeterTest {
   }
 
   @Test
+  void theProbesThatOneOutageHasHeldUpAreNoLongRoundTrip() {
+    meter.tick(28);
+    for (int waited = 28; waited > 0; waited--) {
+      meter.onEcho(waited * 50_000L, waited == 28);
+    }
+    assertThat(link()).isEqualTo(new Link(2, State.UP, 300, 1, false));
+  }
+
+  @Test
   void eachDirectionIsJudgedByItself() {
     meter.tick(60);
     assertThat(link().state()).isEqualTo(State.UNHEARD);
