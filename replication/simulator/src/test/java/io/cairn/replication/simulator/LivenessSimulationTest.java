@@ -58,8 +58,8 @@ class LivenessSimulationTest {
   /**
    * A lost answer to a Join, ties that strand a shard, a second failure, sparse losses, a leader
    * that loses its followers' connections before any report says so, a drained leader whose only
-   * successor stands aside, a burst from a leader whose links lose packets, a slow controller that
-   * sends in bursts, and a burst to two followers whose links flap.
+   * successor stands aside, a burst from a leader whose links lose packets, and a slow controller
+   * that sends in bursts.
    */
   @Test
   void rareFaultsAreSurvived() {
@@ -75,8 +75,15 @@ class LivenessSimulationTest {
                 36129,
                 68275062707L,
                 29179765862664L,
-                1742133665514L,
-                6958493564296L)
+                1742133665514L)
+            .mapToObj(LivenessCase::seed));
+  }
+
+  /** Outages that look like the queue of a burst, and one after which a node hears nobody yet. */
+  @Test
+  void flappingLinksMisleadNobody() {
+    assertAllPass(
+        LongStream.of(6958493564296L, 200000391, 300000633, 300013101, 300030793, 300001908)
             .mapToObj(LivenessCase::seed));
   }
 

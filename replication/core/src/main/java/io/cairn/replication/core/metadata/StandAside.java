@@ -140,10 +140,12 @@ public final class StandAside {
    * Returns the member that should stand for election because the controller is cut off, which the
    * controller itself may never notice. Otherwise returns {@link NodeMetadata#NONE}. The members
    * take turns, because one that the controller does not reach has a stale log and cannot win. For
-   * the same reason, one that has stood aside until now comes last.
+   * the same reason, one that has stood aside until now comes last. A node that hears no majority
+   * names nobody, since it may be the one that is cut off.
    */
   int successorOrNone(int controller) {
-    if (!isCutOff(controller)) {
+    long heard = quorum.members.stream().filter(view::hasReport).count();
+    if (!isCutOff(controller) || heard < ShardMetadata.majority(quorum.members.size())) {
       return NodeMetadata.NONE;
     }
     List<Integer> fit =

@@ -421,6 +421,26 @@ class BadLinksTest {
     assertThat(rule.successorOrNone(3)).isEqualTo(1);
   }
 
+  /** Its own links may be the bad ones, and have come back only towards one member so far. */
+  @Test
+  void aNodeThatHearsNoMajorityDoesNotReplaceTheController() {
+    asideAfter(1, third(State.UP, 1, 0));
+    List<Link> links =
+        List.of(
+            new Link(1, State.UNREACHABLE, 1_000, 0, false),
+            new Link(3, State.UP, 1_000, 0, false));
+    LinkReport own = new LinkReport(links, true, Distant.UNSET, 0, Stalls.NONE);
+    for (int tick = 0; tick < 100; tick++) {
+      rule.view().onReport(2, own);
+      rule.tick(1, new StandAside.Quorum(1, NODES));
+    }
+    assertThat(rule.successorOrNone(1)).isEqualTo(NodeMetadata.NONE);
+
+    List<Link> agreeing = List.of(links.get(0), new Link(2, State.UP, 1_000, 0, false));
+    rule.view().onReport(3, new LinkReport(agreeing, true, Distant.UNSET, 0, Stalls.NONE));
+    assertThat(rule.successorOrNone(1)).isIn(2, 3);
+  }
+
   /** Otherwise a script could not forget a node right after it has stopped it. */
   @Test
   void aNodeThatHasJustStoppedDiffersFromOneBehindAClosedPort() {
