@@ -97,7 +97,10 @@ public final class LivenessSimulation {
             : change -> requireMajorities(fault.spared());
     Runnable check = fault.isHarmless() ? this::requireNobodyAside : () -> {};
 
-    int callMicros = mayBeNeeded ? PROMISE_MICROS : SECOND + 30 * fault.evenDelayMicros();
+    // With or without a fault, the new shard of a split first waits out the read lease.
+    int splitMicros = reshapes ? 1_000 * world.shape.readLeaseMillis() : 0;
+    int callMicros =
+        mayBeNeeded ? PROMISE_MICROS : SECOND + 30 * fault.evenDelayMicros() + splitMicros;
     canary.keepTo(fault.healthy().isEmpty() ? nodeIds() : fault.healthy(), callMicros / 2);
     pass(world.shape.faultsMicros(), check);
     clients.forEach(SimulatedClient::stop);

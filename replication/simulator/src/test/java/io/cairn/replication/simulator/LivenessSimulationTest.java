@@ -90,12 +90,12 @@ class LivenessSimulationTest {
   /**
    * Slow disk reads in a small sample, a busy leader behind a long and behind a lossy link, thin
    * links that fill one after the other, a leader that may move again only after 18 s, losses after
-   * a burst, and a transaction that is under way at the end.
+   * a burst, a transaction that is under way at the end, and a split with a long read lease.
    */
   @Test
   void theChecksDemandNoMoreThanTheManualPromises() {
     assertAllPass(
-        LongStream.of(15338792052054L, 20122, 23470, 24093, 26664, 31142, 35703)
+        LongStream.of(15338792052054L, 20122, 23470, 24093, 26664, 31142, 35703, 700003048)
             .mapToObj(LivenessCase::seed));
   }
 
