@@ -102,6 +102,7 @@ final class BadLinks {
     }
     Set<Integer> closed = closedToClients(quorum.members());
     int slowTicks = Math.max(SLOW_AFTER_TICKS, 2 * timeoutTicks);
+    List<Integer> outvoted = running.stream().filter(this::isOutvotedByFaulty).toList();
     probations.forEach(
         (nodeId, probation) -> {
           boolean isQuick = quick.isEmpty() || quick.contains(nodeId);
@@ -117,7 +118,7 @@ final class BadLinks {
               };
           probation.onStalled(view.stalledTicks(nodeId), view.pauseTicks(nodeId));
           probation.cutOffTicks = isCutOff(nodeId) ? probation.cutOffTicks + ticks : 0;
-          if (isCutOff(nodeId)) {
+          if (isCutOff(nodeId) && !outvoted.contains(nodeId)) {
             // The time in which the link only seemed slow counts towards the longer limit alone.
             int limitTicks = probation.cutOffTicks >= timeoutTicks ? timeoutTicks : slowTicks;
             probation.onOutside(Reason.BROKEN_LINK, ticks, limitTicks);
@@ -128,6 +129,18 @@ final class BadLinks {
           }
         });
     recallWhereNeeded(quorum.members());
+  }
+
+  /**
+   * True if a node without a fault is cut off only from nodes that still have one. Flapping links
+   * do not all return at once, so those nodes must first get through their quiet period.
+   */
+  private boolean isOutvotedByFaulty(int nodeId) {
+    List<Integer> unreached =
+        connected.stream().filter(other -> view.isBroken(nodeId, other)).toList();
+    return faultOrNull(nodeId) == null
+        && !unreached.isEmpty()
+        && unreached.stream().allMatch(other -> faultOrNull(other) != null);
   }
 
   /**
