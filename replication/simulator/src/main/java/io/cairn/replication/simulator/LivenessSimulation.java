@@ -147,17 +147,21 @@ public final class LivenessSimulation {
     boolean loadsThinLink =
         fault.demand() == LastingFault.Demand.PROGRESS
             && !clients.stream().allMatch(SimulatedClient::isDone);
+    // If several majorities are healthy, the cluster may blame the other end of a link.
+    boolean hasChoice = fault.spared().size() > fault.healthy().size();
     return fault.healthy().stream()
         .map(node -> cluster.member(node).standAside())
         .anyMatch(
             judge ->
                 nodeIds().stream()
-                    .filter(node -> !fault.healthy().contains(node) && !judge.standsAside(node))
+                    .filter(node -> !judge.standsAside(node))
                     .anyMatch(
                         node ->
-                            loadsThinLink
-                                || judge.view().sendsMost(node)
-                                || judge.view().allowsForLoad()));
+                            fault.healthy().contains(node)
+                                ? hasChoice && judge.view().sendsMost(node)
+                                : loadsThinLink
+                                    || judge.view().sendsMost(node)
+                                    || judge.view().allowsForLoad()));
   }
 
   /**

@@ -79,23 +79,26 @@ class LivenessSimulationTest {
             .mapToObj(LivenessCase::seed));
   }
 
-  /** Outages that look like the queue of a burst, and one after which a node hears nobody yet. */
+  /** Outages that look like the queue of a burst, and links that do not return all at once. */
   @Test
   void flappingLinksMisleadNobody() {
     assertAllPass(
-        LongStream.of(6958493564296L, 200000391, 300000633, 300013101, 300030793, 300001908)
+        LongStream.of(
+                6958493564296L, 200000391, 300000633, 300013101, 300030793, 300001908, 700012269)
             .mapToObj(LivenessCase::seed));
   }
 
   /**
    * Slow disk reads in a small sample, a busy leader behind a long and behind a lossy link, thin
    * links that fill one after the other, a leader that may move again only after 18 s, losses after
-   * a burst, a transaction that is under way at the end, and a split with a long read lease.
+   * a burst, a transaction that is under way at the end, and a split with a long read lease. In the
+   * last, the busy leader is at the healthy end of a lossy link.
    */
   @Test
   void theChecksDemandNoMoreThanTheManualPromises() {
     assertAllPass(
-        LongStream.of(15338792052054L, 20122, 23470, 24093, 26664, 31142, 35703, 700003048)
+        LongStream.of(
+                15338792052054L, 20122, 23470, 24093, 26664, 31142, 35703, 700003048, 800000814)
             .mapToObj(LivenessCase::seed));
   }
 
