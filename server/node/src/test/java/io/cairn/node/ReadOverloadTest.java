@@ -63,10 +63,12 @@ class ReadOverloadTest extends OwnNodeTest {
   void aMultiGetIsChargedForWhatItFinds() throws Exception {
     startFailing(Map.of("limits.max-in-flight", "3MiB"));
     kv.put(put("k", MIB));
-    assertThat(kv.multiGet(multiGet("k", 2)).getValuesCount()).isEqualTo(2);
+    // The refusal comes first, because a large answer may raise the limit until the next tick.
     assertThat(failureOf(() -> kv.multiGet(multiGet("k", 3))).failure())
         .isEqualTo(Failure.OVERLOADED);
     assertThat(refusals(node, "limits.max-in-flight")).isEqualTo(1);
+    await().until(() -> inFlightBytes(node) == 0);
+    assertThat(kv.multiGet(multiGet("k", 2)).getValuesCount()).isEqualTo(2);
     await().until(() -> inFlightBytes(node) == 0);
   }
 
