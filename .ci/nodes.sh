@@ -4,7 +4,10 @@
 # A release is built in target/releases/COMMIT. If RELEASE_BUILDS names a folder with built checkouts, one for each
 # COMMIT, those are used instead.
 set -euo pipefail
-export CAIRN_CDS=${CAIRN_CDS:-off} # otherwise the commands write into the builds
+# Most of the time goes into starting Java, so the builds come with class data archives. Those in RELEASE_BUILDS are
+# only read, and an old launcher would write its archive there.
+[ -z "${RELEASE_BUILDS:-}" ] || : "${CAIRN_CDS:=off}"
+export CAIRN_CDS=${CAIRN_CDS:-use}
 unset CAIRN_CONFIG CAIRN_ENDPOINTS
 
 recordings=server/node/src/test/resources/releases
@@ -40,7 +43,8 @@ built() { # COMMIT: prints the folder of its built checkout
       flock 9 # .ci/nightly builds them beside its other parts
       [ ! -e "$tree/.built" ] || exit 0
       rm -rf "$tree" && mkdir "$tree" && git archive "$1" | tar -x -C "$tree" &&
-        cd -P "$tree" && ./mvnw -B -ntp -q -DskipTests package && touch .built
+        cd -P "$tree" && MAVEN_OPTS="-XX:TieredStopAtLevel=1 ${MAVEN_OPTS:-}" ./mvnw -B -ntp -q -DskipTests package &&
+        build=$tree CAIRN_CDS=wait cairn version && touch .built
     ) 9>"$tree.lock" >&2 || return
   fi
   echo "$tree"
@@ -116,7 +120,7 @@ write() { # NODE COUNT PREFIX...
 
 start_load() { # ENDPOINTS THREADS PAUSE-MILLIS: $folder/confirmed gets the numbers of the confirmed pairs
   : >"$folder/confirmed"
-  java -cp "$build/server/cli/target/cairn/lib/cairn.jar" .ci/PairLoad.java "$@" >>"$folder/confirmed" \
+  java -XX:TieredStopAtLevel=1 -cp "$build/server/cli/target/cairn/lib/cairn.jar" .ci/PairLoad.java "$@" >>"$folder/confirmed" \
     2>"$folder.load.log" &
   pids[load]=$!
 }
