@@ -1,5 +1,7 @@
 package io.cairn.reliability.load;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.cairn.client.CairnClient;
 import io.cairn.client.ConsistencyLevel;
 import io.cairn.reliability.bed.Keys;
@@ -84,7 +86,29 @@ public final class Users {
     wrong.addAll(load.ledger().wrongIn(checker));
     wrong.addAll(load.cold().wrongIn(checker));
     registers.ranges().forEach(range -> checker.clear(range.keys(), ConsistencyLevel.STRONG));
+    callEachKind();
     return wrong;
+  }
+
+  /**
+   * Throws if a kind of call fails on the healed cluster. The threads must tolerate failures, and
+   * the history of a kind that never succeeds would break no guarantee.
+   */
+  private void callEachKind() {
+    byte[] key = (Keys.home(3) + "each-kind").getBytes(UTF_8);
+    checker.transact(
+        tx -> {
+          tx.get(key);
+          tx.put(key, key);
+          return key;
+        });
+    for (ConsistencyLevel level : ConsistencyLevel.values()) {
+      checker.get(key, level);
+    }
+    for (ConsistencyLevel level : List.of(ConsistencyLevel.EVENTUAL, ConsistencyLevel.STRONG)) {
+      checker.put(key, key, level);
+      checker.delete(key, level);
+    }
   }
 
   /** The number of STRONG operations and transactions that {@link #check} has put in order. */
