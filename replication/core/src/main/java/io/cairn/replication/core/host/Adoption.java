@@ -192,7 +192,11 @@ public final class Adoption {
     if (origin != null
         && onceSuspended.contains(origin.shard())
         && agreed.replicas().contains(self.nodeId())) {
-      maybeSuspend(shard); // it may count as in sync, so an empty replica could be elected
+      // It may count as in sync, so an empty replica could be elected. If no other node can give a
+      // copy, the parent's files are waited for: once they open, the parent would drop these keys.
+      if (!suspended.contains(origin.shard()) || hasOtherSource(agreed)) {
+        maybeSuspend(shard);
+      }
       return;
     }
     if (origin != null && parent != null) {
@@ -207,6 +211,11 @@ public final class Adoption {
     }
     jobs.add(shard);
     host.open(shard);
+  }
+
+  private boolean hasOtherSource(ShardMetadata agreed) {
+    return agreed.isr().stream()
+        .anyMatch(member -> member.nodeId() != self.nodeId() && newest.isElectable(member));
   }
 
   /** Returns null if the parent has heard of the split: its log and store may move on any time. */

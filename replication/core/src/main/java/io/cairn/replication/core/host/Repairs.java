@@ -53,8 +53,10 @@ public final class Repairs {
     boolean isStopped;
     boolean hasCopy;
 
-    /** The node that was last asked for a copy. */
+    /** The node that was last asked for a copy, and the epoch that it led. */
     int source;
+
+    long sourceEpoch;
 
     /** The shard's version at the last proposal. A newer one ends the pause. */
     long proposedAtVersion = -1;
@@ -217,7 +219,7 @@ public final class Repairs {
   private void stepStopped(
       Repair repair, ClusterMetadata metadata, ShardMetadata agreed, long nowNanos) {
     List<Integer> better = betterOnes(metadata, agreed, nowNanos);
-    IsrChange change = changeOrNull(metadata, agreed, better);
+    IsrChange change = changeOrNull(repair, metadata, agreed, better);
     // If the lead comes back after a resignation, the unchecked members cannot run either.
     boolean isBack =
         change instanceof IsrChange.Resign
@@ -240,17 +242,18 @@ public final class Repairs {
     } else if (agreed.hasLeader() && agreed.leader() != self.nodeId()) {
       repair.job = Job.COPY;
       repair.source = agreed.leader();
+      repair.sourceEpoch = agreed.epoch();
       host.copy(agreed);
     }
   }
 
   /**
-   * The metadata may still name a leader that has just been lost with its disk. If its last
-   * follower left then, no replica could ever be elected, not even after the operator has mended
-   * its files.
+   * The metadata may still name a leader that has just been lost with its disk. If the only
+   * follower that still has its disk left then, no replica could ever be elected, not even after
+   * the operator has mended its files.
    */
   private void propose(IsrChange change, ClusterMetadata metadata) {
-    if (change instanceof IsrChange.AlterIsr leaving && leaving.isr().size() == 1) {
+    if (change instanceof IsrChange.AlterIsr leaving) {
       NodeMetadata leader =
           Invariant.checkPresent(metadata.nodes().get(leaving.leader()), "a node");
       host.proposeIfRunning(leader.process(), change);
@@ -261,7 +264,7 @@ public final class Repairs {
 
   /** Returns the change that must come before a copy can be fetched, or null. */
   private @Nullable IsrChange changeOrNull(
-      ClusterMetadata metadata, ShardMetadata agreed, List<Integer> better) {
+      Repair repair, ClusterMetadata metadata, ShardMetadata agreed, List<Integer> better) {
     if (!agreed.hasLeader()) {
       return null;
     }
@@ -285,7 +288,11 @@ public final class Repairs {
       return new IsrChange.AlterIsr(
           agreed.shard(), agreed.leader(), agreed.epoch(), agreed.version(), others);
     }
-    return better.isEmpty() || better.contains(agreed.leader())
+    // Each leader is asked before it is deposed. It may have been repaired, and two nodes that each
+    // distrust another one would otherwise pass the lead back and forth.
+    return better.isEmpty()
+            || better.contains(agreed.leader())
+            || repair.sourceEpoch != agreed.epoch()
         ? null
         : new IsrChange.Transfer(agreed.shard(), agreed.epoch(), better.get(0));
   }

@@ -122,6 +122,29 @@ class AdoptionTest {
     assertThat(advance(LATE)).containsExactly("split 2", "route 2", "tell 1 of 2");
   }
 
+  /** A parent that heard of the split would drop the only copy of the new shard's keys. */
+  @Test
+  void theOnlyCopyIsSplitOnceItsDamagedFilesAreMended() {
+    apply(0);
+    Replica mended = node.replicas.remove(0);
+    adoption.maybeSuspend(0);
+    agree(2, led(0, 2, null), led(1, 1, null), led(2, 2, endOf(0)));
+
+    node.replicas.put(0, mended);
+    adoption.resume(0);
+
+    assertThat(advance(0)).containsExactly("split 2");
+  }
+
+  @Test
+  void theNewShardOfADamagedParentIsCopiedIfAnotherNodeHasIt() {
+    node.replicas.remove(0);
+    adoption.maybeSuspend(0);
+    agree(2, followed(0, null), led(1, 1, null), followed(2, endOf(0)));
+
+    assertThat(adoption.suspended()).containsExactly(0, 2);
+  }
+
   @Test
   void theParentContinuesIfTheNewShardMovesAwayBeforeItIsMade() {
     agree(2, led(0, 2, null), led(1, 1, null), led(2, 2, endOf(0)));

@@ -45,8 +45,8 @@ class RepairsTest {
 
   /** A leader that does not answer may have been lost with its disk. */
   @ParameterizedTest
-  @CsvSource({"true, 1", "false, 2"})
-  void theLastFollowerLeavesOnlyALeaderThatAnswers(boolean answers, int inSync) {
+  @CsvSource({"true, 1", "false, 3"})
+  void aFollowerLeavesOnlyALeaderThatAnswers(boolean answers, int inSync) {
     leaderAnswers = answers;
     List<DamagedNode> followers =
         cluster.isr().stream()
