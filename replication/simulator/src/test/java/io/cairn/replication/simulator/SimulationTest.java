@@ -132,18 +132,29 @@ class SimulationTest {
     };
   }
 
-  /** Two damaged replicas left the ISR at once, and only a wiped disk remained in it. */
-  @Test
-  void aDamagedLeaderDoesNotGiveWayToAReplicaThatHasLeft() {
+  @ParameterizedTest
+  @CsvSource({
+    "16570689573894, two damaged replicas leave the ISR at once and only a wiped disk remains",
+    "1003436, the last replica with a disk leaves an ISR of two wiped ones",
+    "1005977, the only copy is damaged between a split and the making of the new shard",
+    "1007951, two damaged replicas each distrust another leader",
+    "6559044191870, a damaged follower has records that its leader loses in a crash",
+    "23977978947904, a damaged shard is merged while the sound replicas are still there",
+    "655042962188, the damaged replica alone has records of the first epoch",
+    "381541148284, a crash takes the last record of a damaged log",
+    "23317686974565, a log fails just before its replica is found damaged"
+  })
+  void everyPromiseHoldsInRareCasesOfBitRot(long seed, String what) {
     Bias rot = Bias.NONE.with(Trait.BIT_ROT);
 
-    assertThat(new Simulation(16570689573894L, rot, new Parts(), Transcript.none()).run())
-        .containsKey(Event.REPAIRS);
+    assertThat(new Simulation(seed, rot, new Parts(), Transcript.none()).run())
+        .as(what)
+        .containsKey(Event.BIT_ROT);
   }
 
   @Test
   void everyPromiseHoldsUnderBitRot() {
-    int seeds = SEEDS / 25;
+    int seeds = Math.max(80, SEEDS / 25); // fewer may happen to delete too few stores
     Map<Event, Long> totals =
         runAll(LongStream.range(FIRST_SEED, FIRST_SEED + seeds), Bias.NONE.with(Trait.BIT_ROT));
     System.out.println(seeds + " seeds with bit rot: " + totals);

@@ -113,10 +113,14 @@ public final class ClusterTruth {
   /**
    * A repair deletes a folder without a report, and saves these records as cut off. Fails if the
    * folder has an EVENTUAL write that the shard lacks, unless its replica has saved that before.
+   *
+   * @param endOffset the end of the log. A crash has taken any later records, which were not
+   *     forced.
    */
-  public void onRepaired(FolderTruth folder, List<LogRecord> records) {
+  public void onRepaired(FolderTruth folder, long endOffset, List<LogRecord> records) {
     Failure.require(
         folder.told.all().stream()
+            .filter(record -> record.baseOffset() < endOffset)
             .filter(folder.shard::lacksEventualWrite)
             .allMatch(cutOff::wasCutOff),
         "a repair deletes the last copy of an EVENTUAL write");

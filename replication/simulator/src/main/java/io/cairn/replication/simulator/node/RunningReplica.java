@@ -55,6 +55,7 @@ public final class RunningReplica implements Effect.Handler {
   private final List<Effect> effects = new ArrayList<>();
   private boolean recovered;
   private boolean stopped;
+  private List<LogRecord> withdrawn = List.of();
 
   /**
    * @param isOnlyReplica true if no other node can have led the shard, so that the whole log is
@@ -318,7 +319,13 @@ public final class RunningReplica implements Effect.Handler {
 
   @Override
   public void onWithdrawn(Effect.Withdrawn withdrawn) {
+    this.withdrawn = withdrawn.lost();
     stop("withdrawn:");
+  }
+
+  /** Returns the records that the replica has saved as cut off when it withdrew. */
+  List<LogRecord> withdrawn() {
+    return withdrawn;
   }
 
   private void stop(String why) {

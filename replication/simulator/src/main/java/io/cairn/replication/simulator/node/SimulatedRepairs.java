@@ -43,7 +43,7 @@ final class SimulatedRepairs implements RepairHost {
   /** The copies for shards that have no folder yet. */
   private final Map<Integer, Snapshot> firstCopies = new TreeMap<>();
 
-  /** By shard, the offset from which a replica that ran has saved its records when it stopped. */
+  /** By shard, the offset from which a replica has saved all its records when it stopped. */
   private final Map<Integer, Long> savedFrom = new TreeMap<>();
 
   SimulatedRepairs(SimulatedProcess process, Shards shards, Adoption adoption) {
@@ -111,7 +111,11 @@ final class SimulatedRepairs implements RepairHost {
           world.countIf(!disk.folders.containsKey(shard), Event.SPLITS_OF_DAMAGED_SHARDS);
           disk.damaged.add(shard);
           if (replica != null) {
-            savedFrom.put(shard, replica.status().highWatermark());
+            List<LogRecord> saved = replica.withdrawn();
+            if (!saved.isEmpty()
+                && saved.get(saved.size() - 1).endOffset() >= replica.status().logEndOffset()) {
+              savedFrom.put(shard, saved.get(0).baseOffset());
+            }
             shards.close(shard);
             if (!process.cluster.parts.keepsDamagedFiles()) {
               replica.folder().install(Snapshot.EMPTY);
@@ -204,6 +208,10 @@ final class SimulatedRepairs implements RepairHost {
           if (folder == null || !folder.opens()) {
             return Outcome.DAMAGED;
           }
+          if (folder.log.failing) { // since before the replica was stopped
+            process.schedule(0, process::crash);
+            return Outcome.FAILED;
+          }
           if (first != null || folder.staged != null) {
             world.count(Event.REPAIRS);
             disk.damaged.remove(shard);
@@ -235,8 +243,10 @@ final class SimulatedRepairs implements RepairHost {
     ClusterMetadata metadata = process.cluster.metadata();
     ShardMetadata agreed = metadata.shards().get(shard);
     if (agreed == null) {
-      History last = History.of(metadata, shard);
-      return process.cluster.merged.getOrDefault(shard, History.NONE).continuedBy(last);
+      History kept = process.cluster.merged.getOrDefault(shard, History.NONE);
+      return kept.lastEpoch() == 0 && isSoundSomewhere(shard)
+          ? null
+          : kept.continuedBy(History.of(metadata, shard));
     }
     SimulatedProcess source =
         agreed.hasLeader() ? process.cluster.node(agreed.leader()).processOrNull() : null;
@@ -247,6 +257,16 @@ final class SimulatedRepairs implements RepairHost {
             && leader.status().highWatermark() == leader.held.log.endOffset()
         ? leader.held.history()
         : null;
+  }
+
+  /**
+   * A real node also answers before it has deleted a merged shard. A simulated one is waited for,
+   * because the files are kept on suspicion if nobody answers.
+   */
+  private boolean isSoundSomewhere(int shard) {
+    return process.cluster.nodes().stream()
+        .map(SimulatedNode::disk)
+        .anyMatch(other -> other.folders.containsKey(shard) && !other.damaged.contains(shard));
   }
 
   /** Sometimes the copy does not fit beside the old store. */
@@ -273,12 +293,13 @@ final class SimulatedRepairs implements RepairHost {
         world.count(Event.FILES_SET_ASIDE);
         process.cluster.truth.onSetAside(folder.truth, folder.hasStore);
       } else {
-        process.cluster.truth.onRepaired(folder.truth, leftovers);
+        process.cluster.truth.onRepaired(
+            folder.truth, new SimulatedLog(folder.log.copy()).endOffset(), leftovers);
       }
     }
   }
 
-  /** Asks the product's rule. A replica that ran has saved its uncommitted records itself. */
+  /** Asks the product's rule. A replica that ran may have saved its last records itself. */
   private @Nullable List<LogRecord> leftoversOrNull(int shard, Folder folder, History successor) {
     SimulatedLog log = new SimulatedLog(folder.log.copy());
     long committed =
@@ -286,8 +307,16 @@ final class SimulatedRepairs implements RepairHost {
     long end = Math.min(log.endOffset(), savedFrom.getOrDefault(shard, Long.MAX_VALUE));
     CommitMark mark =
         new CommitMark(EpochHistory.epochBefore(log.epochHistory(), committed), committed);
+    History whole = History.of(log);
+    Map<Long, Long> ends = new TreeMap<>(whole.epochEnds());
+    ends.replace(0L, 0L); // a real node gives epoch 0 only the records whose epoch it cannot tell
     Remains known =
-        new Remains(History.of(log), mark, committed, Math.max(end, committed), folder.hasStore);
+        new Remains(
+            new History(ends, whole.startCrcs(), 0),
+            mark,
+            committed,
+            Math.max(end, committed),
+            folder.hasStore);
     return process
         .cluster
         .parts
