@@ -52,6 +52,16 @@ class OrdinaryLifeSimulationTest {
     live(new Setup(FIRST_SEED, nodes, 1, 0.75, false, false, true), 14);
   }
 
+  /**
+   * A leader that makes way for a move right after a split, a saturated disk beside a busy one, and
+   * slivers that make up for the move of a large shard.
+   */
+  @ParameterizedTest
+  @ValueSource(longs = {31157797840768L, 9582525519330L, 3})
+  void splitsForLoadUpsetNothing(long seed) {
+    live(new Setup(seed, 6, 1, 0.75, false, false, true), 14);
+  }
+
   @Tag("slow")
   @Tag("soak")
   @Execution(ExecutionMode.CONCURRENT)

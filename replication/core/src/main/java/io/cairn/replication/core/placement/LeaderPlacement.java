@@ -19,6 +19,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.IntToDoubleFunction;
+import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -287,16 +288,23 @@ record LeaderPlacement(
 
   /**
    * Returns a move that gives a much-read shard a replica on a node with time to spare, or null. It
-   * is the last resort, for when all such shards have replicas on busy nodes only. It takes the
-   * busiest shard, whose parts can then be led by either side, so that one copy is enough.
+   * is the last resort, for when all such shards of the busiest leaders have replicas on busy nodes
+   * only. It takes the busiest shard, whose parts can then be led by either side, so that one copy
+   * is enough.
    */
   @Nullable AddReplica recruitOrNull(ReplicaLayout layout, double maxFill) {
-    List<ShardMetadata> hot = busiestFirst().stream().filter(this::keepsDiskBusy).toList();
-    if (hot.stream()
-        .anyMatch(shard -> isRestless(shard) || !facts.busy().containsAll(shard.replicas()))) {
+    Map<Integer, Long> led = ledLoad();
+    List<ShardMetadata> hot = new ArrayList<>(busiestFirst());
+    hot.removeIf(shard -> !keepsDiskBusy(shard));
+    if (hot.stream().anyMatch(this::isRestless)) {
       return null;
     }
-    Map<Integer, Long> led = ledLoad();
+    ToLongFunction<ShardMetadata> ofLeader = shard -> led.getOrDefault(shard.leader(), 0L);
+    long most = hot.stream().mapToLong(ofLeader).max().orElse(0);
+    hot.removeIf(shard -> ofLeader.applyAsLong(shard) < RELIEVER_SHARE * most);
+    if (!hot.stream().allMatch(shard -> facts.busy().containsAll(shard.replicas()))) {
+      return null;
+    }
     List<Integer> idlestFirst = new ArrayList<>(led.keySet());
     idlestFirst.removeIf(id -> facts.busy().contains(id) || facts.full().contains(id));
     idlestFirst.sort(Comparator.comparing(led::get));
@@ -305,7 +313,7 @@ record LeaderPlacement(
         Optional<Integer> from =
             successors(shard).filter(id -> layout.keepsZones(shard, id, to)).findFirst();
         if (from.isPresent()
-            && led.getOrDefault(to, 0L) < RELIEVER_SHARE * led.getOrDefault(shard.leader(), 0L)
+            && led.getOrDefault(to, 0L) < RELIEVER_SHARE * ofLeader.applyAsLong(shard)
             && !layout.hasLeft(shard, to)
             && layout.obstacleOrNull(shard, layout.node(to), maxFill) == null) {
           return new AddReplica(shard.shard(), to, from.get());

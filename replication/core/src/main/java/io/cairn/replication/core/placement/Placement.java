@@ -390,15 +390,11 @@ public final class Placement {
    * leader makes way only if no other move is left.
    */
   private void spread() {
+    if (!facts.shards.keySet().containsAll(facts.restless)) {
+      return; // the sums of the nodes are wrong until the new half of a split has reported its size
+    }
     DataBalance balance = new DataBalance(metadata, layout);
-    // The new half of a split would count as tiny until its leader has reported its size.
-    List<ShardMetadata> weighed =
-        movable(true).stream()
-            .filter(
-                shard ->
-                    facts.shards.containsKey(shard.shard())
-                        || !facts.restless.contains(shard.shard()))
-            .toList();
+    List<ShardMetadata> weighed = movable(true);
     Move best = balance.bestMoveOrNull(weighed, TARGET_FULL);
     if (best != null) {
       add(best.shard(), best.to(), best.from());

@@ -81,9 +81,9 @@ class PlacementRoleTest {
     assertThat(secondsUntilALeaderMoves()).isEqualTo(10);
   }
 
-  /** It would count as tiny, move to even out a small difference, and move back once measured. */
+  /** The moves would even out differences that do not exist, and be undone once it is measured. */
   @Test
-  void theNewHalfOfASplitIsNotMovedBeforeItsSizeIsKnown() {
+  void noDataMovesBeforeTheNewHalfOfASplitIsMeasured() {
     UUID spare = new UUID(0, 4);
     apply(
         new NodeChange.Register(
@@ -96,10 +96,12 @@ class PlacementRoleTest {
     }
     create(6, 1);
 
+    assertThat(role.tick(SECOND_TICKS, metadata)).isEmpty();
+
+    report(1, Map.of(6, large));
     assertThat(role.tick(SECOND_TICKS, metadata))
         .singleElement()
-        .isInstanceOfSatisfying(
-            ReplicaChange.AddReplica.class, move -> assertThat(move.shard()).isNotEqualTo(6));
+        .isInstanceOf(ReplicaChange.AddReplica.class);
   }
 
   @Test

@@ -531,6 +531,24 @@ class PlacementProperties {
         .containsExactly(new ReplicaChange.AddReplica(1, 2, 5));
   }
 
+  /** Node 4 is busy too, and nothing can be done for it: its followers lead nearly as much. */
+  @Test
+  void aLessBusyNodeDoesNotKeepTheBusiestFromGettingHelp() {
+    for (int nodeId = 1; nodeId <= 6; nodeId++) {
+      start(nodeId, "zone " + nodeId % 3);
+    }
+    apply(new ReplicaChange.CreateShard(0, List.of(1, 2, 3), 0));
+    apply(new ReplicaChange.CreateShard(1, Key.of(new byte[] {'p'}), List.of(4, 5, 6), 0));
+    apply(new ReplicaChange.CreateShard(2, Key.of(new byte[] {'r'}), List.of(5, 6, 4), 0));
+    apply(new ReplicaChange.CreateShard(3, Key.of(new byte[] {'t'}), List.of(6, 4, 5), 0));
+    shardBytes.putAll(Map.of(0, 3 * GIB, 1, GIB, 2, GIB, 3, GIB));
+    readMillis.putAll(Map.of(0, 8_000L, 1, 5_700L, 2, 5_000L, 3, 5_100L));
+    middles.putAll(Map.of(0, Key.of(new byte[] {'m'}), 1, Key.of(new byte[] {'q'})));
+    busy.addAll(Set.of(1, 2, 3, 4));
+
+    assertThat(plan().changes()).containsExactly(new ReplicaChange.AddReplica(0, 5, 2));
+  }
+
   @Test
   void aTenthMoreOrLessOnModestShardsMovesNoQuietOne() {
     for (int nodeId = 1; nodeId <= 3; nodeId++) {

@@ -23,12 +23,18 @@ final class Moves {
   /** Gathering and spreading move a leader once a day each, and changes of load may add to that. */
   private static final int MOST_A_DAY_PER_LEADER = 4;
 
+  /**
+   * @param weight 1, or less for a shard below the average size. Splits for load leave slivers, and
+   *     it takes several of them to make up for one move of a large shard.
+   */
+  private record Copy(long seconds, double weight) {}
+
   private final Service service;
 
   /** The times of the moves that nothing but load and growth explains, oldest first. */
   private final Deque<Long> leaders = new ArrayDeque<>();
 
-  private final Deque<Long> replicas = new ArrayDeque<>();
+  private final Deque<Copy> replicas = new ArrayDeque<>();
   private final Map<Integer, Deque<Long>> byLeader = new TreeMap<>();
 
   /** By shard and node, when a replica was moved away. */
@@ -70,9 +76,11 @@ final class Moves {
               "the leader of shard " + move.shard() + " oscillates, at seconds " + times);
         }
       } else if (part instanceof ReplicaChange.AddReplica move) {
-        mostReplicasAnHour = Math.max(mostReplicasAnHour, count(replicas, HOUR_SECONDS));
+        replicas.removeIf(copy -> now - copy.seconds >= HOUR_SECONDS);
+        replicas.add(new Copy(now, Math.min(1, shards * service.dataShare(move.shard()))));
+        mostReplicasAnHour = Math.max(mostReplicasAnHour, replicas.size());
         Failure.require(
-            replicas.size() <= 3 + shards / 4,
+            replicas.stream().mapToDouble(Copy::weight).sum() <= 3 + shards / 4,
             "{} replicas have moved in an hour",
             replicas.size());
         Long left = leftAt.get(List.of(move.shard(), move.adding()));

@@ -365,7 +365,8 @@ public final class OrdinaryLife {
         .allMatch(shard -> shard.hasLeader() && shard.isr().size() >= Placement.DEFAULT_FACTOR)) {
       return "a shard lacks a leader or an in-sync replica";
     }
-    return canary.stuckCallOrNull(2 * SECOND);
+    Object aside = asideOrNull(); // a status is renewed only with the next measurement
+    return aside == null ? canary.stuckCallOrNull(2 * SECOND) : "a status still says " + aside;
   }
 
   private Stream<ShardMetadata> shards() {

@@ -159,6 +159,11 @@ final class Service extends Environment {
     return Invariant.checkPresent(shares.get(shard.shard()), "a known shard");
   }
 
+  /** Returns the shard's fraction of all data. */
+  double dataShare(int shard) {
+    return Invariant.checkPresent(shares.get(shard), "a known shard").data;
+  }
+
   private long bytes(ShardMetadata shard) {
     return (long) (share(shard).data * world.shape.shards() * scale * FIRST_SHARD_BYTES * growth());
   }
