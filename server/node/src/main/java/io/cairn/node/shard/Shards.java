@@ -402,6 +402,8 @@ public final class Shards {
    * Called when a stopped shard has a complete copy, which replaces its files when it is opened.
    */
   void onCopied(int number) {
+    // The copy may be newer than this node's metadata. In a first opening that proves divergence.
+    shard(number).slot().countOpening();
     damage.onReplaced(number);
     metrics.shard(number).snapshotReceived();
   }

@@ -406,7 +406,7 @@ public final class TestCluster implements AutoCloseable {
   }
 
   /** Proposes the node as the shard's leader, unless it already leads. */
-  void transfer(int shard, int nodeId) {
+  public void transfer(int shard, int nodeId) {
     ShardMetadata now = metadataOf(shard);
     if (now.leader() != nodeId) {
       propose(new IsrChange.Transfer(shard, now.epoch(), nodeId));

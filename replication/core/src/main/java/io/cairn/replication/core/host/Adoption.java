@@ -136,6 +136,16 @@ public final class Adoption {
     }
   }
 
+  /** True if the shard's files may be the last copy of keys that a split has taken from it. */
+  boolean isAwaited(int shard) {
+    return newest.shards().values().stream()
+        .anyMatch(
+            child -> {
+              Origin origin = child.keys().origin();
+              return origin != null && origin.shard() == shard && needsParent(child);
+            });
+  }
+
   void resume(int shard) {
     suspended.remove(shard);
     onJobEnded(shard);
@@ -189,15 +199,17 @@ public final class Adoption {
       maybeSplit(shard, origin, parent);
       return;
     }
-    if (origin != null
-        && onceSuspended.contains(origin.shard())
-        && agreed.replicas().contains(self.nodeId())) {
-      // It may count as in sync, so an empty replica could be elected. If no other node can give a
-      // copy, the parent's files are waited for: once they open, the parent would drop these keys.
-      if (!suspended.contains(origin.shard()) || hasOtherSource(agreed)) {
-        maybeSuspend(shard);
+    if (origin != null && agreed.replicas().contains(self.nodeId())) {
+      if (suspended.contains(origin.shard())) {
+        return; // its files may yet be mended, and may be the last copy of these keys
       }
-      return;
+      // A repair has replaced or deleted the parent, perhaps before this process began.
+      boolean isGone = parent == null || parent.logEndOffset() > origin.endOffset();
+      if (onceSuspended.contains(origin.shard())
+          || (isGone && agreed.isr().contains(self.member()))) {
+        maybeSuspend(shard); // it may count as in sync, so an empty replica could be elected
+        return;
+      }
     }
     if (origin != null && parent != null) {
       // A disk restored from an old copy lacks records. The new shard's leader notices that.
@@ -213,9 +225,13 @@ public final class Adoption {
     host.open(shard);
   }
 
-  private boolean hasOtherSource(ShardMetadata agreed) {
-    return agreed.isr().stream()
-        .anyMatch(member -> member.nodeId() != self.nodeId() && newest.isElectable(member));
+  /** True if this node has yet to make the shard of a split, and no other could give it a copy. */
+  private boolean needsParent(ShardMetadata agreed) {
+    return host.statusOrNull(agreed.shard()) == null
+        && !suspended.contains(agreed.shard())
+        && agreed.isr().contains(self.member())
+        && agreed.isr().stream()
+            .noneMatch(member -> member.nodeId() != self.nodeId() && newest.isElectable(member));
   }
 
   /** Returns null if the parent has heard of the split: its log and store may move on any time. */

@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * <p>If the disk has no room for both, the store of a {@linkplain #isDispensable dispensable}
  * replica is deleted first. The replica then cannot be opened, so it is still never empty.
  *
- * <p>While no other replica is known to be better, the damaged one runs and serves what it can.
+ * <p>While no other replica is known to be better, the damaged one runs and serves what it can. Its
+ * files also stay while they are {@linkplain Adoption#isAwaited awaited} for a split.
  */
 public final class Repairs {
   private static final long AGAIN_NANOS = 500_000_000L;
@@ -115,7 +116,7 @@ public final class Repairs {
           kept.add(shard);
         } else if (agreed.leader() == self.nodeId()) {
           maybeHandOver(metadata, agreed, better, nowNanos);
-        } else {
+        } else if (!adoption.isAwaited(shard)) {
           adoption.maybeSuspend(shard);
         }
       }
@@ -210,7 +211,7 @@ public final class Repairs {
       host.reopen(shard);
     } else if (agreed != null && agreed.involves(self.nodeId())) {
       stepStopped(repair, metadata, agreed, nowNanos);
-    } else if (adoption.isLeft(shard)) {
+    } else if (adoption.isLeft(shard) && !adoption.isAwaited(shard)) {
       repair.job = Job.DISCARD;
       host.discard(shard);
     }
@@ -225,7 +226,8 @@ public final class Repairs {
         change instanceof IsrChange.Resign
             && repair.resignedEpoch != 0
             && repair.resignedEpoch != agreed.epoch();
-    if ((better.isEmpty() || isBack) && nowNanos - repair.nextReopenNanos >= 0) {
+    boolean isAwaited = adoption.isAwaited(agreed.shard());
+    if ((better.isEmpty() || isBack || isAwaited) && nowNanos - repair.nextReopenNanos >= 0) {
       repair.job = Job.REOPEN;
       repair.resignedEpoch = 0;
       host.reopen(agreed.shard());
@@ -239,7 +241,7 @@ public final class Repairs {
       if (change.applyTo(metadata) instanceof ChangeResult.Applied) {
         propose(change, metadata);
       }
-    } else if (agreed.hasLeader() && agreed.leader() != self.nodeId()) {
+    } else if (agreed.hasLeader() && agreed.leader() != self.nodeId() && !isAwaited) {
       repair.job = Job.COPY;
       repair.source = agreed.leader();
       repair.sourceEpoch = agreed.epoch();
@@ -310,6 +312,9 @@ public final class Repairs {
       case REOPEN -> {
         repair.hasCopy &= outcome == Outcome.FAILED;
         repair.nextReopenNanos = nowNanos + REOPEN_NANOS;
+        if (outcome == Outcome.DAMAGED) {
+          alsoDamaged.remove(shard); // any replica that runs is better than one that cannot
+        }
       }
       case DISCARD -> {}
     }

@@ -134,15 +134,19 @@ class AdoptionTest {
     adoption.resume(0);
 
     assertThat(advance(0)).containsExactly("split 2");
+    assertThat(adoption.isAwaited(0)).isTrue();
+    opened(2);
+    assertThat(adoption.isAwaited(0)).isFalse();
   }
 
+  /** The process that has repaired the parent may have ended before it noted the new shard. */
   @Test
-  void theNewShardOfADamagedParentIsCopiedIfAnotherNodeHasIt() {
-    node.replicas.remove(0);
-    adoption.maybeSuspend(0);
-    agree(2, followed(0, null), led(1, 1, null), followed(2, endOf(0)));
+  void anInSyncReplicaIsNotOpenedEmptyIfItsParentHasMovedOn() {
+    Origin earlier = new Origin(0, 1, 1, 0);
 
-    assertThat(adoption.suspended()).containsExactly(0, 2);
+    assertThat(agree(2, led(0, 2, null), led(1, 1, null), led(2, 2, earlier)))
+        .doesNotContain("open 2");
+    assertThat(adoption.suspended()).containsExactly(2);
   }
 
   @Test

@@ -80,6 +80,8 @@ public final class Shards implements Host {
     if (!process.disk().isSound()) {
       repairs.scrub();
       advanceSoon();
+    } else if (open) {
+      repairs.advance(); // a new shard may need a copy although nothing is damaged any more
     }
   }
 

@@ -214,6 +214,7 @@ final class SimulatedRepairs implements RepairHost {
           }
           if (first != null || folder.staged != null) {
             world.count(Event.REPAIRS);
+            shards.nextOpening(); // a copy is never the first opening, as in a real node
             disk.damaged.remove(shard);
           }
           savedFrom.remove(shard);
