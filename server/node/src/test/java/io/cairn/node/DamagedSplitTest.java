@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -96,8 +97,7 @@ class DamagedSplitTest {
       }
     }
     for (int node : holders) {
-      engines
-          .get(node)
+      Objects.requireNonNull(engines.get(node))
           .onCopied(
               copy -> {
                 throw new StoreException(StoreException.Category.BUSY, "planted: no split yet");
