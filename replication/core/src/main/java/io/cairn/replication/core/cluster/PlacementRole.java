@@ -71,6 +71,9 @@ final class PlacementRole {
   /** See {@link Placement.Facts#left}. */
   private final Map<Integer, Set<Integer>> left = new TreeMap<>();
 
+  /** See {@link Placement.Facts#running}. */
+  private final Map<Integer, Set<Integer>> running = new TreeMap<>();
+
   /** By shard, the transfer that keeps its leader from being moved for balance again. */
   private final Map<Integer, Transferred> transferred = new TreeMap<>();
 
@@ -114,12 +117,15 @@ final class PlacementRole {
     unusedSince.clear();
     repaired.clear();
     left.clear();
+    running.clear();
     unanswered = 0;
     newest = Placement.Plan.NONE;
   }
 
   void onReport(int nodeId, Heartbeat heartbeat, ClusterMetadata metadata) {
     disks.put(nodeId, heartbeat.usage().disk());
+    running.put(
+        nodeId, heartbeat.logEnds().stream().map(LogEnd::shard).collect(Collectors.toSet()));
     note(full, nodeId, heartbeat.diskFull());
     note(busy, nodeId, heartbeat.usage().busy());
     note(saturated, nodeId, heartbeat.usage().saturated());
@@ -223,7 +229,8 @@ final class PlacementRole {
                 aim,
                 chosen(),
                 ledSince(),
-                left));
+                left,
+                running));
     plan.changes().forEach(change -> tell(change, metadata));
     if (aim == LeaderGathering.Aim.GATHER) {
       transferred.clear(); // they must be free to leave if the node turns out to be too small

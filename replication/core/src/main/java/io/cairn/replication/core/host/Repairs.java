@@ -54,10 +54,11 @@ public final class Repairs {
     boolean isStopped;
     boolean hasCopy;
 
-    /** The node that was last asked for a copy, and the epoch that it led. */
-    int source;
+    /** The shard at the last request for a copy, which went to its leader. */
+    @Nullable ShardMetadata asked;
 
-    long sourceEpoch;
+    /** The last epoch whose leader has offered a damaged copy; 0 for none. */
+    long damagedEpoch;
 
     /** The shard's version at the last proposal. A newer one ends the pause. */
     long proposedAtVersion = -1;
@@ -243,8 +244,7 @@ public final class Repairs {
       }
     } else if (agreed.hasLeader() && agreed.leader() != self.nodeId() && !isAwaited) {
       repair.job = Job.COPY;
-      repair.source = agreed.leader();
-      repair.sourceEpoch = agreed.epoch();
+      repair.asked = agreed;
       host.copy(agreed);
     }
   }
@@ -290,11 +290,11 @@ public final class Repairs {
       return new IsrChange.AlterIsr(
           agreed.shard(), agreed.leader(), agreed.epoch(), agreed.version(), others);
     }
-    // Each leader is asked before it is deposed. It may have been repaired, and two nodes that each
-    // distrust another one would otherwise pass the lead back and forth.
+    // A leader is deposed only for damage in its present epoch. It may have been repaired, and two
+    // nodes that each distrust another one would otherwise pass the lead back and forth.
     return better.isEmpty()
             || better.contains(agreed.leader())
-            || repair.sourceEpoch != agreed.epoch()
+            || repair.damagedEpoch != agreed.epoch()
         ? null
         : new IsrChange.Transfer(agreed.shard(), agreed.epoch(), better.get(0));
   }
@@ -320,7 +320,9 @@ public final class Repairs {
     }
     if (job == Job.COPY && outcome == Outcome.DAMAGED) {
       Map<Integer, Long> found = alsoDamaged.computeIfAbsent(shard, unused -> new TreeMap<>());
-      if (found.put(repair.source, nowNanos) != null) {
+      ShardMetadata asked = Invariant.checkPresent(repair.asked, "a copy was asked for");
+      repair.damagedEpoch = asked.epoch();
+      if (found.put(asked.leader(), nowNanos) != null) {
         repair.nextStepNanos = nowNanos + REOPEN_NANOS;
       }
     }

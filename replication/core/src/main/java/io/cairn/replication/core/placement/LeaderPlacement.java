@@ -94,7 +94,8 @@ record LeaderPlacement(
   }
 
   private Stream<Integer> successors(ShardMetadata shard) {
-    return Placement.possibleLeaders(metadata, shard).filter(nodeId -> nodeId != shard.leader());
+    return Placement.possibleLeaders(metadata, shard)
+        .filter(nodeId -> nodeId != shard.leader() && facts.runs(nodeId, shard));
   }
 
   void place() {

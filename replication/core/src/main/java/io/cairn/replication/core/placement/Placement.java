@@ -143,6 +143,8 @@ public final class Placement {
    * @param ledSince by shard, the tick at which it got its leader
    * @param left by shard, the healthy nodes that it has left. Moves for data and moves for load
    *     would undo each other for ever, so neither returns a shard to one of them.
+   * @param running by node, the shards whose replica ran at its last report. A damaged replica may
+   *     have stopped and still count as in sync.
    */
   public record Facts(
       Map<Integer, Disk> disks,
@@ -156,7 +158,13 @@ public final class Placement {
       LeaderGathering.Aim aim,
       Set<Integer> chosen,
       Map<Integer, Long> ledSince,
-      Map<Integer, Set<Integer>> left) {
+      Map<Integer, Set<Integer>> left,
+      Map<Integer, Set<Integer>> running) {
+    boolean runs(int nodeId, ShardMetadata shard) {
+      Set<Integer> reported = running.get(nodeId);
+      return reported == null || reported.contains(shard.shard());
+    }
+
     ShardUsage usage(ShardMetadata shard) {
       return shards.getOrDefault(shard.shard(), ShardUsage.UNKNOWN);
     }

@@ -41,6 +41,7 @@ class PlacementRoleTest {
 
   private int aside;
   private int crowded;
+  private int stopped;
   private long capacity = CAPACITY;
 
   private PlacementRole role = new PlacementRole(Timeouts.of(SECOND_TICKS), true, line -> {});
@@ -320,6 +321,17 @@ class PlacementRoleTest {
     assertThat(secondsUntilALeaderMoves()).isZero();
   }
 
+  /** It is damaged and would resign, and its successor would have no time to drop it. */
+  @Test
+  void noLeaderMovesToAnInSyncReplicaThatHasStopped() {
+    stopped = 2;
+    report(2, Map.of());
+    apply(new NodeChange.Leave(1, true));
+
+    assertThat(role.tick(SECOND_TICKS, metadata))
+        .containsExactly(new IsrChange.Transfer(0, 1, 3), new IsrChange.Transfer(3, 1, 3));
+  }
+
   @Test
   void otherwiseOneMovesAtOnce() {
     makeNodeOneBusy();
@@ -406,7 +418,10 @@ class PlacementRoleTest {
             true,
             false,
             false,
-            List.of(),
+            metadata.shards().keySet().stream()
+                .filter(shard -> node != stopped)
+                .map(shard -> new LogEnd(shard, node, 1, 0))
+                .toList(),
             metadata.version(),
             List.of(),
             List.of(),

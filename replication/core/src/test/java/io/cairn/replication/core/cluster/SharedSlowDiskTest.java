@@ -7,6 +7,7 @@ import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.DiskHealth;
 import io.cairn.replication.core.metadata.IsrChange;
+import io.cairn.replication.core.metadata.LogEnd;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.NodeChange;
 import io.cairn.replication.core.metadata.NodeMetadata;
@@ -120,7 +121,17 @@ class SharedSlowDiskTest {
     role.onReport(
         node,
         new Heartbeat(
-            true, false, false, List.of(), 0, List.of(), List.of(), usage, DiskHealth.Report.WELL),
+            true,
+            false,
+            false,
+            metadata.shards().keySet().stream()
+                .map(shard -> new LogEnd(shard, node, 1, 0))
+                .toList(),
+            0,
+            List.of(),
+            List.of(),
+            usage,
+            DiskHealth.Report.WELL),
         metadata);
   }
 

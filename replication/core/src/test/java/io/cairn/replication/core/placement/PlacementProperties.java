@@ -135,7 +135,8 @@ class PlacementProperties {
         LeaderGathering.Aim.SPREAD,
         Set.of(),
         Map.of(),
-        left);
+        left,
+        Map.of());
   }
 
   /** Carries out what is proposed until there is nothing more to do. */
