@@ -52,7 +52,7 @@ final class SplitBug {
   /** The old shard begins its next epoch before the new shard is created from it. */
   static final PlantedBug NEW_EPOCH_BEFORE_THE_FORK =
       new PlantedBug(
-          "I13: ",
+          "the store holds ",
           RESHAPED,
           new Parts() {
             @Override

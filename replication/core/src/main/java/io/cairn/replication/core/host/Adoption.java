@@ -204,7 +204,7 @@ public final class Adoption {
         return; // its files may yet be mended, and may be the last copy of these keys
       }
       // A repair has replaced or deleted the parent, perhaps before this process began.
-      boolean isGone = parent == null || parent.logEndOffset() > origin.endOffset();
+      boolean isGone = parent == null || parent.logEpoch() > origin.epoch();
       if (onceSuspended.contains(origin.shard())
           || (isGone && agreed.isr().contains(self.member()))) {
         maybeSuspend(shard); // it may count as in sync, so an empty replica could be elected

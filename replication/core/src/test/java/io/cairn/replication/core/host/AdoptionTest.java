@@ -142,11 +142,21 @@ class AdoptionTest {
   /** The process that has repaired the parent may have ended before it noted the new shard. */
   @Test
   void anInSyncReplicaIsNotOpenedEmptyIfItsParentHasMovedOn() {
-    Origin earlier = new Origin(0, 1, 1, 0);
+    Origin earlier = new Origin(0, 0, 0, 0);
 
     assertThat(agree(2, led(0, 2, null), led(1, 1, null), led(2, 2, earlier)))
         .doesNotContain("open 2");
     assertThat(adoption.suspended()).containsExactly(2);
+  }
+
+  /** No repair explains that: a copy that is longer has records of a later epoch. */
+  @Test
+  void aParentThatHasWrittenPastTheSplitInItsEpochStopsTheNode() {
+    Origin earlier = new Origin(0, 1, 1, 0);
+
+    assertThatThrownBy(() -> agree(2, led(0, 2, null), led(1, 1, null), led(2, 2, earlier)))
+        .isInstanceOf(Invariant.Violation.class)
+        .hasMessageContaining("I13");
   }
 
   @Test
