@@ -183,11 +183,11 @@ public final class Member {
 
   /**
    * Keeps the node from starting until {@link #allowStarts}. Returns false if it is starting just
-   * now.
+   * now. A standalone node knows its cluster before its start is over, so its log must say so too.
    */
   public boolean tryHoldStarts() {
     launches.lock();
-    if (isStarting()) {
+    if (isStarting() || (node.isStarted() && !logOfThisStart().contains(" shards from "))) {
       launches.unlock();
       return false;
     }
