@@ -346,11 +346,11 @@ junit.jupiter.execution.timeout.mode = disabled_on_debug
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
-        <version>3.11.0</version>
+        <version>3.12.0</version>
         <configuration>
           <java>
             <includes><include>src/*/java/**/*.java</include></includes>
-            <googleJavaFormat><version>1.28.0</version></googleJavaFormat>
+            <googleJavaFormat><version>2.0.0</version></googleJavaFormat>
           </java>
         </configuration>
         <executions>
@@ -512,14 +512,6 @@ junit.jupiter.execution.timeout.mode = disabled_on_debug
           </plugin>
         </plugins>
       </build>
-    </profile>
-    <profile>
-      <!-- The last formatter that runs on 17 does not run on 25; the layout is checked by the builds on 17 to 24. -->
-      <id>no-formatter</id>
-      <activation><jdk>[25,)</jdk></activation>
-      <properties>
-        <spotless.check.skip>true</spotless.check.skip>
-      </properties>
     </profile>
   </profiles>
 </project>

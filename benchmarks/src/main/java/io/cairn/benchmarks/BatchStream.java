@@ -57,13 +57,12 @@ final class BatchStream implements AutoCloseable, StreamObserver<PipelineRespons
   }
 
   void get() throws InterruptedException {
-    send(
-        i ->
-            PipelineOperation.newBuilder()
-                .setGet(
-                    GetRequest.newBuilder()
-                        .setKey(key(random.nextInt(keys)))
-                        .setConsistency(Consistency.CONSISTENCY_STRONG)));
+    send(i ->
+        PipelineOperation.newBuilder()
+            .setGet(
+                GetRequest.newBuilder()
+                    .setKey(key(random.nextInt(keys)))
+                    .setConsistency(Consistency.CONSISTENCY_STRONG)));
   }
 
   private PipelineOperation.Builder putOf(int index) {

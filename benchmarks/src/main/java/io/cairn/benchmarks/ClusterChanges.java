@@ -161,18 +161,15 @@ final class ClusterChanges {
     return (number, answer) -> {
       byte[] key = key(ThreadLocalRandom.current().nextInt(keys)).getBytes(StandardCharsets.UTF_8);
       CompletionStage<?> call = number % 2 == 0 ? client.put(key, value) : client.get(key);
-      call.whenComplete(
-          (result, failure) -> {
-            if (failure != null) {
-              failures.merge(
-                  failure instanceof CairnException known
-                      ? known.reason().name()
-                      : failure.toString(),
-                  1,
-                  Integer::sum);
-            }
-            answer.succeeded();
-          });
+      call.whenComplete((result, failure) -> {
+        if (failure != null) {
+          failures.merge(
+              failure instanceof CairnException known ? known.reason().name() : failure.toString(),
+              1,
+              Integer::sum);
+        }
+        answer.succeeded();
+      });
     };
   }
 
@@ -188,9 +185,8 @@ final class ClusterChanges {
         operator,
         now ->
             now.getShardsList().stream()
-                .anyMatch(
-                    shard ->
-                        shard.getStart().toStringUtf8().equals(middle) && shard.getLeader() > 0));
+                .anyMatch(shard ->
+                    shard.getStart().toStringUtf8().equals(middle) && shard.getLeader() > 0));
     TimeUnit.SECONDS.sleep(5); // covers the new shard's first calls and background work
   }
 

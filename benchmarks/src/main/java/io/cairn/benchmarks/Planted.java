@@ -34,10 +34,9 @@ final class Planted {
       return Arrays.stream(values())
           .filter(kind -> kind.name().equalsIgnoreCase(name))
           .findFirst()
-          .orElseThrow(
-              () ->
-                  new IllegalArgumentException(
-                      "cairn.benchmarks.planted is copy, handoff or allocation, not " + name));
+          .orElseThrow(() ->
+              new IllegalArgumentException(
+                  "cairn.benchmarks.planted is copy, handoff or allocation, not " + name));
     }
   }
 

@@ -70,21 +70,19 @@ public class RawGrpcEcho {
                 ServerServiceDefinition.builder("benchmark.Echo")
                     .addMethod(
                         ECHO,
-                        ServerCalls.asyncUnaryCall(
-                            (request, observer) -> {
-                              observer.onNext(request);
-                              observer.onCompleted();
-                            }))
+                        ServerCalls.asyncUnaryCall((request, observer) -> {
+                          observer.onNext(request);
+                          observer.onCompleted();
+                        }))
                     .addMethod(
                         ECHO_FORCED,
-                        ServerCalls.asyncUnaryCall(
-                            (request, observer) ->
-                                disk.write(
-                                    request,
-                                    () -> {
-                                      observer.onNext(request);
-                                      observer.onCompleted();
-                                    })))
+                        ServerCalls.asyncUnaryCall((request, observer) ->
+                            disk.write(
+                                request,
+                                () -> {
+                                  observer.onNext(request);
+                                  observer.onCompleted();
+                                })))
                     .build())
             .build()
             .start();

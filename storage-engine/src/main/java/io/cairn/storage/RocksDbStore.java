@@ -298,15 +298,14 @@ public final class RocksDbStore implements KeyValueStore {
 
   @Override
   public StoreStatistics statistics() {
-    return measure(
-        () ->
-            new StoreStatistics(
-                handles.db.getAggregatedLongProperty("rocksdb.total-sst-files-size"),
-                handles.db.getAggregatedLongProperty("rocksdb.size-all-mem-tables"),
-                handles.property("estimate-num-keys"),
-                handles.property("num-running-compactions"),
-                handles.property("is-write-stopped") != 0,
-                handles.property("background-errors")));
+    return measure(() ->
+        new StoreStatistics(
+            handles.db.getAggregatedLongProperty("rocksdb.total-sst-files-size"),
+            handles.db.getAggregatedLongProperty("rocksdb.size-all-mem-tables"),
+            handles.property("estimate-num-keys"),
+            handles.property("num-running-compactions"),
+            handles.property("is-write-stopped") != 0,
+            handles.property("background-errors")));
   }
 
   private <T> T measure(RocksHandles.Call<T> figure) {
@@ -392,17 +391,16 @@ public final class RocksDbStore implements KeyValueStore {
 
   @Override
   public void close() {
-    handles.close(
-        () -> {
-          try {
-            handles.flush();
-          } catch (RocksDBException e) {
-            LOG.warn(
-                "store {}: closed without writing memory to files, the log has the rest: {}",
-                path,
-                e.getMessage());
-          }
-        });
+    handles.close(() -> {
+      try {
+        handles.flush();
+      } catch (RocksDBException e) {
+        LOG.warn(
+            "store {}: closed without writing memory to files, the log has the rest: {}",
+            path,
+            e.getMessage());
+      }
+    });
   }
 
   /** For tests. */

@@ -246,9 +246,8 @@ public final class StoreRemains implements Closeable {
     lost.addAll(
         scanFamily(false, StoreFormat.lowerBound(start), StoreFormat.upperBound(end), parser));
     return lost.stream()
-        .map(
-            keys ->
-                new ScanRange(withoutSpace(keys.start()), withoutSpace(keys.end()), false, false))
+        .map(keys ->
+            new ScanRange(withoutSpace(keys.start()), withoutSpace(keys.end()), false, false))
         .toList();
   }
 

@@ -86,10 +86,9 @@ final class Tables {
         .filter(level -> nextLevel(level) < LAST_LEVEL)
         .mapToObj(this::in)
         .flatMap(List::stream)
-        .anyMatch(
-            file ->
-                KEYS.compare(last.smallestKey(), file.smallestKey()) <= 0
-                    && KEYS.compare(file.largestKey(), last.largestKey()) <= 0);
+        .anyMatch(file ->
+            KEYS.compare(last.smallestKey(), file.smallestKey()) <= 0
+                && KEYS.compare(file.largestKey(), last.largestKey()) <= 0);
   }
 
   /** Returns the size of the files of a level that have further hard links. */

@@ -30,12 +30,11 @@ class CloseGuardTest {
     AtomicBoolean closed = new AtomicBoolean();
     AtomicBoolean interruptKept = new AtomicBoolean();
     Thread closer =
-        new Thread(
-            () -> {
-              guard.closeAndWait();
-              interruptKept.set(Thread.currentThread().isInterrupted());
-              closed.set(true);
-            });
+        new Thread(() -> {
+          guard.closeAndWait();
+          interruptKept.set(Thread.currentThread().isInterrupted());
+          closed.set(true);
+        });
     closer.start();
     Awaitility.await().until(() -> closer.getState() == Thread.State.WAITING);
     assertThat(guard.tryEnter()).isFalse();

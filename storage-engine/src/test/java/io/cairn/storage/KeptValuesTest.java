@@ -91,15 +91,13 @@ class KeptValuesTest {
 
   private void put(int keys, IntPredicate isChosen, String suffix, int valueBytes) {
     byte[] value = new byte[valueBytes];
-    apply(
-        batch ->
-            IntStream.range(0, keys)
-                .filter(isChosen)
-                .forEach(
-                    i -> {
-                      random.nextBytes(value);
-                      StoreTesting.put(batch, key(i, suffix), value, store.appliedOffset());
-                    }));
+    apply(batch ->
+        IntStream.range(0, keys)
+            .filter(isChosen)
+            .forEach(i -> {
+              random.nextBytes(value);
+              StoreTesting.put(batch, key(i, suffix), value, store.appliedOffset());
+            }));
   }
 
   private void apply(Consumer<StoreBatch> fill) {

@@ -47,12 +47,11 @@ class StoreCachesModelTest {
         for (int reader = 0; reader < 2; reader++) {
           Random random = new Random(all.size());
           all.add(
-              threads.submit(
-                  () -> {
-                    while (!writer.isDone()) {
-                      history.read(random);
-                    }
-                  }));
+              threads.submit(() -> {
+                while (!writer.isDone()) {
+                  history.read(random);
+                }
+              }));
         }
       }
       for (Future<?> each : all) {

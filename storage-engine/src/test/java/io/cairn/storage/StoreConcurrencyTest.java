@@ -90,28 +90,27 @@ class StoreConcurrencyTest {
     try (KeyValueStore store = open(StoreTesting.SMALL);
         StoreBatch batch = store.newBatch()) {
       CompletableFuture<Void> reading =
-          CompletableFuture.runAsync(
-              () -> {
-                while (!stop.get()) {
-                  List<String> found = StoreTesting.scan(store, ScanRange.all());
-                  List<StoredRecord> gotten = store.multiGet(List.of(bytes("a"), bytes("b")));
-                  try (StoreCursor cursor = store.scan(ScanRange.all())) {
-                    if (cursor.next() && cursor.record().version() != cursor.appliedOffset() - 1) {
-                      torn.add(cursor.record().version() + " at " + cursor.appliedOffset());
-                    }
-                  }
-                  if (!found.isEmpty()
-                      && !found.get(0).substring(2).equals(found.get(1).substring(2))) {
-                    torn.add("scan " + found);
-                  }
-                  StoredRecord a = gotten.get(0);
-                  StoredRecord b = gotten.get(1);
-                  seen.addAndGet(a == null ? 0 : 1);
-                  if (a != null && (b == null || a.version() != b.version())) {
-                    torn.add("get " + gotten);
-                  }
+          CompletableFuture.runAsync(() -> {
+            while (!stop.get()) {
+              List<String> found = StoreTesting.scan(store, ScanRange.all());
+              List<StoredRecord> gotten = store.multiGet(List.of(bytes("a"), bytes("b")));
+              try (StoreCursor cursor = store.scan(ScanRange.all())) {
+                if (cursor.next() && cursor.record().version() != cursor.appliedOffset() - 1) {
+                  torn.add(cursor.record().version() + " at " + cursor.appliedOffset());
                 }
-              });
+              }
+              if (!found.isEmpty()
+                  && !found.get(0).substring(2).equals(found.get(1).substring(2))) {
+                torn.add("scan " + found);
+              }
+              StoredRecord a = gotten.get(0);
+              StoredRecord b = gotten.get(1);
+              seen.addAndGet(a == null ? 0 : 1);
+              if (a != null && (b == null || a.version() != b.version())) {
+                torn.add("get " + gotten);
+              }
+            }
+          });
       for (int i = 0; i < 3000 || (seen.get() == 0 && !reading.isDone()); i++) {
         batch.clear();
         StoreTesting.put(batch, bytes("a"), bytes("" + i), i);
@@ -132,16 +131,15 @@ class StoreConcurrencyTest {
     try (KeyValueStore store = open(StoreTesting.SMALL)) {
       AtomicBoolean stop = new AtomicBoolean();
       CompletableFuture<Void> writing =
-          CompletableFuture.runAsync(
-              () -> {
-                try (StoreBatch batch = store.newBatch()) {
-                  for (long version = 0; !stop.get(); ) {
-                    batch.clear();
-                    StoreTesting.put(batch, bytes("k"), bytes("" + version), version);
-                    version += isApplied(store, batch, version + 1) ? 1 : 0;
-                  }
-                }
-              });
+          CompletableFuture.runAsync(() -> {
+            try (StoreBatch batch = store.newBatch()) {
+              for (long version = 0; !stop.get(); ) {
+                batch.clear();
+                StoreTesting.put(batch, bytes("k"), bytes("" + version), version);
+                version += isApplied(store, batch, version + 1) ? 1 : 0;
+              }
+            }
+          });
       await().until(() -> store.appliedOffset() > 0 || writing.isDone());
       for (int i = 0; i < 3; i++) {
         Path copy = directory.resolve("copy" + i);

@@ -155,13 +155,12 @@ class StoreCorruptionTest {
         reported |= reported(() -> assertRight(index, store.get(key(index))));
         reported |= reported(() -> assertRight(index, store.multiGet(List.of(key(index))).get(0)));
         reported |=
-            reported(
-                () -> {
-                  StoredRecord cached = store.getCached(key(index));
-                  if (cached == null || !cached.isNotCached()) {
-                    assertRight(index, cached);
-                  }
-                });
+            reported(() -> {
+              StoredRecord cached = store.getCached(key(index));
+              if (cached == null || !cached.isNotCached()) {
+                assertRight(index, cached);
+              }
+            });
       }
       return reported ? 1 : 0;
     } catch (StoreException e) {
@@ -456,13 +455,12 @@ class StoreCorruptionTest {
   void flushesAndCompactionsDoNotMakeAManifestLookDamaged() {
     try (KeyValueStore store = open()) {
       CompletableFuture<Void> writer =
-          CompletableFuture.runAsync(
-              () -> {
-                for (int i = 0; i < 100; i++) {
-                  StoreTesting.apply(store, "a", "1", KEYS + i);
-                  store.flush();
-                }
-              });
+          CompletableFuture.runAsync(() -> {
+            for (int i = 0; i < 100; i++) {
+              StoreTesting.apply(store, "a", "1", KEYS + i);
+              store.flush();
+            }
+          });
       while (!writer.isDone()) {
         store.verifyManifest();
       }

@@ -123,10 +123,9 @@ class StoreModelProperties {
         StoreTesting.deleteRange(batch, start, end);
         model
             .keySet()
-            .removeIf(
-                each ->
-                    Arrays.compareUnsigned(each, start) >= 0
-                        && (end.length == 0 || Arrays.compareUnsigned(each, end) < 0));
+            .removeIf(each ->
+                Arrays.compareUnsigned(each, start) >= 0
+                    && (end.length == 0 || Arrays.compareUnsigned(each, end) < 0));
       } else if (kind < 5) {
         StoreTesting.delete(batch, key);
         model.remove(key);
@@ -199,11 +198,10 @@ class StoreModelProperties {
       List<byte[]> expected =
           new ArrayList<>(
               model.keySet().stream()
-                  .filter(
-                      key ->
-                          Arrays.compareUnsigned(key, range.start()) >= 0
-                              && (range.end().length == 0
-                                  || Arrays.compareUnsigned(key, range.end()) < 0))
+                  .filter(key ->
+                      Arrays.compareUnsigned(key, range.start()) >= 0
+                          && (range.end().length == 0
+                              || Arrays.compareUnsigned(key, range.end()) < 0))
                   .toList());
       if (range.reverse()) {
         Collections.reverse(expected);

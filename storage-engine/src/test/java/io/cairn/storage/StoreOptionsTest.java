@@ -29,10 +29,9 @@ class StoreOptionsTest {
     assertThatThrownBy(
             () -> new StoreOptions(1 << 20, 1 << 20, 1 << 20, 2, 4096, List.of(), 10, -1, 1))
         .hasMessage("levels in compressionByLevel is 0, it must be between 1 and 7");
-    assertThatThrownBy(
-            () ->
-                new StoreOptions(
-                    1 << 20, 1 << 20, 1 << 20, 2, 4096, List.of(Compression.NONE), 10, 0, 1))
+    assertThatThrownBy(() ->
+            new StoreOptions(
+                1 << 20, 1 << 20, 1 << 20, 2, 4096, List.of(Compression.NONE), 10, 0, 1))
         .hasMessageStartingWith("maxOpenFiles is 0, it must be between 16");
   }
 }

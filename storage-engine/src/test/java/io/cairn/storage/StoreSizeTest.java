@@ -222,12 +222,11 @@ class StoreSizeTest {
     int sessions = 640;
     for (int round = 1; round <= 150; round++) {
       long expiry = round;
-      apply(
-          batch -> {
-            for (int i = 0; i < sessions; i++) {
-              batch.put(key(i), 0, key(i).length, 0, 0, 1, 1, expiry * 1_000 + i);
-            }
-          });
+      apply(batch -> {
+        for (int i = 0; i < sessions; i++) {
+          batch.put(key(i), 0, key(i).length, 0, 0, 1, 1, expiry * 1_000 + i);
+        }
+      });
     }
     store.flush();
     long full = store.statistics().diskBytes();
@@ -248,22 +247,20 @@ class StoreSizeTest {
     put(0, 1_000, 100);
     AtomicBoolean reads = new AtomicBoolean(true);
     CompletableFuture<Void> reader =
-        CompletableFuture.runAsync(
-            () -> {
-              while (reads.get()) {
-                store.bytesIn(ScanRange.all());
-              }
-            });
+        CompletableFuture.runAsync(() -> {
+          while (reads.get()) {
+            store.bytesIn(ScanRange.all());
+          }
+        });
     try {
       await()
           .pollInterval(Duration.ofMillis(1))
           .atMost(Duration.ofMinutes(2))
-          .until(
-              () -> {
-                put(0, 1_000, 100);
-                handles.db.compactRange(handles.data);
-                return tablesOnDisk() > handles.db.getLiveFilesMetaData().size();
-              });
+          .until(() -> {
+            put(0, 1_000, 100);
+            handles.db.compactRange(handles.data);
+            return tablesOnDisk() > handles.db.getLiveFilesMetaData().size();
+          });
     } finally {
       reads.set(false);
       reader.get();
@@ -307,23 +304,21 @@ class StoreSizeTest {
     byte[] value = new byte[valueBytes];
     for (int first = from; first < to; first += BATCH) {
       int start = first;
-      apply(
-          batch -> {
-            for (int i = start; i < Math.min(to, start + BATCH); i++) {
-              random.nextBytes(value);
-              StoreTesting.put(batch, key(i), value, i + 1);
-            }
-          });
+      apply(batch -> {
+        for (int i = start; i < Math.min(to, start + BATCH); i++) {
+          random.nextBytes(value);
+          StoreTesting.put(batch, key(i), value, i + 1);
+        }
+      });
     }
   }
 
   private void delete(int from, int to, int step) {
-    apply(
-        batch -> {
-          for (int i = from; i < to; i += step) {
-            StoreTesting.delete(batch, key(i));
-          }
-        });
+    apply(batch -> {
+      for (int i = from; i < to; i += step) {
+        StoreTesting.delete(batch, key(i));
+      }
+    });
   }
 
   private void deleteRange(int from, int to) {

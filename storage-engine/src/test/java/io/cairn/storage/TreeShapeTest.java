@@ -218,10 +218,9 @@ class TreeShapeTest {
     await()
         .pollDelay(Duration.ZERO)
         .pollInterval(Duration.ofMillis(2))
-        .until(
-            () ->
-                handles.db.getLongProperty(handles.data, "rocksdb.compaction-pending") == 0
-                    && store.statistics().runningCompactions() == 0);
+        .until(() ->
+            handles.db.getLongProperty(handles.data, "rocksdb.compaction-pending") == 0
+                && store.statistics().runningCompactions() == 0);
     return handles.db.getColumnFamilyMetaData(handles.data).levels().get(0).files().size();
   }
 

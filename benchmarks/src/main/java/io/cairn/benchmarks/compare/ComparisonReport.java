@@ -40,13 +40,12 @@ public final class ComparisonReport {
     Map<String, List<Score>> headScores = byBenchmark(head);
     onlyInBase = without(baseScores.keySet(), headScores.keySet());
     onlyInHead = without(headScores.keySet(), baseScores.keySet());
-    baseScores.forEach(
-        (benchmark, scores) -> {
-          List<Score> others = headScores.get(benchmark);
-          if (others != null) {
-            comparisons.put(benchmark, new Comparison(scores, others));
-          }
-        });
+    baseScores.forEach((benchmark, scores) -> {
+      List<Score> others = headScores.get(benchmark);
+      if (others != null) {
+        comparisons.put(benchmark, new Comparison(scores, others));
+      }
+    });
   }
 
   /** Makes the report from result files. */
@@ -66,17 +65,15 @@ public final class ComparisonReport {
     Map<String, List<Score>> scores = new LinkedHashMap<>();
     for (String result : results) {
       Score.parseAll(result)
-          .forEach(
-              (benchmark, score) ->
-                  scores.computeIfAbsent(benchmark, name -> new ArrayList<>()).add(score));
+          .forEach((benchmark, score) ->
+              scores.computeIfAbsent(benchmark, name -> new ArrayList<>()).add(score));
     }
-    scores.forEach(
-        (benchmark, each) -> {
-          if (each.size() != results.size()) {
-            throw new IllegalArgumentException(
-                benchmark + " was not measured in every round of the same build");
-          }
-        });
+    scores.forEach((benchmark, each) -> {
+      if (each.size() != results.size()) {
+        throw new IllegalArgumentException(
+            benchmark + " was not measured in every round of the same build");
+      }
+    });
     return scores;
   }
 

@@ -60,15 +60,14 @@ public final class CairnDb extends DB {
   @Override
   public Status read(
       String table, String key, @Nullable Set<String> fields, Map<String, ByteIterator> result) {
-    return run(
-        () -> {
-          VersionedValue found = client().get(settings().key(table, key));
-          if (found == null) {
-            return Status.NOT_FOUND;
-          }
-          result.putAll(RecordFormat.decode(found.value(), fields));
-          return Status.OK;
-        });
+    return run(() -> {
+      VersionedValue found = client().get(settings().key(table, key));
+      if (found == null) {
+        return Status.NOT_FOUND;
+      }
+      result.putAll(RecordFormat.decode(found.value(), fields));
+      return Status.OK;
+    });
   }
 
   @Override
@@ -80,16 +79,15 @@ public final class CairnDb extends DB {
       @Nullable Set<String> fields,
       Vector<HashMap<String, ByteIterator>> result) {
     ScanOptions options = ScanOptions.in(settings().from(table, startKey)).limit(recordCount);
-    return run(
-        () -> {
-          try (CloseableIterator<KeyValue> entries = client().scan(options)) {
-            while (entries.hasNext()) {
-              byte[] record = entries.next().value().value();
-              result.add(new HashMap<>(RecordFormat.decode(record, fields)));
-            }
-          }
-          return Status.OK;
-        });
+    return run(() -> {
+      try (CloseableIterator<KeyValue> entries = client().scan(options)) {
+        while (entries.hasNext()) {
+          byte[] record = entries.next().value().value();
+          result.add(new HashMap<>(RecordFormat.decode(record, fields)));
+        }
+      }
+      return Status.OK;
+    });
   }
 
   @Override

@@ -67,13 +67,12 @@ public record PhaseResult(
       Map<String, Long> failures) {
     boolean failed = section.endsWith(FAILED);
     String name = section.replace(FAILED, "").toLowerCase(Locale.ROOT);
-    metrics.forEach(
-        (metric, count) -> {
-          if (metric.startsWith(STATUS) && !metric.equals(STATUS + "OK")) {
-            String status = metric.substring(STATUS.length());
-            failures.merge(name + " " + status, count.longValue(), Math::max);
-          }
-        });
+    metrics.forEach((metric, count) -> {
+      if (metric.startsWith(STATUS) && !metric.equals(STATUS + "OK")) {
+        String status = metric.substring(STATUS.length());
+        failures.merge(name + " " + status, count.longValue(), Math::max);
+      }
+    });
     boolean measured = metrics.getOrDefault("Operations", 0.0) > 0;
     if (measured && !failed && !name.equals("cleanup")) {
       operations.add(

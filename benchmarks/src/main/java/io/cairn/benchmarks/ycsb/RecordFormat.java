@@ -37,11 +37,10 @@ final class RecordFormat {
   static byte[] encode(Map<String, ByteIterator> fields) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     out.write(FORMAT);
-    fields.forEach(
-        (name, content) -> {
-          writeBlock(out, name.getBytes(StandardCharsets.UTF_8));
-          writeBlock(out, content.toArray());
-        });
+    fields.forEach((name, content) -> {
+      writeBlock(out, name.getBytes(StandardCharsets.UTF_8));
+      writeBlock(out, content.toArray());
+    });
     return out.toByteArray();
   }
 

@@ -56,11 +56,10 @@ class LanesTest {
   void theLedgerKeepsTheConfirmedKeysOfSeveralRuns() throws Exception {
     ConfirmedKeys keys = new ConfirmedKeys();
     Operations puts =
-        keys.puts(
-            key ->
-                key % 2 == 0
-                    ? CompletableFuture.completedFuture(key)
-                    : CompletableFuture.failedFuture(new IOException("key " + key)));
+        keys.puts(key ->
+            key % 2 == 0
+                ? CompletableFuture.completedFuture(key)
+                : CompletableFuture.failedFuture(new IOException("key " + key)));
     Lanes.runWhile(1, number -> number < 400, puts);
     Lanes.runWhile(1, number -> number < 400, puts);
     assertThat(keys.numbers().stream()).hasSize(400).allMatch(key -> key % 2 == 0);

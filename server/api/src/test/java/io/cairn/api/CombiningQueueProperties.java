@@ -54,28 +54,27 @@ class CombiningQueueProperties {
     for (int thread = 0; thread < threads; thread++) {
       int mine = thread;
       done.add(
-          pool.submit(
-              () -> {
-                together.await();
-                for (int number = 0; number < each; ) {
-                  int from = number;
-                  int to = Math.min(each, number + (mine % 2 == 0 ? 1 : gathered));
-                  Runnable adds =
-                      () -> {
-                        for (int i = from; i < to; i++) {
-                          wire.queue.add(new Item(mine, i));
-                          wire.queue.drain();
-                        }
-                      };
-                  if (mine % 2 == 0) {
-                    adds.run();
-                  } else {
-                    wire.queue.gather(adds);
-                  }
-                  number = to;
-                }
-                return null;
-              }));
+          pool.submit(() -> {
+            together.await();
+            for (int number = 0; number < each; ) {
+              int from = number;
+              int to = Math.min(each, number + (mine % 2 == 0 ? 1 : gathered));
+              Runnable adds =
+                  () -> {
+                    for (int i = from; i < to; i++) {
+                      wire.queue.add(new Item(mine, i));
+                      wire.queue.drain();
+                    }
+                  };
+              if (mine % 2 == 0) {
+                adds.run();
+              } else {
+                wire.queue.gather(adds);
+              }
+              number = to;
+            }
+            return null;
+          }));
     }
     for (Future<?> future : done) {
       future.get();
@@ -117,14 +116,13 @@ class CombiningQueueProperties {
     wire.queue.drain();
     assertThat(wire.messages).containsExactly(1);
 
-    wire.queue.gather(
-        () -> {
-          for (int i = 1; i <= 30; i++) {
-            wire.queue.add(new Item(0, i));
-            wire.queue.drain();
-          }
-          assertThat(wire.sent).hasSize(1);
-        });
+    wire.queue.gather(() -> {
+      for (int i = 1; i <= 30; i++) {
+        wire.queue.add(new Item(0, i));
+        wire.queue.drain();
+      }
+      assertThat(wire.sent).hasSize(1);
+    });
     assertThat(wire.messages.get(1)).isEqualTo(30);
   }
 
@@ -132,12 +130,11 @@ class CombiningQueueProperties {
   void aTurnThatFailsIsToldAndTheQueueGoesOn() {
     AtomicInteger turns = new AtomicInteger();
     CombiningQueue<String> queue =
-        new CombiningQueue<>(
-            () -> {
-              if (turns.incrementAndGet() == 1) {
-                throw new IllegalStateException("the wire broke");
-              }
-            });
+        new CombiningQueue<>(() -> {
+          if (turns.incrementAndGet() == 1) {
+            throw new IllegalStateException("the wire broke");
+          }
+        });
     assertThatThrownBy(queue::drain).hasMessage("the wire broke");
     queue.drain();
     assertThat(turns).hasValue(2);

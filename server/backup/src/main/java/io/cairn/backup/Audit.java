@@ -35,14 +35,13 @@ final class Audit implements AutoCloseable {
       Set<String> recorded) {
     BackupDirectory directory = shared.forAudit(() -> isClosed, recorded);
     task =
-        new FutureTask<>(
-            () -> {
-              for (Run run : continued) {
-                directory.verify(run, bad -> damage.putIfAbsent(run.name(), bad));
-              }
-              directory.deleteOldRuns(keep, source::runsBeingRestored);
-              return true;
-            });
+        new FutureTask<>(() -> {
+          for (Run run : continued) {
+            directory.verify(run, bad -> damage.putIfAbsent(run.name(), bad));
+          }
+          directory.deleteOldRuns(keep, source::runsBeingRestored);
+          return true;
+        });
   }
 
   /** Starts the work, and waits for its end, at most for this time. */

@@ -68,11 +68,10 @@ final class CutKeys implements AutoCloseable {
   void verify() throws IOException, InterruptedException {
     try (Meter meter = listener.begin(Stage.VERIFY, fileBytes)) {
       AtomicLong done = new AtomicLong();
-      selection.read(
-          part -> {
-            index.add(part, this::note);
-            meter.update(done.addAndGet(part.file().length));
-          });
+      selection.read(part -> {
+        index.add(part, this::note);
+        meter.update(done.addAndGet(part.file().length));
+      });
     }
   }
 
@@ -109,11 +108,10 @@ final class CutKeys implements AutoCloseable {
       CompletionService<Boolean> ends = new ExecutorCompletionService<>(threads);
       for (int i = 0; i < lanes; i++) {
         var unused =
-            ends.submit(
-                () -> {
-                  lane.run(left);
-                  return true;
-                });
+            ends.submit(() -> {
+              lane.run(left);
+              return true;
+            });
       }
       for (int i = 0; i < lanes; i++) {
         Tasks.result(ends.take());

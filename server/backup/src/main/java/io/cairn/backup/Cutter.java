@@ -116,10 +116,9 @@ public final class Cutter implements AutoCloseable {
 
             @Override
             public void onError(Throwable failed) {
-              arrived.add(
-                  () -> {
-                    throw dropped(node.getNodeId(), Status.fromThrowable(failed));
-                  });
+              arrived.add(() -> {
+                throw dropped(node.getNodeId(), Status.fromThrowable(failed));
+              });
             }
 
             @Override

@@ -72,12 +72,11 @@ final class Transfer {
           longestKey.accumulate(put.key().length);
           longestValue.accumulate(Ints.fromByteArray(put.value()));
         };
-    cut.inLanes(
-        left -> {
-          for (Integer shard = left.poll(); shard != null; shard = left.poll()) {
-            expired.add(read(shard, Transfer::withLengthAsValue, counter));
-          }
-        });
+    cut.inLanes(left -> {
+      for (Integer shard = left.poll(); shard != null; shard = left.poll()) {
+        expired.add(read(shard, Transfer::withLengthAsValue, counter));
+      }
+    });
     return new Count(keys.sum(), expired.sum(), longestKey.intValue(), longestValue.intValue());
   }
 
@@ -97,15 +96,14 @@ final class Transfer {
    */
   long write(boolean continues, Supplier<Replay> replays, Meter meter)
       throws IOException, InterruptedException {
-    cut.inLanes(
-        left -> {
-          try (Replay replay = replays.get()) {
-            for (Integer shard = left.poll(); shard != null; shard = left.poll()) {
-              write(shard, replay, continues ? remainder(shards.get(shard), replay) : null, meter);
-            }
-            replay.finish();
-          }
-        });
+    cut.inLanes(left -> {
+      try (Replay replay = replays.get()) {
+        for (Integer shard = left.poll(); shard != null; shard = left.poll()) {
+          write(shard, replay, continues ? remainder(shards.get(shard), replay) : null, meter);
+        }
+        replay.finish();
+      }
+    });
     return restoredKeys;
   }
 

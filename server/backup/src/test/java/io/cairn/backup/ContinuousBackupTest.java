@@ -62,11 +62,10 @@ class ContinuousBackupTest {
     port = node.ports().client();
     put("a");
     cutter =
-        new Cutter(
-            address ->
-                address.isEmpty()
-                    ? TestNodes.channel(node)
-                    : ManagedChannelBuilder.forTarget(address).usePlaintext().build());
+        new Cutter(address ->
+            address.isEmpty()
+                ? TestNodes.channel(node)
+                : ManagedChannelBuilder.forTarget(address).usePlaintext().build());
     Thread test = Thread.currentThread();
     target =
         new ObservedTarget(

@@ -29,16 +29,15 @@ class HelpTest {
   private static void collect(CommandLine parent, List<String> words, List<List<String>> all) {
     parent
         .getSubcommands()
-        .forEach(
-            (name, command) -> {
-              if (name.equals("help") || !name.equals(command.getCommandName())) {
-                return; // help, or an alias
-              }
-              List<String> path = new ArrayList<>(words);
-              path.add(name);
-              all.add(path);
-              collect(command, path, all);
-            });
+        .forEach((name, command) -> {
+          if (name.equals("help") || !name.equals(command.getCommandName())) {
+            return; // help, or an alias
+          }
+          List<String> path = new ArrayList<>(words);
+          path.add(name);
+          all.add(path);
+          collect(command, path, all);
+        });
   }
 
   @ParameterizedTest

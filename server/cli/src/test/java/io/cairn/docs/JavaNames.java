@@ -71,17 +71,16 @@ final class JavaNames {
 
   JavaNames(Map<Path, String> sources) {
     this.sources = sources;
-    sources.forEach(
-        (file, text) -> {
-          // These tests have wrong names on purpose.
-          if (!file.toString().contains("/io/cairn/docs/")) {
-            text.lines()
-                .filter(line -> !COMMENT.matcher(line).lookingAt())
-                .forEach(line -> index(file, line));
-          } else {
-            words.add(String.valueOf(file.getFileName()).replace(".java", ""));
-          }
-        });
+    sources.forEach((file, text) -> {
+      // These tests have wrong names on purpose.
+      if (!file.toString().contains("/io/cairn/docs/")) {
+        text.lines()
+            .filter(line -> !COMMENT.matcher(line).lookingAt())
+            .forEach(line -> index(file, line));
+      } else {
+        words.add(String.valueOf(file.getFileName()).replace(".java", ""));
+      }
+    });
   }
 
   private void index(Path file, String line) {
@@ -165,10 +164,9 @@ final class JavaNames {
   private static boolean declares(Tree tree, String type, String member) {
     return tree instanceof ClassTree declared
         && declared.getMembers().stream()
-            .anyMatch(
-                each ->
-                    (nameOf(declared).equals(type) && nameOf(each).equals(member))
-                        || declares(each, type, member));
+            .anyMatch(each ->
+                (nameOf(declared).equals(type) && nameOf(each).equals(member))
+                    || declares(each, type, member));
   }
 
   private static String nameOf(Tree tree) {

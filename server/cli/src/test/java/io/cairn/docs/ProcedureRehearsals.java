@@ -70,10 +70,9 @@ class ProcedureRehearsals {
     assertThat(type(restart)).contains("All is well.");
     assertThat(attempt(users.get(1))).contains("The user billing may not");
     assertThat(type("cairn scan")).isEqualTo("orders/1\tpaid\nusers/1\tactive\n");
-    eventually(
-        () ->
-            assertThat(attempt("env -u CAIRN_CLIENT_TOKEN_FILE cairn get users/1"))
-                .contains("without the token"));
+    eventually(() ->
+        assertThat(attempt("env -u CAIRN_CLIENT_TOKEN_FILE cairn get users/1"))
+            .contains("without the token"));
 
     type(blocks(CERTIFICATES).get(1)); // renews them
     String renewed =

@@ -60,11 +60,10 @@ final class Terminal {
     isBusy = true;
     await()
         .atMost(patience)
-        .untilAsserted(
-            () ->
-                assertThat(Files.deleteIfExists(home.resolve("done")))
-                    .withFailMessage("Still running:%n%s%n%s", commands, Files.readString(output))
-                    .isTrue());
+        .untilAsserted(() ->
+            assertThat(Files.deleteIfExists(home.resolve("done")))
+                .withFailMessage("Still running:%n%s%n%s", commands, Files.readString(output))
+                .isTrue());
     isBusy = false;
     // Drops the shell's own notice of a killed node, which can come during any later command.
     return Files.readString(output).replaceAll("(?m)^bash: .* Killed .*\\n", "");

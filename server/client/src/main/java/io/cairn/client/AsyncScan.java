@@ -21,20 +21,19 @@ final class AsyncScan {
     CompletableFuture<Long> result = new CompletableFuture<>();
     client
         .callbacks()
-        .execute(
-            () -> {
-              long count = 0;
-              Throwable failure = null;
-              try (scan) {
-                for (; scan.hasNext() && !result.isDone(); count++) {
-                  action.accept(scan.next());
-                }
-              } catch (Throwable failed) {
-                failure = failed;
-              }
-              client.leave(isReplicaRead);
-              client.callbacks().complete(result, count, failure);
-            });
+        .execute(() -> {
+          long count = 0;
+          Throwable failure = null;
+          try (scan) {
+            for (; scan.hasNext() && !result.isDone(); count++) {
+              action.accept(scan.next());
+            }
+          } catch (Throwable failed) {
+            failure = failed;
+          }
+          client.leave(isReplicaRead);
+          client.callbacks().complete(result, count, failure);
+        });
     return result;
   }
 }

@@ -258,20 +258,18 @@ final class Batches<S> {
     }
     long sentNanos = System.nanoTime();
     var unused = // its callback handles both endings
-        call.whenComplete(
-            (answer, thrown) -> {
-              remove(call);
-              if (thrown == null) {
-                onAnswer.accept(answer);
-              } else if (thrown instanceof CairnException failure) {
-                onFailure(slots, round, failure, sentNanos);
-              } else {
-                FailureStatus status =
-                    FailureStatus.ofRead(Failure.CANCELLED, "The call was cancelled.");
-                onEnd.accept(
-                    slots, CairnException.of(status.withWriteOutcome(ifCancelled), thrown));
-              }
-            });
+        call.whenComplete((answer, thrown) -> {
+          remove(call);
+          if (thrown == null) {
+            onAnswer.accept(answer);
+          } else if (thrown instanceof CairnException failure) {
+            onFailure(slots, round, failure, sentNanos);
+          } else {
+            FailureStatus status =
+                FailureStatus.ofRead(Failure.CANCELLED, "The call was cancelled.");
+            onEnd.accept(slots, CairnException.of(status.withWriteOutcome(ifCancelled), thrown));
+          }
+        });
     return true;
   }
 

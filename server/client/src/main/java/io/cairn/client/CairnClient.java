@@ -251,15 +251,14 @@ public final class CairnClient implements AutoCloseable {
   /** Works at older nodes too. If there is nothing to extend, it is a single read. */
   private boolean extendInTransaction(byte[] key, Duration ttl) {
     WriteOption expiry = WriteOption.expireAfter(ttl);
-    return transact(
-        transaction -> {
-          byte[] value = transaction.get(key);
-          long leftMillis = transaction.ttlMillis(key);
-          if (value != null && leftMillis > 0 && Duration.ofMillis(leftMillis).compareTo(ttl) < 0) {
-            transaction.put(key, value, expiry);
-          }
-          return value != null;
-        });
+    return transact(transaction -> {
+      byte[] value = transaction.get(key);
+      long leftMillis = transaction.ttlMillis(key);
+      if (value != null && leftMillis > 0 && Duration.ofMillis(leftMillis).compareTo(ttl) < 0) {
+        transaction.put(key, value, expiry);
+      }
+      return value != null;
+    });
   }
 
   /**

@@ -105,10 +105,9 @@ final class ClientState extends CallState implements AutoCloseable {
   /** Ends the locks, elections, watches and kept keys before the node in this process stops. */
   void endBefore(EmbeddedNode node) {
     onClosed =
-        node.beforeClose(
-            () -> {
-              var unused = dependents.end(); // the first caller has waited
-            });
+        node.beforeClose(() -> {
+          var unused = dependents.end(); // the first caller has waited
+        });
   }
 
   @Override

@@ -412,10 +412,9 @@ public final class DistributedKVStore implements AutoCloseable {
 
   private Stream<Map.Entry<String, String>> entryStream(ScanOptions options) {
     return client.scan(options).stream()
-        .map(
-            entry ->
-                Map.entry(
-                    Text.decode("key", entry.key()), Text.decode("value", entry.value().value())));
+        .map(entry ->
+            Map.entry(
+                Text.decode("key", entry.key()), Text.decode("value", entry.value().value())));
   }
 
   /** Counts the keys that start with a prefix. It reads them all, so many keys take long. */

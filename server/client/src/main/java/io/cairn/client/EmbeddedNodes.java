@@ -109,11 +109,10 @@ final class EmbeddedNodes {
   static EmbeddedNodeProvider provider(ClassLoader loader) {
     return ServiceLoader.load(EmbeddedNodeProvider.class, loader)
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalStateException(
-                    "There is no node to embed: add the artifact io.cairn:cairn-server-node to the"
-                        + " class path, or call DistributedKVStore.connect(\"host:port\") to use a"
-                        + " node that runs elsewhere."));
+        .orElseThrow(() ->
+            new IllegalStateException(
+                "There is no node to embed: add the artifact io.cairn:cairn-server-node to the"
+                    + " class path, or call DistributedKVStore.connect(\"host:port\") to use a"
+                    + " node that runs elsewhere."));
   }
 }

@@ -142,13 +142,12 @@ final class LockQueue {
     return (ids.isEmpty()
             ? client.deleteIf(key, unchanged)
             : client.putIf(key, value, unchanged, WriteOption.expireAfter(TTL)))
-        .thenApply(
-            written -> {
-              seen =
-                  written.done() && !ids.isEmpty()
-                      ? new VersionedValue(value, written.version(), 0, TTL.toMillis())
-                      : written.found();
-              return written.done();
-            });
+        .thenApply(written -> {
+          seen =
+              written.done() && !ids.isEmpty()
+                  ? new VersionedValue(value, written.version(), 0, TTL.toMillis())
+                  : written.found();
+          return written.done();
+        });
   }
 }

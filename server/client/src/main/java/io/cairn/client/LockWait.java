@@ -200,11 +200,10 @@ final class LockWait implements Dependents.Dependent {
         .dependents()
         .finishBeforeEnd(
             put.handle((written, failure) -> failure == null ? written.done() : mayApply(failure))
-                .thenCompose(
-                    taken ->
-                        taken
-                            ? Lock.release(state, key, owner, ttl)
-                            : CompletableFuture.completedFuture(true)));
+                .thenCompose(taken ->
+                    taken
+                        ? Lock.release(state, key, owner, ttl)
+                        : CompletableFuture.completedFuture(true)));
   }
 
   private static boolean mayApply(Throwable failure) {

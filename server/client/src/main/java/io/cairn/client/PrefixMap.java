@@ -155,21 +155,20 @@ final class PrefixMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K
 
   @Override
   public void putAll(Map<? extends K, ? extends V> entries) {
-    call(
-        () -> {
-          try {
-            new PutAll<>(
-                    client.state(),
-                    entries.entrySet(),
-                    entry -> storedForWrite(entry.getKey()),
-                    entry -> bytes(entry.getValue()).clone(), // a codec may reuse its array
-                    WriteOptions.ofStrong(options))
-                .run();
-          } catch (PutAllException failed) {
-            throw failed.asSingleFailure();
-          }
-          return true;
-        });
+    call(() -> {
+      try {
+        new PutAll<>(
+                client.state(),
+                entries.entrySet(),
+                entry -> storedForWrite(entry.getKey()),
+                entry -> bytes(entry.getValue()).clone(), // a codec may reuse its array
+                WriteOptions.ofStrong(options))
+            .run();
+      } catch (PutAllException failed) {
+        throw failed.asSingleFailure();
+      }
+      return true;
+    });
   }
 
   private byte[] storedForWrite(K key) {
@@ -194,11 +193,10 @@ final class PrefixMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K
 
   @Override
   public void clear() {
-    call(
-        () -> {
-          client.clear(all.range(), STRONG);
-          return true;
-        });
+    call(() -> {
+      client.clear(all.range(), STRONG);
+      return true;
+    });
   }
 
   /** Takes no turn, because on a busy key it only reads. */

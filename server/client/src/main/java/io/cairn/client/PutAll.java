@@ -170,11 +170,10 @@ final class PutAll<T> {
     var unused = // it does not fail
         writer
             .finishLater()
-            .thenRun(
-                () -> {
-                  client.leave(false);
-                  client.callbacks().complete(result, null, failureOrNull());
-                });
+            .thenRun(() -> {
+              client.leave(false);
+              client.callbacks().complete(result, null, failureOrNull());
+            });
   }
 
   private boolean enter(boolean mayWait) {

@@ -109,12 +109,11 @@ public final class Relay implements AutoCloseable {
         client
             .cluster()
             .fetch()
-            .thenAccept(
-                map ->
-                    nodeIds.stream()
-                        .map(map::nodeOrNull)
-                        .filter(Objects::nonNull)
-                        .forEach(client.detours()::onLost));
+            .thenAccept(map ->
+                nodeIds.stream()
+                    .map(map::nodeOrNull)
+                    .filter(Objects::nonNull)
+                    .forEach(client.detours()::onLost));
   }
 
   /** Returns a view for calls that another node has forwarded. No further node forwards them. */
@@ -189,16 +188,15 @@ public final class Relay implements AutoCloseable {
       CompletableFuture<A> sent, Write write, Predicate<A> isComplete) {
     CompletableFuture<A> checked = new CompletableFuture<>();
     checked.whenComplete((answer, failure) -> sent.cancel(true));
-    sent.whenComplete(
-        (answer, failure) -> {
-          if (failure != null) {
-            checked.completeExceptionally(failure);
-          } else if (write.isRepeated() && !isComplete.test(answer)) {
-            checked.completeExceptionally(CairnException.of(FOUND_IS_LOST, null));
-          } else {
-            checked.complete(answer);
-          }
-        });
+    sent.whenComplete((answer, failure) -> {
+      if (failure != null) {
+        checked.completeExceptionally(failure);
+      } else if (write.isRepeated() && !isComplete.test(answer)) {
+        checked.completeExceptionally(CairnException.of(FOUND_IS_LOST, null));
+      } else {
+        checked.complete(answer);
+      }
+    });
     return checked;
   }
 

@@ -64,9 +64,8 @@ final class ScannedRanges {
     if (isReadComplete) {
       read.spans().forEach(span -> request.addRead(Positions.toWire(span)));
     }
-    offsets.forEach(
-        (shard, offset) ->
-            request.addUnchangedSinceShards(
-                Seen.newBuilder().setShard(shard).setOffset(keysMayHaveMoved ? UNKNOWN : offset)));
+    offsets.forEach((shard, offset) ->
+        request.addUnchangedSinceShards(
+            Seen.newBuilder().setShard(shard).setOffset(keysMayHaveMoved ? UNKNOWN : offset)));
   }
 }

@@ -332,27 +332,25 @@ public final class Transaction {
   Txn request(boolean withWrites) {
     Txn txn = new Txn();
     locks.forEach(txn::guardedBy);
-    read.forEach(
-        (key, found) -> {
-          if (found.value == null) {
-            txn.ifAbsent(key);
-          } else {
-            txn.ifVersion(key, found.value.version());
-          }
-        });
+    read.forEach((key, found) -> {
+      if (found.value == null) {
+        txn.ifAbsent(key);
+      } else {
+        txn.ifVersion(key, found.value.version());
+      }
+    });
     txn.ifUnchanged(scanned);
     if (withWrites) {
       cleared.forEach(txn::clear);
-      writes.forEach(
-          (key, write) -> {
-            if (write instanceof Add add) {
-              txn.increment(key, add.delta, add.options);
-            } else if (write instanceof Set set && set.value != null) {
-              txn.put(key, set.value, set.options);
-            } else {
-              txn.delete(key);
-            }
-          });
+      writes.forEach((key, write) -> {
+        if (write instanceof Add add) {
+          txn.increment(key, add.delta, add.options);
+        } else if (write instanceof Set set && set.value != null) {
+          txn.put(key, set.value, set.options);
+        } else {
+          txn.delete(key);
+        }
+      });
     }
     return txn;
   }

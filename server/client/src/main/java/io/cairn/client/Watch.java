@@ -90,12 +90,11 @@ public final class Watch implements AutoCloseable {
     var unused = // its failure is passed on
         (kept == null ? CompletableFuture.completedFuture(options) : kept.read())
             .thenAccept(whole -> new Watch(client, whole, listener, kept, begun).start())
-            .whenComplete(
-                (started, failure) -> {
-                  if (failure != null) {
-                    begun.completeExceptionally(failure.getCause());
-                  }
-                });
+            .whenComplete((started, failure) -> {
+              if (failure != null) {
+                begun.completeExceptionally(failure.getCause());
+              }
+            });
     return begun;
   }
 
@@ -107,12 +106,11 @@ public final class Watch implements AutoCloseable {
       begun.completeExceptionally(invalid);
     }
     var unused = // the callback only closes
-        begun.whenComplete(
-            (watch, failure) -> {
-              if (failure != null) {
-                streams.close();
-              }
-            });
+        begun.whenComplete((watch, failure) -> {
+          if (failure != null) {
+            streams.close();
+          }
+        });
   }
 
   private void onNews() {

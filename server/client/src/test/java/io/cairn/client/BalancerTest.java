@@ -119,12 +119,11 @@ class BalancerTest {
   private void awaitChangeOfSecond(Changes changes) {
     second.node.cluster.change(ByteString.copyFrom(KEY), FakeNode.value(ByteString.EMPTY, 1));
     await()
-        .until(
-            () -> {
-              first.node.feed.sendHeartbeats();
-              ChangeBatch batch = changes.next(Duration.ofMillis(10));
-              return batch != null && !batch.changes().isEmpty();
-            });
+        .until(() -> {
+          first.node.feed.sendHeartbeats();
+          ChangeBatch batch = changes.next(Duration.ofMillis(10));
+          return batch != null && !batch.changes().isEmpty();
+        });
   }
 
   @Test
@@ -166,12 +165,11 @@ class BalancerTest {
     try (CairnClient client = client().build();
         Changes changes = client.watch(WatchOptions.all())) {
       await()
-          .until(
-              () -> {
-                first.node.feed.sendHeartbeats();
-                var unused = changes.next(Duration.ofMillis(10));
-                return first.checks.get() > 2;
-              });
+          .until(() -> {
+            first.node.feed.sendHeartbeats();
+            var unused = changes.next(Duration.ofMillis(10));
+            return first.checks.get() > 2;
+          });
 
       assertThat(accepted).hasSize(1);
       assertThat(first.node.feed.requests).hasSize(1);
@@ -230,14 +228,13 @@ class BalancerTest {
 
   private static void inBackground(Work work) {
     Thread thread =
-        new Thread(
-            () -> {
-              try {
-                work.run();
-              } catch (IOException closed) {
-                // a socket was closed
-              }
-            });
+        new Thread(() -> {
+          try {
+            work.run();
+          } catch (IOException closed) {
+            // a socket was closed
+          }
+        });
     thread.setDaemon(true);
     thread.start();
   }

@@ -82,17 +82,16 @@ class BusyStreamTest {
 
     await() // the last put waits for longer than the second that a first attempt has
         .pollInterval(Duration.ofMillis(25))
-        .until(
-            () -> {
-              Runnable next = held.poll();
-              if (next != null) {
-                next.run();
-                long nowNanos = System.nanoTime();
-                longestSilenceNanos.accumulateAndGet(
-                    nowNanos - answeredNanos.getAndSet(nowNanos), Math::max);
-              }
-              return puts.stream().allMatch(CompletableFuture::isDone);
-            });
+        .until(() -> {
+          Runnable next = held.poll();
+          if (next != null) {
+            next.run();
+            long nowNanos = System.nanoTime();
+            longestSilenceNanos.accumulateAndGet(
+                nowNanos - answeredNanos.getAndSet(nowNanos), Math::max);
+          }
+          return puts.stream().allMatch(CompletableFuture::isDone);
+        });
 
     assertThat(puts).noneMatch(CompletableFuture::isCompletedExceptionally);
     return longestSilenceNanos.get();

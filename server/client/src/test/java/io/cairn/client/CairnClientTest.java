@@ -261,10 +261,9 @@ class CairnClientTest extends FakeClusterTest {
     node.faults.add(FakeNode.refuse(Failure.INTERNAL));
 
     assertThatThrownBy(() -> client.get(KEY))
-        .satisfies(
-            thrown ->
-                assertThat(thrown.getStackTrace()[1].getMethodName())
-                    .isIn("get", "lambda$theExceptionPointsToTheCaller$0"));
+        .satisfies(thrown ->
+            assertThat(thrown.getStackTrace()[1].getMethodName())
+                .isIn("get", "lambda$theExceptionPointsToTheCaller$0"));
   }
 
   @Test

@@ -26,9 +26,8 @@ class ClientMemoryTest {
       ManagedChannel channel = node.channel(new FullMemory());
       try (CairnClient client =
           CairnClient.builder().channel(() -> channel).maxAttempts(1).build()) {
-        assertThatThrownBy(
-                () ->
-                    client.async().put(new byte[1], new byte[valueBytes]).get(1, TimeUnit.MINUTES))
+        assertThatThrownBy(() ->
+                client.async().put(new byte[1], new byte[valueBytes]).get(1, TimeUnit.MINUTES))
             .hasMessageContaining("The client ran out of direct memory");
       } finally {
         channel.shutdownNow();

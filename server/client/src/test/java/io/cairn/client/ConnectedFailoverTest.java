@@ -80,11 +80,10 @@ class ConnectedFailoverTest {
     cluster.leadAll(0);
     store.put("a", "b");
     FakeNode hanging = cluster.nodes.get(0);
-    hanging.faults.add(
-        (apply, caller) -> {
-          cluster.leadAll(1);
-          hanging.silence().strike(apply, caller);
-        });
+    hanging.faults.add((apply, caller) -> {
+      cluster.leadAll(1);
+      hanging.silence().strike(apply, caller);
+    });
     for (int i = 0; i < 100; i++) {
       hanging.faults.add(hanging.silence());
       hanging.describeFaults.add(hanging.silence());

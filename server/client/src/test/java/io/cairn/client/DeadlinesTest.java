@@ -95,11 +95,10 @@ class DeadlinesTest extends FakeClusterTest {
   void noCallHasADeadlineOfItsOwn() {
     List<Boolean> deadlines = Collections.synchronizedList(new ArrayList<>());
     for (int i = 0; i < 2; i++) {
-      node.faults.add(
-          (apply, caller) -> {
-            deadlines.add(Context.current().getDeadline() != null);
-            caller.onError(Status.UNAVAILABLE.asRuntimeException());
-          });
+      node.faults.add((apply, caller) -> {
+        deadlines.add(Context.current().getDeadline() != null);
+        caller.onError(Status.UNAVAILABLE.asRuntimeException());
+      });
     }
 
     assertThatThrownBy(() -> client.get(KEY)).isInstanceOf(CairnException.class);

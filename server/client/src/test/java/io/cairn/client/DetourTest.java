@@ -82,11 +82,10 @@ class DetourTest {
 
       dropsCalls = false;
       await()
-          .until(
-              () -> {
-                store.client().put(bytes("large"), new byte[NodeStream.MAX_REQUEST_BYTES]);
-                return directPuts.get() > 0;
-              });
+          .until(() -> {
+            store.client().put(bytes("large"), new byte[NodeStream.MAX_REQUEST_BYTES]);
+            return directPuts.get() > 0;
+          });
     }
   }
 

@@ -70,21 +70,21 @@ class DocExamplesTest {
                 Collectors.partitioningBy(
                     line -> line.startsWith("import "), Collectors.joining("\n")));
     return """
-        import io.cairn.client.*;
-        import java.nio.file.*;
-        import java.time.*;
-        import java.util.*;
-        import java.util.concurrent.*;
-        import java.util.stream.*;
-        %s
-        public class %s {
-          public static DistributedKVStore store;
-          public static CairnClient client;
-          public static void run() throws Exception {
-        %s
-          }
-        }
-        """
+    import io.cairn.client.*;
+    import java.nio.file.*;
+    import java.time.*;
+    import java.util.*;
+    import java.util.concurrent.*;
+    import java.util.stream.*;
+    %s
+    public class %s {
+      public static DistributedKVStore store;
+      public static CairnClient client;
+      public static void run() throws Exception {
+    %s
+      }
+    }
+    """
         .formatted(parts.get(true), name, parts.get(false));
   }
 

@@ -187,16 +187,15 @@ class FailoverTest extends FakeClusterTest {
             .state()
             .cluster()
             .fetch()
-            .thenRun(
-                () -> {
-                  cluster.lead(0, FakeCluster.NOBODY);
-                  client.state().cluster().refresh();
-                  fixture.timer.held.remove().run();
-                  for (int i = 0; i < 90; i++) {
-                    puts.add(client.async().put(KEY, VALUE));
-                  }
-                  fixture.timer.delaysNanos.clear();
-                });
+            .thenRun(() -> {
+              cluster.lead(0, FakeCluster.NOBODY);
+              client.state().cluster().refresh();
+              fixture.timer.held.remove().run();
+              for (int i = 0; i < 90; i++) {
+                puts.add(client.async().put(KEY, VALUE));
+              }
+              fixture.timer.delaysNanos.clear();
+            });
 
     fixture.timer.held.remove().run();
 
@@ -226,11 +225,10 @@ class FailoverTest extends FakeClusterTest {
     node(0).faults.addAll(Collections.nCopies(8, FakeNode.refuse(failure)));
     node(0)
         .faults
-        .add(
-            (apply, caller) -> {
-              cluster.lead(0, 1);
-              FakeNode.refuse(failure).strike(apply, caller);
-            });
+        .add((apply, caller) -> {
+          cluster.lead(0, 1);
+          FakeNode.refuse(failure).strike(apply, caller);
+        });
 
     client.put(KEY, VALUE);
 
@@ -245,11 +243,10 @@ class FailoverTest extends FakeClusterTest {
     client.put(KEY, VALUE);
     node(0)
         .faults
-        .add(
-            (apply, caller) -> {
-              cluster.lead(0, 2);
-              FakeNode.loseReply().strike(apply, caller);
-            });
+        .add((apply, caller) -> {
+          cluster.lead(0, 2);
+          FakeNode.loseReply().strike(apply, caller);
+        });
 
     assertThat(client.put(KEY, VALUE)).isEqualTo(1001);
 
@@ -264,12 +261,11 @@ class FailoverTest extends FakeClusterTest {
     node(0).describeFaults.add(node(0).silence());
     node(0)
         .faults
-        .add(
-            (apply, caller) -> {
-              cluster.lead(0, 1);
-              fixture.timer.advance(TimeUnit.SECONDS.toNanos(1));
-              caller.onError(Status.DEADLINE_EXCEEDED.asRuntimeException());
-            });
+        .add((apply, caller) -> {
+          cluster.lead(0, 1);
+          fixture.timer.advance(TimeUnit.SECONDS.toNanos(1));
+          caller.onError(Status.DEADLINE_EXCEEDED.asRuntimeException());
+        });
 
     client.put(KEY, VALUE);
 
@@ -284,11 +280,10 @@ class FailoverTest extends FakeClusterTest {
     client.put(KEY, VALUE);
     node(0)
         .faults
-        .add(
-            (apply, caller) -> {
-              fixture.timer.advance(TimeUnit.SECONDS.toNanos(1));
-              caller.onError(Status.DEADLINE_EXCEEDED.asRuntimeException());
-            });
+        .add((apply, caller) -> {
+          fixture.timer.advance(TimeUnit.SECONDS.toNanos(1));
+          caller.onError(Status.DEADLINE_EXCEEDED.asRuntimeException());
+        });
     node(0).faults.add(node(0).silence());
     CompletableFuture<Long> put = client.async().put(KEY, VALUE);
     assertThat(put).isNotDone();

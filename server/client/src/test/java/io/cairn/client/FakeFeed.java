@@ -111,12 +111,11 @@ final class FakeFeed extends ChangeFeedGrpc.ChangeFeedImplBase {
       caller.setOnCancelHandler(() -> subscribers.remove(this));
       List<Change> entries = new ArrayList<>();
       if (request.getSnapshot()) {
-        node.data.forEach(
-            (key, value) -> {
-              if (has(key)) {
-                entries.add(change(ChangeType.CHANGE_TYPE_ENTRY, key, value));
-              }
-            });
+        node.data.forEach((key, value) -> {
+          if (has(key)) {
+            entries.add(change(ChangeType.CHANGE_TYPE_ENTRY, key, value));
+          }
+        });
       }
       caller.onNext(message(0, List.of()));
       if (!entries.isEmpty()) {
@@ -139,11 +138,10 @@ final class FakeFeed extends ChangeFeedGrpc.ChangeFeedImplBase {
       return request.getRangesCount() == 0
           || request.getRangesList().stream()
               .map(io.cairn.client.KeyRange::fromWire)
-              .anyMatch(
-                  range ->
-                      (end.length == 0 || Arrays.compareUnsigned(range.start(), end) < 0)
-                          && (range.end().length == 0
-                              || Arrays.compareUnsigned(start, range.end()) < 0));
+              .anyMatch(range ->
+                  (end.length == 0 || Arrays.compareUnsigned(range.start(), end) < 0)
+                      && (range.end().length == 0
+                          || Arrays.compareUnsigned(start, range.end()) < 0));
     }
 
     private boolean has(ByteString key) {
@@ -191,9 +189,8 @@ final class FakeFeed extends ChangeFeedGrpc.ChangeFeedImplBase {
 
     private WatchResponse message(int shard, List<Change> changes) {
       FeedCursor.Builder cursor = FeedCursor.newBuilder().setClusterId(CLUSTER_ID);
-      next.forEach(
-          (number, offset) ->
-              cursor.addPlaces(FeedPlace.newBuilder().setShard(number).setOffset(offset)));
+      next.forEach((number, offset) ->
+          cursor.addPlaces(FeedPlace.newBuilder().setShard(number).setOffset(offset)));
       return WatchResponse.newBuilder()
           .setHeader(ResponseHeader.newBuilder().setClusterId(node.clusterId).setShard(shard))
           .setCursor(cursor.build().toByteString())

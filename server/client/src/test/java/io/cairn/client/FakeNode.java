@@ -261,12 +261,11 @@ final class FakeNode implements AutoCloseable {
                     .build());
       }
       any = true;
-      data.forEach(
-          (key, value) -> {
-            if (range.contains(key.toByteArray()) && cluster.shardOf(key) == shard) {
-              entries.put(key, value);
-            }
-          });
+      data.forEach((key, value) -> {
+        if (range.contains(key.toByteArray()) && cluster.shardOf(key) == shard) {
+          entries.put(key, value);
+        }
+      });
     }
     return new Served(entries, null, null);
   }

@@ -74,13 +74,12 @@ class LateLockTest extends FakeClusterTest {
     fixture
         .node()
         .faults
-        .add(
-            (apply, caller) -> {
-              apply.run();
-              ((StreamObserver<DeleteResponse>) caller)
-                  .onNext(DeleteResponse.newBuilder().setUncontended(true).build());
-              caller.onCompleted();
-            });
+        .add((apply, caller) -> {
+          apply.run();
+          ((StreamObserver<DeleteResponse>) caller)
+              .onNext(DeleteResponse.newBuilder().setUncontended(true).build());
+          caller.onCompleted();
+        });
     lock.close();
 
     client.lock(bytes("job"), TTL);

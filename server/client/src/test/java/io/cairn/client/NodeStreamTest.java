@@ -257,10 +257,9 @@ class NodeStreamTest {
 
     assertThat(byHand.operations()).hasSize(1002);
     assertThat(byHand.messages)
-        .allSatisfy(
-            message ->
-                assertThat(message.stream().mapToLong(Pipelining::bytesOf).sum())
-                    .isLessThanOrEqualTo(32 << 10));
+        .allSatisfy(message ->
+            assertThat(message.stream().mapToLong(Pipelining::bytesOf).sum())
+                .isLessThanOrEqualTo(32 << 10));
     assertThat(first).isDone();
     assertThat(second).isNotDone();
     assertThat(many).hasSize(1000);

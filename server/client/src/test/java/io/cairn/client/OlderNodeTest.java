@@ -72,10 +72,9 @@ class OlderNodeTest extends FakeClusterTest {
     assertRefused(
         () -> client.keys(ScanOptions.in(KeyRange.prefix(FIRST_KEY)).atOneMoment()).hasNext());
     assertRefused(() -> client.watch(WatchOptions.key(FIRST_KEY)));
-    assertRefused(
-        () ->
-            client.change(
-                ChangeRequest.newBuilder().setSplitShard(SplitShard.getDefaultInstance()).build()));
+    assertRefused(() ->
+        client.change(
+            ChangeRequest.newBuilder().setSplitShard(SplitShard.getDefaultInstance()).build()));
 
     assertThat(node.requests)
         .as("only the plain reads with which a lock begins")

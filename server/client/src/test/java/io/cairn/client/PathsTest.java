@@ -56,10 +56,9 @@ class PathsTest {
   void readsMoveToTheNearestReplica() {
     await()
         .atMost(Duration.ofSeconds(30))
-        .until(
-            () ->
-                client.get(bytes("a"), ConsistencyLevel.EVENTUAL) == null
-                    && !cluster.nodes.get(2).requests.isEmpty());
+        .until(() ->
+            client.get(bytes("a"), ConsistencyLevel.EVENTUAL) == null
+                && !cluster.nodes.get(2).requests.isEmpty());
   }
 
   @Test

@@ -204,20 +204,17 @@ class PutAllTest {
     fixture.timer.hold = true;
     BlockingQueue<Integer> sent = new LinkedBlockingQueue<>();
     for (int i = 0; i < 20; i++) {
-      node.faults.add(
-          (apply, caller) ->
-              sent.add(
-                  ((TxnRequest) node.requests.get(node.requests.size() - 1)).getWritesCount()));
+      node.faults.add((apply, caller) ->
+          sent.add(((TxnRequest) node.requests.get(node.requests.size() - 1)).getWritesCount()));
     }
     Stream<Map.Entry<byte[], byte[]>> endless =
         Stream.iterate(0, i -> i + 1).map(i -> Map.entry(bytes("a" + i), bytes("")));
     CompletableFuture<PutAllException> result = new CompletableFuture<>();
     Thread caller =
-        new Thread(
-            () -> {
-              PutAllException failed = failureOf(endless::iterator);
-              result.complete(Thread.interrupted() ? failed : null);
-            });
+        new Thread(() -> {
+          PutAllException failed = failureOf(endless::iterator);
+          result.complete(Thread.interrupted() ? failed : null);
+        });
     caller.start();
     for (int entries = 0; entries < BulkWriter.MAX_ENTRIES; ) {
       entries += sent.take();
@@ -255,15 +252,14 @@ class PutAllTest {
     fixture.timer.hold = true;
     AtomicInteger read = new AtomicInteger();
     Stream<Map.Entry<byte[], byte[]>> slow =
-        Stream.generate(
-            () -> {
-              if (read.incrementAndGet() == 3) {
-                fixture.timer.held.remove().run();
-              } else if (read.get() == 4) {
-                throw new ArithmeticException();
-              }
-              return Map.entry(bytes("a" + read), bytes(""));
-            });
+        Stream.generate(() -> {
+          if (read.incrementAndGet() == 3) {
+            fixture.timer.held.remove().run();
+          } else if (read.get() == 4) {
+            throw new ArithmeticException();
+          }
+          return Map.entry(bytes("a" + read), bytes(""));
+        });
     assertThatThrownBy(() -> client.putAll(slow::iterator)).isInstanceOf(ArithmeticException.class);
     assertThat(requests(node)).containsExactly("a=0", "[a1= a2=]", "a3=");
   }

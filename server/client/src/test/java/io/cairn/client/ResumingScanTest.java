@@ -174,11 +174,10 @@ class ResumingScanTest extends FakeClusterTest {
     assertThat(client.keys(ScanOptions.all()).stream().findFirst()).hasValue(bytes("a"));
 
     await()
-        .until(
-            () -> {
-              System.gc();
-              return node.cancelled() == 1;
-            });
+        .until(() -> {
+          System.gc();
+          return node.cancelled() == 1;
+        });
   }
 
   @Test

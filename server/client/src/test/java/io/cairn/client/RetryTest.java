@@ -72,16 +72,14 @@ class RetryTest extends FakeClusterTest {
 
   @Test
   void aRefusedWriteIsAFirstAttemptAgainWithANewerOffset() {
-    node.faults.add(
-        (apply, caller) -> {
-          node.offset = 5000; // others write meanwhile
-          FakeNode.refuse(Failure.OVERLOADED).strike(apply, caller);
-        });
-    node.faults.add(
-        (apply, caller) -> {
-          client.status(); // the client learns the offset from it
-          FakeNode.refuse(Failure.OVERLOADED).strike(apply, caller);
-        });
+    node.faults.add((apply, caller) -> {
+      node.offset = 5000; // others write meanwhile
+      FakeNode.refuse(Failure.OVERLOADED).strike(apply, caller);
+    });
+    node.faults.add((apply, caller) -> {
+      client.status(); // the client learns the offset from it
+      FakeNode.refuse(Failure.OVERLOADED).strike(apply, caller);
+    });
 
     client.put(KEY, VALUE);
 
@@ -183,11 +181,10 @@ class RetryTest extends FakeClusterTest {
   @Test
   void aWriteWithoutAnswerWithinTheDeadlineHasAnUnknownOutcome() {
     for (int i = 0; i < 5; i++) {
-      node.faults.add(
-          (apply, caller) -> {
-            fixture.timer.advance(TimeUnit.SECONDS.toNanos(5));
-            caller.onError(Status.DEADLINE_EXCEEDED.asRuntimeException());
-          });
+      node.faults.add((apply, caller) -> {
+        fixture.timer.advance(TimeUnit.SECONDS.toNanos(5));
+        caller.onError(Status.DEADLINE_EXCEEDED.asRuntimeException());
+      });
     }
 
     CairnException thrown = thrownBy(() -> client.put(KEY, VALUE));
@@ -205,11 +202,10 @@ class RetryTest extends FakeClusterTest {
 
   @Test
   void aReadWithoutAnswerWithinTheDeadlineMayBeMadeAgain() {
-    node.faults.add(
-        (apply, caller) -> {
-          fixture.timer.advance(TimeUnit.SECONDS.toNanos(15));
-          caller.onError(Status.DEADLINE_EXCEEDED.asRuntimeException());
-        });
+    node.faults.add((apply, caller) -> {
+      fixture.timer.advance(TimeUnit.SECONDS.toNanos(15));
+      caller.onError(Status.DEADLINE_EXCEEDED.asRuntimeException());
+    });
 
     CairnException thrown = thrownBy(() -> client.get(KEY));
 
@@ -341,11 +337,10 @@ class RetryTest extends FakeClusterTest {
   @Test
   void anOffsetThatIsTooOldIsRefreshedAndTheWriteSentAsNew() {
     client.put(KEY, VALUE);
-    node.faults.add(
-        (apply, caller) -> {
-          node.offset = 900_000;
-          FakeNode.refuse(Failure.SEEN_OFFSET_TOO_OLD).strike(apply, caller);
-        });
+    node.faults.add((apply, caller) -> {
+      node.offset = 900_000;
+      FakeNode.refuse(Failure.SEEN_OFFSET_TOO_OLD).strike(apply, caller);
+    });
 
     assertThat(client.put(KEY, VALUE)).isEqualTo(900_000);
 
@@ -435,11 +430,10 @@ class RetryTest extends FakeClusterTest {
   @Test
   void aStatusThatIsNeededForAWriteIsNotWaitedForBeyondItsDeadline() {
     client.put(KEY, VALUE);
-    node.faults.add(
-        (apply, caller) -> {
-          fixture.timer.advance(TimeUnit.SECONDS.toNanos(14));
-          FakeNode.refuse(Failure.SEEN_OFFSET_TOO_OLD).strike(apply, caller);
-        });
+    node.faults.add((apply, caller) -> {
+      fixture.timer.advance(TimeUnit.SECONDS.toNanos(14));
+      FakeNode.refuse(Failure.SEEN_OFFSET_TOO_OLD).strike(apply, caller);
+    });
     node.describeFaults.addAll(Collections.nCopies(9, node.silence())); // a probe may take one
 
     CairnException thrown = thrownBy(() -> client.put(KEY, VALUE));
@@ -464,9 +458,8 @@ class RetryTest extends FakeClusterTest {
 
   @Test
   void anAnswerThatNobodyForesawIsShownAsItIs() {
-    node.faults.add(
-        (apply, caller) ->
-            caller.onError(Status.UNKNOWN.withDescription("odd").asRuntimeException()));
+    node.faults.add((apply, caller) ->
+        caller.onError(Status.UNKNOWN.withDescription("odd").asRuntimeException()));
 
     CairnException thrown = thrownBy(() -> client.put(KEY, VALUE));
 

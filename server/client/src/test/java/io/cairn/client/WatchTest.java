@@ -213,11 +213,9 @@ class WatchTest {
     store.put("cart/2", "fig");
     store.delete("cart/1");
     await()
-        .untilAsserted(
-            () ->
-                assertThat(order)
-                    .containsExactly(
-                        "ENTRY cart/1", "ENTRY cart/2", "PUT cart/2", "DELETE cart/1"));
+        .untilAsserted(() ->
+            assertThat(order)
+                .containsExactly("ENTRY cart/1", "ENTRY cart/2", "PUT cart/2", "DELETE cart/1"));
     assertThat(copy).isEqualTo(Map.of("cart/2", "fig"));
     watch.close();
     assertThat(watch.ended()).succeedsWithin(Duration.ofSeconds(10));

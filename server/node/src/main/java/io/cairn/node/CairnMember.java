@@ -137,14 +137,13 @@ public final class CairnMember implements EmbeddedNode {
      * @throws NodeStartException if the member cannot start, with the reason
      */
     public CairnMember start() {
-      return inProgram(
-          () -> {
-            LoadedConfig loaded =
-                NodeConfigLoader.load(
-                    defaults(), settings, withoutStarter(System.getenv()), configFile);
-            loaded.warnings().forEach(LOG::warn);
-            return new CairnMember(CairnNode.start(loaded.config()));
-          });
+      return inProgram(() -> {
+        LoadedConfig loaded =
+            NodeConfigLoader.load(
+                defaults(), settings, withoutStarter(System.getenv()), configFile);
+        loaded.warnings().forEach(LOG::warn);
+        return new CairnMember(CairnNode.start(loaded.config()));
+      });
     }
   }
 
@@ -165,12 +164,11 @@ public final class CairnMember implements EmbeddedNode {
 
   /** Starts a standalone node that only this process can call. */
   static EmbeddedNode startAlone(Path dataDirectory) {
-    return inProgram(
-        () -> {
-          Map<String, String> settings = Map.of("data-dir", dataDirectory.toString());
-          LoadedConfig loaded = NodeConfigLoader.load(defaults(), settings, Map.of(), null);
-          return new CairnMember(CairnNode.start(loaded.config(), false, DiskEngines::new));
-        });
+    return inProgram(() -> {
+      Map<String, String> settings = Map.of("data-dir", dataDirectory.toString());
+      LoadedConfig loaded = NodeConfigLoader.load(defaults(), settings, Map.of(), null);
+      return new CairnMember(CairnNode.start(loaded.config(), false, DiskEngines::new));
+    });
   }
 
   /**

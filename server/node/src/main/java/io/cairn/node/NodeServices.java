@@ -110,23 +110,21 @@ final class NodeServices {
     parts.add(service::close);
     upkeep.startScrub();
     parts.add(upkeep::stopScrub);
-    shards.onTick(
-        () -> {
-          NodeMetadata own = shards.table().metadata().nodes().get(self.nodeId());
-          forwarder.onUnreached(
-              own != null && !own.alive() && own.process().equals(node.directory().process())
-                  ? cluster.links().reachedOnlyByOthers(self.nodeId())
-                  : List.of());
-        });
+    shards.onTick(() -> {
+      NodeMetadata own = shards.table().metadata().nodes().get(self.nodeId());
+      forwarder.onUnreached(
+          own != null && !own.alive() && own.process().equals(node.directory().process())
+              ? cluster.links().reachedOnlyByOthers(self.nodeId())
+              : List.of());
+    });
     Dismissals dismissals = new Dismissals();
-    shards.onTick(
-        () -> {
-          List<String> reasons = cluster.cannotServeBecause();
-          if (dismissals.isDue(reasons, System.nanoTime())) {
-            transport.dismissPlainStubs(); // first, so that a watch resumes on a new connection
-            feed.dismissPlainStubs(reasons.get(0));
-          }
-        });
+    shards.onTick(() -> {
+      List<String> reasons = cluster.cannotServeBecause();
+      if (dismissals.isDue(reasons, System.nanoTime())) {
+        transport.dismissPlainStubs(); // first, so that a watch resumes on a new connection
+        feed.dismissPlainStubs(reasons.get(0));
+      }
+    });
     MomentService moments = new MomentService(forwarder, pool, metrics, config.limits());
     localServer =
         new LocalServer(

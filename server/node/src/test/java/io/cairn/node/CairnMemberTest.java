@@ -55,14 +55,14 @@ class CairnMemberTest {
               String.format(
                   Locale.ROOT,
                   """
-              cluster.name: shop
-              cluster.members: 1=localhost:%d/%d,2=localhost:%d/%d,3=localhost:%d/%d
-              log.segment-size: 4MiB
-              log.max-record: 1MiB
-              limits:
-                max-value: 512KiB
-                max-unapplied: 4MiB
-              """,
+                  cluster.name: shop
+                  cluster.members: 1=localhost:%d/%d,2=localhost:%d/%d,3=localhost:%d/%d
+                  log.segment-size: 4MiB
+                  log.max-record: 1MiB
+                  limits:
+                    max-value: 512KiB
+                    max-unapplied: 4MiB
+                  """,
                   ports.toArray()));
       for (int id = 1; id <= 3; id++) {
         members.add(

@@ -133,15 +133,12 @@ class CairnNodeTest extends OwnNodeTest {
   private static List<String> scan(KvGrpc.KvBlockingStub kv, ScanRequest request) {
     List<String> entries = new ArrayList<>();
     kv.scan(request)
-        .forEachRemaining(
-            response -> {
-              for (Entry entry : response.getEntriesList()) {
-                entries.add(
-                    entry.getKey().toStringUtf8()
-                        + "="
-                        + entry.getValue().getData().toStringUtf8());
-              }
-            });
+        .forEachRemaining(response -> {
+          for (Entry entry : response.getEntriesList()) {
+            entries.add(
+                entry.getKey().toStringUtf8() + "=" + entry.getValue().getData().toStringUtf8());
+          }
+        });
     return entries;
   }
 }

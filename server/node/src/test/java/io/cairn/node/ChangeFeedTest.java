@@ -97,18 +97,17 @@ class ChangeFeedTest extends OwnNodeTest {
       store.client().async().put(bytes("key" + i % 700), bytes("old" + i)).join();
     }
     CompletableFuture<Void> writer =
-        CompletableFuture.runAsync(
-            () -> {
-              for (int i = 0; i < 2_000; i++) {
-                if (i == 1_000) {
-                  store.client().clear();
-                } else if (i % 5 == 0) {
-                  store.delete("key" + i % 700);
-                } else {
-                  store.put("key" + i % 700, "new" + i);
-                }
-              }
-            });
+        CompletableFuture.runAsync(() -> {
+          for (int i = 0; i < 2_000; i++) {
+            if (i == 1_000) {
+              store.client().clear();
+            } else if (i % 5 == 0) {
+              store.delete("key" + i % 700);
+            } else {
+              store.put("key" + i % 700, "new" + i);
+            }
+          }
+        });
     Map<String, String> mirror = new ConcurrentHashMap<>();
     try (Watch watch =
         store.watch(WatchOptions.all().snapshotFirst(), change -> change.applyTo(mirror))) {
@@ -195,14 +194,13 @@ class ChangeFeedTest extends OwnNodeTest {
             first.toBuilder().setCrc(first.getCrc() + 1), Failure.FEED_DIVERGED,
             first.toBuilder().setEpoch(Long.MAX_VALUE).setOffset(Long.MAX_VALUE),
                 Failure.FEED_DIVERGED);
-    tampered.forEach(
-        (place, expected) -> {
-          ByteString cursor = real.toBuilder().setPlaces(0, place).build().toByteString();
-          WatchRequest request = WatchRequest.newBuilder().setCursor(cursor).build();
-          assertThat(TestNodes.failureOf(() -> feed.watch(request).next()).failure())
-              .as("%s", place)
-              .isEqualTo(expected);
-        });
+    tampered.forEach((place, expected) -> {
+      ByteString cursor = real.toBuilder().setPlaces(0, place).build().toByteString();
+      WatchRequest request = WatchRequest.newBuilder().setCursor(cursor).build();
+      assertThat(TestNodes.failureOf(() -> feed.watch(request).next()).failure())
+          .as("%s", place)
+          .isEqualTo(expected);
+    });
   }
 
   /** A cursor must advance even if its keys do not change, or it would fall behind the log. */
@@ -272,14 +270,13 @@ class ChangeFeedTest extends OwnNodeTest {
     // The three unread feeds may get stuck only after that watch has ended. So further watches
     // are opened, which need memory.
     await()
-        .until(
-            () -> {
-              if (TestNodes.metric(node, "cairn_feeds_open") < 3) {
-                return true;
-              }
-              writeAndWatch(client, 1);
-              return false;
-            });
+        .until(() -> {
+          if (TestNodes.metric(node, "cairn_feeds_open") < 3) {
+            return true;
+          }
+          writeAndWatch(client, 1);
+          return false;
+        });
     TestNodes.close(channel);
     await().until(() -> TestNodes.metric(node, "cairn_feeds_unsent_bytes") == 0);
   }
@@ -316,10 +313,9 @@ class ChangeFeedTest extends OwnNodeTest {
       try (Changes first = client.watch(WatchOptions.all())) {
         cursor = first.next().cursor();
         await() // its first attempts may run out of time before the node answers
-            .untilAsserted(
-                () ->
-                    assertThatThrownBy(() -> impatient.watch(WatchOptions.all()))
-                        .hasMessageContaining("feed.max-subscriptions"));
+            .untilAsserted(() ->
+                assertThatThrownBy(() -> impatient.watch(WatchOptions.all()))
+                    .hasMessageContaining("feed.max-subscriptions"));
       }
       assertThatThrownBy(() -> client.watch(WatchOptions.key("a", "c", "e")))
           .isInstanceOf(InvalidRequestException.class)

@@ -40,12 +40,11 @@ class ClientOnNodeTest extends OwnNodeTest {
       store.put("key2", value + "!");
       Runtime.getRuntime()
           .addShutdownHook(
-              new Thread(
-                  () -> {
-                    for (int i = 1; i <= 100; i++) {
-                      store.put("key3", "written " + i + " times");
-                    }
-                  }));
+              new Thread(() -> {
+                for (int i = 1; i <= 100; i++) {
+                  store.put("key3", "written " + i + " times");
+                }
+              }));
     }
   }
 

@@ -74,11 +74,10 @@ class ClientTableTest extends NodeWithCallers {
   private static List<String> words(Map<String, Object> row, String column) {
     return Stream.of(String.valueOf(row.get(column)).split(" ", -1))
         .filter(word -> !word.isEmpty())
-        .flatMap(
-            word ->
-                word.equals("FILL")
-                    ? IntStream.range(0, FILL).mapToObj(i -> "fill/" + i + "=")
-                    : Stream.of(word))
+        .flatMap(word ->
+            word.equals("FILL")
+                ? IntStream.range(0, FILL).mapToObj(i -> "fill/" + i + "=")
+                : Stream.of(word))
         .toList();
   }
 

@@ -158,11 +158,10 @@ class ClientWaitsTest extends SharedNodeTest {
 
   /** The task returns true if the call was cancelled, and has left the interrupt flag set. */
   private static Task<Boolean> interruptible(ThrowingCallable call) {
-    return new Task<>(
-        () ->
-            catchThrowable(call) instanceof CairnException failure
-                && failure.reason() == Failure.CANCELLED
-                && Thread.interrupted());
+    return new Task<>(() ->
+        catchThrowable(call) instanceof CairnException failure
+            && failure.reason() == Failure.CANCELLED
+            && Thread.interrupted());
   }
 
   @Test
@@ -213,14 +212,13 @@ class ClientWaitsTest extends SharedNodeTest {
             .client()
             .async()
             .get(bytes("key"))
-            .thenRun(
-                () -> {
-                  blocking.forEach(
-                      call -> assertThatThrownBy(call).hasMessageContaining("thenApplyAsync"));
-                  lock.close();
-                  kept.close();
-                  store.close();
-                });
+            .thenRun(() -> {
+              blocking.forEach(
+                  call -> assertThatThrownBy(call).hasMessageContaining("thenApplyAsync"));
+              lock.close();
+              kept.close();
+              store.close();
+            });
 
     line.release();
 

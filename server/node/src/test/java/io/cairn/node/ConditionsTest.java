@@ -132,25 +132,19 @@ class ConditionsTest extends OwnNodeTest {
           .hasMessageContaining("not a whole number");
     }
     PutRequest.Builder put = PutRequest.newBuilder().setKey(TestNodes.bytes("key"));
-    assertThatThrownBy(
-            () ->
-                kv.put(
-                    put.clone()
-                        .setReturnFound(true)
-                        .setConsistency(Consistency.CONSISTENCY_EVENTUAL)
-                        .build()))
+    assertThatThrownBy(() ->
+            kv.put(
+                put.clone()
+                    .setReturnFound(true)
+                    .setConsistency(Consistency.CONSISTENCY_EVENTUAL)
+                    .build()))
         .hasMessageContaining("must be STRONG");
-    assertThatThrownBy(
-            () ->
-                kv.put(
-                    put.clone().setCondition(io.cairn.v1.Condition.getDefaultInstance()).build()))
+    assertThatThrownBy(() ->
+            kv.put(put.clone().setCondition(io.cairn.v1.Condition.getDefaultInstance()).build()))
         .hasMessageContaining("does not know the condition");
-    assertThatThrownBy(
-            () ->
-                kv.put(
-                    put.clone()
-                        .setCondition(io.cairn.v1.Condition.newBuilder().setVersion(0))
-                        .build()))
+    assertThatThrownBy(() ->
+            kv.put(
+                put.clone().setCondition(io.cairn.v1.Condition.newBuilder().setVersion(0)).build()))
         .hasMessageContaining("No key has version 0: use absent");
   }
 }

@@ -86,11 +86,10 @@ class DamagedSplitTest {
   private void damageDuringSplit(List<Integer> holders) throws IOException {
     await()
         .ignoreExceptionsInstanceOf(AssertionError.class)
-        .until(
-            () -> {
-              cluster.transfer(0, 1);
-              return cluster.metadataOf(0).leader() == 1;
-            });
+        .until(() -> {
+          cluster.transfer(0, 1);
+          return cluster.metadataOf(0).leader() == 1;
+        });
     for (int node : List.of(2, 3)) {
       if (!holders.contains(node)) {
         cluster.propose(new ReplicaChange.RemoveReplica(0, node));
@@ -98,10 +97,9 @@ class DamagedSplitTest {
     }
     for (int node : holders) {
       Objects.requireNonNull(engines.get(node))
-          .onCopied(
-              copy -> {
-                throw new StoreException(StoreException.Category.BUSY, "planted: no split yet");
-              });
+          .onCopied(copy -> {
+            throw new StoreException(StoreException.Category.BUSY, "planted: no split yet");
+          });
     }
     cluster.propose(new SplitChange.PlanSplit(0, Utf8.key("m")));
     await().until(() -> cluster.metadata().shards().containsKey(1));
@@ -120,10 +118,8 @@ class DamagedSplitTest {
   private void startDamaged(int nodeId) {
     CairnNode node = cluster.start(nodeId, Map.of());
     await()
-        .untilAsserted(
-            () ->
-                assertThat(node.problems())
-                    .anyMatch(each -> each.startsWith("Shard 0 is damaged")));
+        .untilAsserted(() ->
+            assertThat(node.problems()).anyMatch(each -> each.startsWith("Shard 0 is damaged")));
     await().until(() -> node.cluster().quorum().current().shards().containsKey(1));
     await().until(() -> node.cluster().ownProblems().isEmpty());
   }

@@ -121,10 +121,9 @@ class DiskSpaceTest extends OwnNodeTest {
 
   private static void awaitKeys(CairnClient client, Long... keys) {
     await()
-        .untilAsserted(
-            () ->
-                assertThat(client.status().getShardsList())
-                    .map(ShardStatus::getEstimatedKeys)
-                    .containsExactly(keys));
+        .untilAsserted(() ->
+            assertThat(client.status().getShardsList())
+                .map(ShardStatus::getEstimatedKeys)
+                .containsExactly(keys));
   }
 }

@@ -54,14 +54,13 @@ class LimitedScanTest extends ClassNodeTest {
   })
   void onlyAWriteUpToTheLastKeyIsAConflict(int limit, String written, int expectedRuns) {
     AtomicInteger runs = new AtomicInteger();
-    store.transact(
-        tx -> {
-          tx.put("result", tx.scan("q/", limit).toString());
-          if (runs.incrementAndGet() == 1) {
-            store.put(written, "other");
-          }
-          return true;
-        });
+    store.transact(tx -> {
+      tx.put("result", tx.scan("q/", limit).toString());
+      if (runs.incrementAndGet() == 1) {
+        store.put(written, "other");
+      }
+      return true;
+    });
     assertThat(runs).hasValue(expectedRuns);
     assertThat(store.get("result")).isEqualTo(store.scan("q/", limit).toString());
   }
@@ -72,19 +71,18 @@ class LimitedScanTest extends ClassNodeTest {
       Random random = new Random(seed);
       int limit = 1 + seed % 5;
       Map<String, String> seen =
-          store.transact(
-              tx -> {
-                for (int i = 0; i < 4; i++) {
-                  String key = "q/" + random.nextInt(10);
-                  switch (random.nextInt(6)) {
-                    case 0 -> tx.clear(key);
-                    case 1, 2 -> tx.delete(key);
-                    case 3 -> tx.put(key, "7");
-                    default -> tx.increment(key, 2);
-                  }
-                }
-                return tx.scan("q/", limit);
-              });
+          store.transact(tx -> {
+            for (int i = 0; i < 4; i++) {
+              String key = "q/" + random.nextInt(10);
+              switch (random.nextInt(6)) {
+                case 0 -> tx.clear(key);
+                case 1, 2 -> tx.delete(key);
+                case 3 -> tx.put(key, "7");
+                default -> tx.increment(key, 2);
+              }
+            }
+            return tx.scan("q/", limit);
+          });
       assertThat(seen).as("seed " + seed).containsExactlyEntriesOf(store.scan("q/", limit));
     }
   }

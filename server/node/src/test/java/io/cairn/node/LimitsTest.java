@@ -97,14 +97,13 @@ class LimitsTest extends ClassNodeTest {
   void aKeyThatATransactionReadsAndWritesCountsOnce() {
     IntConsumer copy =
         count ->
-            client.transact(
-                txn -> {
-                  for (int i = 0; i < count; i++) {
-                    byte[] key = ((i % 2 == 0 ? "a" : "z") + i).getBytes(UTF_8);
-                    txn.put(key, txn.exists(key) ? SMALL : new byte[0]);
-                  }
-                  return count;
-                });
+            client.transact(txn -> {
+              for (int i = 0; i < count; i++) {
+                byte[] key = ((i % 2 == 0 ? "a" : "z") + i).getBytes(UTF_8);
+                txn.put(key, txn.exists(key) ? SMALL : new byte[0]);
+              }
+              return count;
+            });
 
     copy.accept(KEYS);
 

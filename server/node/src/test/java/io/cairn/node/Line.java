@@ -29,12 +29,11 @@ final class Line implements ClientInterceptor {
   CairnClientBuilder to(CairnNode node) {
     return CairnClient.builder()
         .pipelining(false)
-        .channel(
-            () ->
-                NettyChannelBuilder.forAddress("127.0.0.1", node.ports().client())
-                    .usePlaintext()
-                    .intercept(this)
-                    .build());
+        .channel(() ->
+            NettyChannelBuilder.forAddress("127.0.0.1", node.ports().client())
+                .usePlaintext()
+                .intercept(this)
+                .build());
   }
 
   /** The node seems to hang. */

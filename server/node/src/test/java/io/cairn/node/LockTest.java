@@ -198,22 +198,20 @@ class LockTest extends OwnNodeTest {
       await().until(election::isLeader);
       ScanOptions after = ScanOptions.all().after(key);
       key[0] = 'c';
-      client.transact(
-          tx -> {
-            tx.put(key, new byte[] {'1'});
-            Objects.requireNonNull(tx.get(key))[0] = '2';
-            tx.scan(KeyRange.prefix(key)).values().forEach(value -> value[0] = '3');
-            return true;
-          });
+      client.transact(tx -> {
+        tx.put(key, new byte[] {'1'});
+        Objects.requireNonNull(tx.get(key))[0] = '2';
+        tx.scan(KeyRange.prefix(key)).values().forEach(value -> value[0] = '3');
+        return true;
+      });
       lock.close();
 
-      SoftAssertions.assertSoftly(
-          softly -> {
-            softly.assertThat(store.exists("a")).isFalse();
-            softly.assertThat(election.leaderOrNull()).isEqualTo("ann");
-            softly.assertThat(after.after()).containsExactly('b');
-            softly.assertThat(store.get("c")).isEqualTo("1");
-          });
+      SoftAssertions.assertSoftly(softly -> {
+        softly.assertThat(store.exists("a")).isFalse();
+        softly.assertThat(election.leaderOrNull()).isEqualTo("ann");
+        softly.assertThat(after.after()).containsExactly('b');
+        softly.assertThat(store.get("c")).isEqualTo("1");
+      });
     }
   }
 

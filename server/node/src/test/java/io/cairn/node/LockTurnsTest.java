@@ -101,12 +101,11 @@ class LockTurnsTest extends SharedNodeTest {
     AtomicInteger turn = new AtomicInteger(1);
 
     await()
-        .until(
-            () -> {
-              // It has released the lock, and taken it again.
-              other.put("job", "old " + turn.incrementAndGet(), expireAfter(LONG));
-              return line.waitingPuts.get() > 0;
-            });
+        .until(() -> {
+          // It has released the lock, and taken it again.
+          other.put("job", "old " + turn.incrementAndGet(), expireAfter(LONG));
+          return line.waitingPuts.get() > 0;
+        });
 
     other.delete("job");
     assertThat(waiter.get().isHeld()).isTrue();

@@ -281,14 +281,12 @@ class MapProperties {
     Set<Integer> replaced = ConcurrentHashMap.newKeySet();
     REQUESTS.set(0);
     IntStream.range(0, 100)
-        .mapToObj(
-            thread ->
-                CompletableFuture.runAsync(
-                    () ->
-                        IntStream.range(0, 5)
-                            .forEach(
-                                i -> replaced.add(requireNonNull(map.put("k", 5 * thread + i)))),
-                    task -> new Thread(task).start()))
+        .mapToObj(thread ->
+            CompletableFuture.runAsync(
+                () ->
+                    IntStream.range(0, 5)
+                        .forEach(i -> replaced.add(requireNonNull(map.put("k", 5 * thread + i)))),
+                task -> new Thread(task).start()))
         .toList()
         .forEach(CompletableFuture::join);
     assertThat(REQUESTS).hasValueLessThan(1_500);

@@ -88,15 +88,14 @@ class MetricsDocsTest extends OwnNodeTest {
             | Metric | Type | Meaning |
             |---|---|---|
             """);
-    types.forEach(
-        (name, kind) ->
-            text.append("| `")
-                .append(name)
-                .append("` | ")
-                .append(kind)
-                .append(" | ")
-                .append(meanings.getOrDefault(name, ""))
-                .append(" |\n"));
+    types.forEach((name, kind) ->
+        text.append("| `")
+            .append(name)
+            .append("` | ")
+            .append(kind)
+            .append(" | ")
+            .append(meanings.getOrDefault(name, ""))
+            .append(" |\n"));
     text.append(
         """
 

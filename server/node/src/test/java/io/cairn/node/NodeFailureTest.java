@@ -63,11 +63,10 @@ class NodeFailureTest extends OwnNodeTest {
   void aViolationOnTheMetadataThreadStopsTheNode() throws Exception {
     startFailing(Map.of());
     MetadataQuorum quorum = node.cluster().quorum();
-    quorum.listen(
-        metadata ->
-            Invariant.check(
-                metadata.shards().values().stream().allMatch(each -> each.keys().splitAt() == null),
-                "planted"));
+    quorum.listen(metadata ->
+        Invariant.check(
+            metadata.shards().values().stream().allMatch(each -> each.keys().splitAt() == null),
+            "planted"));
     assertThat(quorum.propose(new SplitChange.PlanSplit(0, Key.of(new byte[] {9}))))
         .failsWithin(Duration.ofSeconds(60));
     node.awaitTermination();
@@ -157,18 +156,16 @@ class NodeFailureTest extends OwnNodeTest {
     assertThat(TestNodes.get(kv, "k")).isEqualTo("eventual");
     ListenableFuture<PutResponse> strong = KvGrpc.newFutureStub(channel).put(put("k", "strong"));
     await()
-        .untilAsserted(
-            () ->
-                assertThat(node.problems())
-                    .anySatisfy(problem -> assertThat(problem).contains("takes no writes")));
+        .untilAsserted(() ->
+            assertThat(node.problems())
+                .anySatisfy(problem -> assertThat(problem).contains("takes no writes")));
 
     engines.failApplies(null);
     assertThat(strong.get(30, TimeUnit.SECONDS).getVersion()).isPositive();
     await()
-        .untilAsserted(
-            () ->
-                assertThat(node.problems())
-                    .noneSatisfy(problem -> assertThat(problem).contains("takes no writes")));
+        .untilAsserted(() ->
+            assertThat(node.problems())
+                .noneSatisfy(problem -> assertThat(problem).contains("takes no writes")));
   }
 
   /** The log has the writes that the store refused. The next start waits for a busy store. */
@@ -225,13 +222,12 @@ class NodeFailureTest extends OwnNodeTest {
     engines.holdForces(release);
     ListenableFuture<PutResponse> write = KvGrpc.newFutureStub(channel).put(put("k", "v"));
     await()
-        .untilAsserted(
-            () ->
-                assertThat(
-                        ClusterGrpc.newBlockingStub(channel)
-                            .status(StatusRequest.getDefaultInstance())
-                            .getProblemsList())
-                    .anySatisfy(p -> assertThat(p).contains("waiting for its disk")));
+        .untilAsserted(() ->
+            assertThat(
+                    ClusterGrpc.newBlockingStub(channel)
+                        .status(StatusRequest.getDefaultInstance())
+                        .getProblemsList())
+                .anySatisfy(p -> assertThat(p).contains("waiting for its disk")));
     assertThat(write.isDone()).isFalse();
     release.countDown();
     write.get(30, TimeUnit.SECONDS);
@@ -283,10 +279,9 @@ class NodeFailureTest extends OwnNodeTest {
     closer.start();
     await().until(() -> node.view().healthBoard().health() == NodeHealth.NODE_HEALTH_STOPPING);
     await()
-        .untilAsserted(
-            () ->
-                assertThat(failureOf(() -> kv.put(put("x", "y"))).failure())
-                    .isEqualTo(Failure.SHUTTING_DOWN));
+        .untilAsserted(() ->
+            assertThat(failureOf(() -> kv.put(put("x", "y"))).failure())
+                .isEqualTo(Failure.SHUTTING_DOWN));
     release.countDown();
     assertThat(write.get(30, TimeUnit.SECONDS).getVersion()).isPositive();
     assertThat(read.get(30, TimeUnit.SECONDS).getValue().getData()).isEqualTo(bytes(value));
@@ -302,10 +297,9 @@ class NodeFailureTest extends OwnNodeTest {
 
     engines.plantSpace(LogSpace.DELETES_ONLY);
     await()
-        .untilAsserted(
-            () ->
-                assertThat(failureOf(() -> kv.put(put("c", "3"))).failure())
-                    .isEqualTo(Failure.DISK_FULL));
+        .untilAsserted(() ->
+            assertThat(failureOf(() -> kv.put(put("c", "3"))).failure())
+                .isEqualTo(Failure.DISK_FULL));
     assertThat(node.view().healthBoard().health()).isEqualTo(NodeHealth.NODE_HEALTH_READ_ONLY);
     assertThat(node.problems()).singleElement().asString().contains("refuses puts");
     assertThat(TestNodes.http(node, "/readyz").statusCode()).isEqualTo(200);
@@ -315,20 +309,17 @@ class NodeFailureTest extends OwnNodeTest {
 
     engines.plantSpace(LogSpace.EXHAUSTED);
     await()
-        .untilAsserted(
-            () ->
-                assertThat(failureOf(() -> kv.delete(delete)).failure())
-                    .isEqualTo(Failure.DISK_FULL));
+        .untilAsserted(() ->
+            assertThat(failureOf(() -> kv.delete(delete)).failure()).isEqualTo(Failure.DISK_FULL));
     assertThat(TestNodes.get(kv, "b")).isEqualTo("2");
 
     engines.plantSpace(null);
     // Constant retries must not keep the log thread from checking its space.
     await()
-        .ignoreExceptionsMatching(
-            thrown ->
-                thrown instanceof StatusRuntimeException call
-                    && FailureStatus.read(call.getStatus(), call.getTrailers()).failure()
-                        == Failure.DISK_FULL)
+        .ignoreExceptionsMatching(thrown ->
+            thrown instanceof StatusRuntimeException call
+                && FailureStatus.read(call.getStatus(), call.getTrailers()).failure()
+                    == Failure.DISK_FULL)
         .pollInterval(Duration.ofMillis(20))
         .until(() -> kv.put(put("c", "3")).getVersion() > 0);
     assertThat(node.view().healthBoard().health()).isEqualTo(NodeHealth.NODE_HEALTH_SERVING);

@@ -120,16 +120,15 @@ class OneMomentTest extends ClassNodeTest {
     try (CairnClient other = CairnClient.connect(TestNodes.address(node))) {
       other.scan(ALL).next();
     }
-    assertThatThrownBy(
-            () ->
-                client
-                    .async()
-                    .scan(
-                        ALL,
-                        entry -> {
-                          throw new ArithmeticException();
-                        })
-                    .join())
+    assertThatThrownBy(() ->
+            client
+                .async()
+                .scan(
+                    ALL,
+                    entry -> {
+                      throw new ArithmeticException();
+                    })
+                .join())
         .hasCauseInstanceOf(ArithmeticException.class);
   }
 
@@ -180,9 +179,8 @@ class OneMomentTest extends ClassNodeTest {
   private List<String> scan(ScanRequest.Builder request) {
     List<String> keys = new ArrayList<>();
     kv.scan(request.build())
-        .forEachRemaining(
-            chunk ->
-                chunk.getEntriesList().forEach(entry -> keys.add(entry.getKey().toStringUtf8())));
+        .forEachRemaining(chunk ->
+            chunk.getEntriesList().forEach(entry -> keys.add(entry.getKey().toStringUtf8())));
     return keys;
   }
 

@@ -45,11 +45,10 @@ class PackedProgramTest {
       WeakReference<ClassLoader> loader = run(Embedded.class, Path.of(args[0], "embedded"));
       await()
           .atMost(Duration.ofSeconds(60))
-          .until(
-              () -> {
-                System.gc();
-                return loader.refersTo(null);
-              });
+          .until(() -> {
+            System.gc();
+            return loader.refersTo(null);
+          });
       run(Connected.class, Path.of(args[0], "member"));
     }
 

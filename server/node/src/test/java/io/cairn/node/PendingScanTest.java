@@ -85,11 +85,10 @@ class PendingScanTest extends OwnNodeTest {
             .build();
     List<String> entries = new ArrayList<>();
     kv.scan(request)
-        .forEachRemaining(
-            message ->
-                message
-                    .getEntriesList()
-                    .forEach(e -> entries.add(e.getKey().toStringUtf8() + text(e.getValue()))));
+        .forEachRemaining(message ->
+            message
+                .getEntriesList()
+                .forEach(e -> entries.add(e.getKey().toStringUtf8() + text(e.getValue()))));
     List<String> keys = new ArrayList<>();
     KeysRequest keysRequest =
         KeysRequest.newBuilder()

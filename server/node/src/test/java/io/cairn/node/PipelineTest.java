@@ -338,13 +338,12 @@ class PipelineTest extends OwnNodeTest {
     await().untilAsserted(() -> assertThat(TestNodes.inFlightBytes(node)).isPositive());
     CompletableFuture<Void> closing = CompletableFuture.runAsync(node::close);
     await()
-        .until(
-            () -> {
-              caller.send(get(2, "b"));
-              PipelineAnswer answer = caller.next();
-              return answer.getId() == 2
-                  && FailureStatus.read(answer.getFailure()).failure() == Failure.SHUTTING_DOWN;
-            });
+        .until(() -> {
+          caller.send(get(2, "b"));
+          PipelineAnswer answer = caller.next();
+          return answer.getId() == 2
+              && FailureStatus.read(answer.getFailure()).failure() == Failure.SHUTTING_DOWN;
+        });
     held.countDown();
 
     assertThat(caller.next().hasPut()).isTrue();

@@ -137,10 +137,9 @@ class RequestChecksTest extends ClassNodeTest {
   void aFailureThatQuotesALongTextStillArrives() {
     SetSetting.Builder unknown = SetSetting.newBuilder().setName("€".repeat(1_200));
     FailureStatus failure =
-        TestNodes.failureOf(
-            () ->
-                ClusterGrpc.newBlockingStub(channel)
-                    .change(ChangeRequest.newBuilder().setSetSetting(unknown).build()));
+        TestNodes.failureOf(() ->
+            ClusterGrpc.newBlockingStub(channel)
+                .change(ChangeRequest.newBuilder().setSetSetting(unknown).build()));
     assertThat(failure.failure()).isEqualTo(Failure.CHANGE_REFUSED);
     assertThat(failure.message()).startsWith("There is no setting €€").endsWith("€€.");
   }

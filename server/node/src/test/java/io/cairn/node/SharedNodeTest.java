@@ -75,11 +75,10 @@ abstract class SharedNodeTest {
   /** Waits until this many are in the queue of the lock "job". */
   static void awaitWaiters(int count) {
     await()
-        .until(
-            () -> {
-              String queue = other.get("job#waiters");
-              return count == (queue == null ? 0 : queue.split(" ", -1).length);
-            });
+        .until(() -> {
+          String queue = other.get("job#waiters");
+          return count == (queue == null ? 0 : queue.split(" ", -1).length);
+        });
   }
 
   /** Returns when the latch is open, or with the flag set when the thread is interrupted. */

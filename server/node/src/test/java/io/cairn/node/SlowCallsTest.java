@@ -89,15 +89,14 @@ class SlowCallsTest extends OwnNodeTest {
             .setCondition(Condition.newBuilder().setAbsent(true));
 
     await()
-        .untilAsserted(
-            () -> {
-              log.lines().clear();
-              double before = slowSeconds("key-lock");
-              TestNodes.get(kv, "lock");
-              kv.put(waiter.setAwaitDeleteMillis(SLOW_MILLIS).build());
-              assertThat(log.lines()).isEmpty();
-              assertThat(slowSeconds("key-lock")).isGreaterThan(before);
-            });
+        .untilAsserted(() -> {
+          log.lines().clear();
+          double before = slowSeconds("key-lock");
+          TestNodes.get(kv, "lock");
+          kv.put(waiter.setAwaitDeleteMillis(SLOW_MILLIS).build());
+          assertThat(log.lines()).isEmpty();
+          assertThat(slowSeconds("key-lock")).isGreaterThan(before);
+        });
     expect(
         () -> kv.put(waiter.setAwaitDeleteMillis(800).build()),
         "Put .*: OK; key-lock \\d+ ms.* bytes in, \\d+ out");
@@ -105,12 +104,11 @@ class SlowCallsTest extends OwnNodeTest {
 
   private void expect(ThrowingRunnable plant, String line) {
     await()
-        .untilAsserted(
-            () -> {
-              plant.run();
-              assertThat(log.lines())
-                  .anyMatch(each -> each.matches("Slow call: " + line + "( \\(and .*)?"));
-            });
+        .untilAsserted(() -> {
+          plant.run();
+          assertThat(log.lines())
+              .anyMatch(each -> each.matches("Slow call: " + line + "( \\(and .*)?"));
+        });
   }
 
   private interface Write {

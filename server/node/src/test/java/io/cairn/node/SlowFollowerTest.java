@@ -50,19 +50,17 @@ class SlowFollowerTest {
         KvGrpc.newBlockingStub(indirect).put(TestNodes.put("warm", "up"));
         // Repeated if need be, because a busy machine may add a long stage of its own.
         await()
-            .untilAsserted(
-                () -> {
-                  double[] before = seconds(leader, slow);
-                  writeDuringPause(leader, slowDisk, direct, indirect);
-                  double[] after = seconds(leader, slow);
-                  double calls = after[0] - before[0];
-                  assertThat(after[1] - before[1]).isBetween(0.9 * calls, 1.1 * calls);
-                  assertThat(after[2] - before[2]).isGreaterThan(0.8 * calls / 4);
-                  assertThat(log.lines())
-                      .anyMatch(line -> line.contains("OK; follower (node " + slow + ") "))
-                      .anyMatch(
-                          line -> line.contains("OK; forward (node " + shard.leader() + ") "));
-                });
+            .untilAsserted(() -> {
+              double[] before = seconds(leader, slow);
+              writeDuringPause(leader, slowDisk, direct, indirect);
+              double[] after = seconds(leader, slow);
+              double calls = after[0] - before[0];
+              assertThat(after[1] - before[1]).isBetween(0.9 * calls, 1.1 * calls);
+              assertThat(after[2] - before[2]).isGreaterThan(0.8 * calls / 4);
+              assertThat(log.lines())
+                  .anyMatch(line -> line.contains("OK; follower (node " + slow + ") "))
+                  .anyMatch(line -> line.contains("OK; forward (node " + shard.leader() + ") "));
+            });
       } finally {
         TestNodes.close(direct);
         TestNodes.close(indirect);
@@ -85,10 +83,9 @@ class SlowFollowerTest {
             KvGrpc.newFutureStub(indirect).put(TestNodes.put("forwarded", "v")));
     try {
       await()
-          .until(
-              () ->
-                  leader.shards().get(0).status().followers().stream()
-                      .anyMatch(follower -> follower.lagTicks() >= PAUSE_TICKS));
+          .until(() ->
+              leader.shards().get(0).status().followers().stream()
+                  .anyMatch(follower -> follower.lagTicks() >= PAUSE_TICKS));
     } finally {
       pause.countDown();
     }

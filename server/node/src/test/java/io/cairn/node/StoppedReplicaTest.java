@@ -74,15 +74,14 @@ class StoppedReplicaTest {
   /** Waits until all three nodes run, and have the write in a store that works. */
   private void awaitApplied(TestCluster cluster, long version) {
     await()
-        .untilAsserted(
-            () -> {
-              for (int id : engines.keySet()) {
-                assertThat(cluster.node(id).failureOrNull()).isNull();
-                assertThat(cluster.node(id).shards())
-                    .singleElement()
-                    .matches(shard -> shard.status().appliedOffset() > version);
-              }
-            });
+        .untilAsserted(() -> {
+          for (int id : engines.keySet()) {
+            assertThat(cluster.node(id).failureOrNull()).isNull();
+            assertThat(cluster.node(id).shards())
+                .singleElement()
+                .matches(shard -> shard.status().appliedOffset() > version);
+          }
+        });
     cluster.awaitInSync(3);
   }
 }

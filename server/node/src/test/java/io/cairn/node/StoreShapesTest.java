@@ -209,14 +209,13 @@ class StoreShapesTest extends ClassNodeTest {
     assertThat(ttlMillis("ttl/z")).isZero();
     assertThat(store.scan("ttl/")).isEqualTo(Map.of("ttl/a", "4", "ttl/z", "4"));
 
-    store.transact(
-        tx -> {
-          tx.delete("ttl/a");
-          tx.put("ttl/a", "5", keepExpiry());
-          tx.put("ttl/z", "5", expireAfter(HOUR));
-          tx.put("ttl/z", "6", keepExpiry());
-          return true;
-        });
+    store.transact(tx -> {
+      tx.delete("ttl/a");
+      tx.put("ttl/a", "5", keepExpiry());
+      tx.put("ttl/z", "5", expireAfter(HOUR));
+      tx.put("ttl/z", "6", keepExpiry());
+      return true;
+    });
     assertThat(ttlMillis("ttl/a")).isZero();
     assertThat(ttlMillis("ttl/z")).isPositive();
     assertThatThrownBy(() -> store.put("ttl/a", "7", keepExpiry(), EVENTUAL))

@@ -81,11 +81,10 @@ class TlsTest {
           .hasMessageContaining(setting + " " + wrong)
           .hasMessageNotContaining("null");
     }
-    assertThatThrownBy(
-            () ->
-                TestNodes.start(
-                    directory.resolve("data"),
-                    Map.of("tls.certificate", "absent.pem", "tls.key", "absent.key")))
+    assertThatThrownBy(() ->
+            TestNodes.start(
+                directory.resolve("data"),
+                Map.of("tls.certificate", "absent.pem", "tls.key", "absent.key")))
         .isInstanceOf(NodeStartException.class)
         .hasMessageContaining("absent.pem");
   }

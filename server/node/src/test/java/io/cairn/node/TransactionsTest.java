@@ -144,11 +144,10 @@ class TransactionsTest extends OwnNodeTest {
           catchThrowableOfType(
               CairnException.class,
               () ->
-                  store.transact(
-                      tx -> {
-                        function.accept(tx);
-                        return 0;
-                      }));
+                  store.transact(tx -> {
+                    function.accept(tx);
+                    return 0;
+                  }));
       assertThat(failed.reason()).isEqualTo(Failure.NOT_A_NUMBER);
     }
     assertThat(store.keys()).containsExactly("word");
@@ -230,22 +229,20 @@ class TransactionsTest extends OwnNodeTest {
     store.put("a/2", "2");
     store.put("b", "5");
     String result =
-        store.transact(
-            tx -> {
-              tx.put("a/3", "3");
-              tx.delete("a/1");
-              tx.increment("b", 2);
-              assertThat(tx.scan("a/"))
-                  .containsExactly(Map.entry("a/2", "2"), Map.entry("a/3", "3"));
-              assertThat(tx.get("b")).isEqualTo("7");
-              assertThat(tx.exists("a/1")).isFalse();
-              tx.clear("a/");
-              assertThat(tx.scan("a/")).isEmpty();
-              tx.increment("a/4", 4);
-              assertThat(tx.get("a/4")).isEqualTo("4");
-              assertThat(store.exists("a/1")).isTrue(); // nothing is written yet
-              return "done";
-            });
+        store.transact(tx -> {
+          tx.put("a/3", "3");
+          tx.delete("a/1");
+          tx.increment("b", 2);
+          assertThat(tx.scan("a/")).containsExactly(Map.entry("a/2", "2"), Map.entry("a/3", "3"));
+          assertThat(tx.get("b")).isEqualTo("7");
+          assertThat(tx.exists("a/1")).isFalse();
+          tx.clear("a/");
+          assertThat(tx.scan("a/")).isEmpty();
+          tx.increment("a/4", 4);
+          assertThat(tx.get("a/4")).isEqualTo("4");
+          assertThat(store.exists("a/1")).isTrue(); // nothing is written yet
+          return "done";
+        });
     assertThat(result).isEqualTo("done");
     assertThat(store.keys()).containsExactly("a/4", "b");
     assertThat(store.get("b")).isEqualTo("7");
@@ -256,28 +253,26 @@ class TransactionsTest extends OwnNodeTest {
     start();
     store.put("a", "1");
     AtomicInteger runs = new AtomicInteger();
-    store.transact(
-        tx -> {
-          String read = tx.get("a");
-          if (runs.incrementAndGet() == 1) {
-            store.put("a", "10");
-          }
-          tx.put("b", read + "0");
-          return null;
-        });
+    store.transact(tx -> {
+      String read = tx.get("a");
+      if (runs.incrementAndGet() == 1) {
+        store.put("a", "10");
+      }
+      tx.put("b", read + "0");
+      return null;
+    });
     assertThat(runs).hasValue(2);
     assertThat(store.get("b")).isEqualTo("100");
 
     runs.set(0);
-    store.transact(
-        tx -> {
-          int size = tx.scan("").size();
-          if (runs.incrementAndGet() == 1) {
-            store.put("new", ""); // a key that the scan has not seen (a phantom)
-          }
-          tx.put("size", "" + size);
-          return null;
-        });
+    store.transact(tx -> {
+      int size = tx.scan("").size();
+      if (runs.incrementAndGet() == 1) {
+        store.put("new", ""); // a key that the scan has not seen (a phantom)
+      }
+      tx.put("size", "" + size);
+      return null;
+    });
     assertThat(runs).hasValue(2);
     assertThat(store.get("size")).isEqualTo("3");
   }
@@ -287,16 +282,15 @@ class TransactionsTest extends OwnNodeTest {
   void aRunAfterAPauseReadsItsKeysAgain() {
     start();
     AtomicInteger runs = new AtomicInteger();
-    store.transact(
-        tx -> {
-          int run = runs.incrementAndGet();
-          store.increment("hot", 1);
-          tx.put("copy", "" + tx.get("hot"));
-          if (run <= 3) {
-            store.increment("hot", 1);
-          }
-          return null;
-        });
+    store.transact(tx -> {
+      int run = runs.incrementAndGet();
+      store.increment("hot", 1);
+      tx.put("copy", "" + tx.get("hot"));
+      if (run <= 3) {
+        store.increment("hot", 1);
+      }
+      return null;
+    });
     assertThat(runs).hasValue(5);
     assertThat(store.get("copy")).isEqualTo(store.get("hot"));
   }
@@ -328,11 +322,10 @@ class TransactionsTest extends OwnNodeTest {
   }
 
   private void runAndReturn(Consumer<TextTransaction> work, Object result) {
-    store.transact(
-        tx -> {
-          work.accept(tx);
-          return result;
-        });
+    store.transact(tx -> {
+      work.accept(tx);
+      return result;
+    });
   }
 
   @Test
@@ -340,17 +333,15 @@ class TransactionsTest extends OwnNodeTest {
     start();
     store.txn(new Txn().put("a", "1").put("b", "1"));
     AtomicInteger runs = new AtomicInteger();
-    assertThatThrownBy(
-            () ->
-                store.transact(
-                    tx -> {
-                      String a = tx.get("a");
-                      if (runs.incrementAndGet() == 1) {
-                        store.txn(new Txn().put("a", "2").put("b", "2"));
-                      }
-                      tx.put("c", "x");
-                      throw new IllegalStateException(a + tx.get("b"));
-                    }))
+    assertThatThrownBy(() ->
+            store.transact(tx -> {
+              String a = tx.get("a");
+              if (runs.incrementAndGet() == 1) {
+                store.txn(new Txn().put("a", "2").put("b", "2"));
+              }
+              tx.put("c", "x");
+              throw new IllegalStateException(a + tx.get("b"));
+            }))
         .isInstanceOf(IllegalStateException.class)
         .hasMessage("22"); // not "12", a state that never existed
     assertThat(store.exists("c")).isFalse();
@@ -395,36 +386,33 @@ class TransactionsTest extends OwnNodeTest {
   private static void move(DistributedKVStore store, int accounts) {
     String from = "account/" + ThreadLocalRandom.current().nextInt(accounts);
     String to = "account/" + ThreadLocalRandom.current().nextInt(accounts);
-    store.transact(
-        tx -> {
-          int amount = Math.min(7, Integer.parseInt(Objects.requireNonNull(tx.get(from))));
-          tx.increment(from, -amount);
-          tx.increment(to, amount);
-          return null;
-        });
+    store.transact(tx -> {
+      int amount = Math.min(7, Integer.parseInt(Objects.requireNonNull(tx.get(from))));
+      tx.increment(from, -amount);
+      tx.increment(to, amount);
+      return null;
+    });
   }
 
   @Test
   void nothingIsWrittenAfterTheLockWasLost() {
     start();
     try (Lock lock = store.lock("job", Duration.ofSeconds(30))) {
-      store.transact(
-          tx -> {
-            tx.guardedBy(lock);
-            tx.put("state", "1");
-            return null;
-          });
+      store.transact(tx -> {
+        tx.guardedBy(lock);
+        tx.put("state", "1");
+        return null;
+      });
       store.put("job", "somebody else"); // as if the lock had expired
       CairnException lost =
           catchThrowableOfType(
               CairnException.class,
               () ->
-                  store.transact(
-                      tx -> {
-                        tx.guardedBy(lock);
-                        tx.put("state", "2");
-                        return null;
-                      }));
+                  store.transact(tx -> {
+                    tx.guardedBy(lock);
+                    tx.put("state", "2");
+                    return null;
+                  }));
       assertThat(lost.reason()).isEqualTo(Failure.LOCK_LOST);
       assertThat(store.txn(new Txn().guardedBy(lock).put("state", "3")).done()).isFalse();
     }

@@ -45,14 +45,13 @@ public final class Driver {
 
   public static void main(String[] args) {
     CommandLine driver = new CommandLine(new Driver());
-    driver.setExecutionExceptionHandler(
-        (failure, command, parsed) -> {
-          if (!(failure instanceof IllegalArgumentException)) {
-            throw failure;
-          }
-          System.err.println(failure.getMessage());
-          return 2;
-        });
+    driver.setExecutionExceptionHandler((failure, command, parsed) -> {
+      if (!(failure instanceof IllegalArgumentException)) {
+        throw failure;
+      }
+      System.err.println(failure.getMessage());
+      return 2;
+    });
     System.exit(driver.execute(args));
   }
 

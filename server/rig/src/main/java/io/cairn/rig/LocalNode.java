@@ -156,21 +156,19 @@ public final class LocalNode implements AutoCloseable {
 
   /** Returns the metadata that this node knows; null if it does not answer. */
   public @Nullable DescribeResponse describeOrNull() {
-    return askOrNull(
-        to ->
-            ClusterGrpc.newBlockingStub(to)
-                .withDeadlineAfter(1, TimeUnit.SECONDS)
-                .describe(DescribeRequest.getDefaultInstance()));
+    return askOrNull(to ->
+        ClusterGrpc.newBlockingStub(to)
+            .withDeadlineAfter(1, TimeUnit.SECONDS)
+            .describe(DescribeRequest.getDefaultInstance()));
   }
 
   /** True if the node passes its health check. */
   public boolean isReady() {
     HealthCheckResponse health =
-        askOrNull(
-            to ->
-                HealthGrpc.newBlockingStub(to)
-                    .withDeadlineAfter(5, TimeUnit.SECONDS)
-                    .check(HealthCheckRequest.getDefaultInstance()));
+        askOrNull(to ->
+            HealthGrpc.newBlockingStub(to)
+                .withDeadlineAfter(5, TimeUnit.SECONDS)
+                .check(HealthCheckRequest.getDefaultInstance()));
     return health != null && health.getStatus() == HealthCheckResponse.ServingStatus.SERVING;
   }
 

@@ -141,11 +141,10 @@ final class CacheEntries {
 
   private static CompletableFuture<Boolean> ifTooLarge(
       CompletableFuture<Boolean> call, Supplier<CompletableFuture<Boolean>> instead) {
-    return call.exceptionallyCompose(
-        failure ->
-            Calls.causeOf(failure) instanceof InvalidRequestException
-                ? instead.get()
-                : CompletableFuture.failedFuture(failure));
+    return call.exceptionallyCompose(failure ->
+        Calls.causeOf(failure) instanceof InvalidRequestException
+            ? instead.get()
+            : CompletableFuture.failedFuture(failure));
   }
 
   /** Returns true if there was an entry. A claim is deleted in any case. */

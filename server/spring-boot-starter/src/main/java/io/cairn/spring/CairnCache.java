@@ -139,11 +139,9 @@ final class CairnCache implements Cache {
       return loader.get();
     }
     return offLoop(tryRead(stored, entries::read))
-        .thenCompose(
-            seen ->
-                hitOr(
-                    seen,
-                    () -> ticket(stored, seen).thenCompose(ticket -> loadOnce(ticket, loader))));
+        .thenCompose(seen ->
+            hitOr(
+                seen, () -> ticket(stored, seen).thenCompose(ticket -> loadOnce(ticket, loader))));
   }
 
   @SuppressWarnings("unchecked")
@@ -167,17 +165,16 @@ final class CairnCache implements Cache {
   private CompletableFuture<@Nullable Seen> tryRead(
       CacheKey key, Function<CacheKey, CompletableFuture<Seen>> request) {
     return read(key, request)
-        .handle(
-            (seen, failure) -> {
-              isSilent = failure != null && Calls.isOutage(failure);
-              if (failure != null) {
-                if (!Calls.isOutage(failure) && !Calls.has(failure, Failure.KEY_TOO_LARGE)) {
-                  throw new CompletionException(Calls.causeOf(failure));
-                }
-                content.warn("cannot read an entry, and reports a miss", failure);
-              }
-              return seen;
-            });
+        .handle((seen, failure) -> {
+          isSilent = failure != null && Calls.isOutage(failure);
+          if (failure != null) {
+            if (!Calls.isOutage(failure) && !Calls.has(failure, Failure.KEY_TOO_LARGE)) {
+              throw new CompletionException(Calls.causeOf(failure));
+            }
+            content.warn("cannot read an entry, and reports a miss", failure);
+          }
+          return seen;
+        });
   }
 
   // Loads
@@ -225,11 +222,10 @@ final class CairnCache implements Cache {
     var unused = // the callback handles both endings
         readAgain(ticket)
             .thenComposeAsync(seen -> hitOr(seen, () -> load(ticket, loader)))
-            .handle(
-                (value, failure) -> {
-                  asyncLoads.remove(ticket);
-                  return failure == null ? own.complete(value) : own.completeExceptionally(failure);
-                });
+            .handle((value, failure) -> {
+              asyncLoads.remove(ticket);
+              return failure == null ? own.complete(value) : own.completeExceptionally(failure);
+            });
     return offLoop(own);
   }
 
@@ -374,12 +370,11 @@ final class CairnCache implements Cache {
   /** Counts a write, and logs its failure because its caller may have left. */
   private CompletableFuture<?> track(CompletableFuture<?> write) {
     writes.incrementAndGet();
-    return write.whenComplete(
-        (done, failure) -> {
-          if (failure != null) {
-            content.warn("cannot write, so an old entry may stay until it expires", failure);
-          }
-        });
+    return write.whenComplete((done, failure) -> {
+      if (failure != null) {
+        content.warn("cannot write, so an old entry may stay until it expires", failure);
+      }
+    });
   }
 
   private boolean waitsForWrites() {

@@ -42,10 +42,8 @@ record CairnHealth(String status, Map<String, Object> details) {
   static CairnHealth of(DescribeResponse cluster) {
     long unavailable =
         cluster.getShardsList().stream()
-            .filter(
-                shard ->
-                    shard.getLeader() == 0
-                        || shard.getInSyncReplicasCount() < shard.getNeededInSync())
+            .filter(shard ->
+                shard.getLeader() == 0 || shard.getInSyncReplicasCount() < shard.getNeededInSync())
             .count();
     return new CairnHealth(
         unavailable == 0 && cluster.getShardsCount() > 0 ? "UP" : "DOWN",

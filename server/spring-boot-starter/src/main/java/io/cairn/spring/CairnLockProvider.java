@@ -87,13 +87,12 @@ public final class CairnLockProvider implements ExtensibleLockProvider {
     protected void doUnlock() {
       CompletableFuture<?> released =
           Calls.repeat(this::release, Calls::isOutage, left(lockConfiguration.getLockAtMostUntil()))
-              .whenComplete(
-                  (written, failure) -> {
-                    if (failure != null) {
-                      String name = Printable.line(lockConfiguration.getName());
-                      LOG.warn("The lock {} may stay until it expires.", name, failure);
-                    }
-                  });
+              .whenComplete((written, failure) -> {
+                if (failure != null) {
+                  String name = Printable.line(lockConfiguration.getName());
+                  LOG.warn("The lock {} may stay until it expires.", name, failure);
+                }
+              });
       if (client.mayBlock()) {
         Calls.within(LONGEST_UNLOCK_WAIT, released).handle((written, failure) -> true).join();
       }

@@ -37,13 +37,12 @@ final class Calls {
       Supplier<CompletableFuture<T>> call, Predicate<Throwable> isPassing, Duration limit) {
     long startNanos = System.nanoTime();
     return call.get()
-        .exceptionallyCompose(
-            failure ->
-                limit.isNegative() || !isPassing.test(failure)
-                    ? CompletableFuture.failedFuture(failure)
-                    : CompletableFuture.supplyAsync(
-                            () -> limit.minusNanos(System.nanoTime() - startNanos), AFTER_PAUSE)
-                        .thenCompose(left -> repeat(call, isPassing, left)));
+        .exceptionallyCompose(failure ->
+            limit.isNegative() || !isPassing.test(failure)
+                ? CompletableFuture.failedFuture(failure)
+                : CompletableFuture.supplyAsync(
+                        () -> limit.minusNanos(System.nanoTime() - startNanos), AFTER_PAUSE)
+                    .thenCompose(left -> repeat(call, isPassing, left)));
   }
 
   /** Returns a future that fails after this time. The call itself continues. */

@@ -74,11 +74,10 @@ final class PendingWrites {
     var unused = // the callback handles both endings
         before
             .thenCompose(ended -> take(write).get())
-            .handle(
-                (answer, failure) ->
-                    failure == null
-                        ? write.result.complete(true)
-                        : write.result.completeExceptionally(failure));
+            .handle((answer, failure) ->
+                failure == null
+                    ? write.result.complete(true)
+                    : write.result.completeExceptionally(failure));
     return write.result;
   }
 

@@ -248,11 +248,10 @@ class CacheProperties {
                 .toList())
         .allMatch(each -> each.join() == 1);
     assertThat(
-            Stream.generate(
-                    () ->
-                        CompletableFuture.supplyAsync(
-                            () -> cache.get("b", loads::incrementAndGet),
-                            task -> new Thread(task).start()))
+            Stream.generate(() ->
+                    CompletableFuture.supplyAsync(
+                        () -> cache.get("b", loads::incrementAndGet),
+                        task -> new Thread(task).start()))
                 .limit(50)
                 .toList())
         .allMatch(each -> each.join() == 2);

@@ -298,11 +298,10 @@ class StarterTest {
   private static Stream<String> quotedProperties(String name, Class<?> type) {
     return type.isRecord()
         ? Stream.of(type.getRecordComponents())
-            .flatMap(
-                each ->
-                    quotedProperties(
-                        name + "." + DataObjectPropertyName.toDashedForm(each.getName()),
-                        each.getType()))
+            .flatMap(each ->
+                quotedProperties(
+                    name + "." + DataObjectPropertyName.toDashedForm(each.getName()),
+                    each.getType()))
         : Stream.of('"' + name + '"');
   }
 

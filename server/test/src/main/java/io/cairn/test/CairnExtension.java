@@ -67,10 +67,9 @@ public final class CairnExtension
     synchronized (running) {
       return running.values().stream()
           .findFirst()
-          .orElseThrow(
-              () ->
-                  new IllegalStateException(
-                      "The nodes start before the first test, and do not run yet: is the field static?"));
+          .orElseThrow(() ->
+              new IllegalStateException(
+                  "The nodes start before the first test, and do not run yet: is the field static?"));
     }
   }
 

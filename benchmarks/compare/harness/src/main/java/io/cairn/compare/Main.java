@@ -69,11 +69,10 @@ public final class Main {
     // Cleans up also on Ctrl-C and after a failure.
     Runtime.getRuntime()
         .addShutdownHook(
-            new Thread(
-                () -> {
-                  children.close();
-                  Directories.delete(directory);
-                }));
+            new Thread(() -> {
+              children.close();
+              Directories.delete(directory);
+            }));
     List<Store> stores = stores(installation, options);
     if (!outage) {
       List<Side> sides =

@@ -191,10 +191,8 @@ record Options(
 
   private static CommandSpec read(List<String> arguments, Map<String, String> defaults) {
     CommandSpec spec = CommandSpec.create().addOption(OptionSpec.builder("--quick").build());
-    defaults.forEach(
-        (name, value) ->
-            spec.addOption(
-                OptionSpec.builder(name).type(String.class).initialValue(value).build()));
+    defaults.forEach((name, value) ->
+        spec.addOption(OptionSpec.builder(name).type(String.class).initialValue(value).build()));
     try {
       new CommandLine(spec)
           .setOverwrittenOptionsAllowed(true)
@@ -260,11 +258,10 @@ record Options(
   /** Returns the keys that divide the small values evenly among so many shards. */
   List<String> splitKeys(int shards) {
     return IntStream.range(1, shards)
-        .mapToObj(
-            shard ->
-                Dataset.name(
-                    large == null ? SMALL_BYTES : large.valueBytes(),
-                    (int) ((long) shard * keyCount / shards)))
+        .mapToObj(shard ->
+            Dataset.name(
+                large == null ? SMALL_BYTES : large.valueBytes(),
+                (int) ((long) shard * keyCount / shards)))
         .toList();
   }
 }

@@ -144,13 +144,12 @@ final class SideBySide {
       millis = (System.nanoTime() - began) / 1_000_000;
     }
     System.err.println("warmed up for " + millis / 1_000 + " s");
-    cold.forEach(
-        (side, compilers) ->
-            System.err.printf(
-                Locale.ROOT,
-                "%s is not warm: its compilers use %.2f processors%n",
-                side.name(),
-                compilers));
+    cold.forEach((side, compilers) ->
+        System.err.printf(
+            Locale.ROOT,
+            "%s is not warm: its compilers use %.2f processors%n",
+            side.name(),
+            compilers));
   }
 
   /**
@@ -243,9 +242,8 @@ final class SideBySide {
   private String table(Workload load, Turns turns) {
     List<Side> here = sidesOf(load);
     String table =
-        turns.report(
-            (side, other) ->
-                here.get(side).isThisBuild() && (other < side || !here.get(other).isThisBuild()));
+        turns.report((side, other) ->
+            here.get(side).isThisBuild() && (other < side || !here.get(other).isThisBuild()));
     List<String> lines = new ArrayList<>(List.of(table.stripTrailing()));
     List<String> labels = here.stream().map(load::label).toList();
     labels.forEach(label -> lines.add(report.latencies(load.section(), label, load.work())));

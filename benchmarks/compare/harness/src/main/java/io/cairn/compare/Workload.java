@@ -87,20 +87,19 @@ record Workload(
   static List<Workload> preset(Options options, int nodes) {
     List<String> names = new ArrayList<>();
     operations(nodes)
-        .forEach(
-            (name, operation) -> {
-              for (Work work : options.works()) {
-                String sized =
-                    name
-                        + ":"
-                        + work.inFlight()
-                        + (work.valueBytes() == Options.SMALL_BYTES ? "" : ":1k");
-                names.add(sized);
-                if (operation == Operation.STRONG_PUT || operation == Operation.STRONG_GET) {
-                  names.add(sized + ":unary");
-                }
-              }
-            });
+        .forEach((name, operation) -> {
+          for (Work work : options.works()) {
+            String sized =
+                name
+                    + ":"
+                    + work.inFlight()
+                    + (work.valueBytes() == Options.SMALL_BYTES ? "" : ":1k");
+            names.add(sized);
+            if (operation == Operation.STRONG_PUT || operation == Operation.STRONG_GET) {
+              names.add(sized + ":unary");
+            }
+          }
+        });
     return names.stream()
         .distinct()
         .map(name -> parse(name, nodes))

@@ -15,10 +15,9 @@ public final class AtOnce {
   public static <T> void forEach(Collection<T> nodes, Consumer<T> action) {
     CompletableFuture.allOf(
             nodes.stream()
-                .map(
-                    node ->
-                        CompletableFuture.runAsync(
-                            () -> action.accept(node), task -> new Thread(task).start()))
+                .map(node ->
+                    CompletableFuture.runAsync(
+                        () -> action.accept(node), task -> new Thread(task).start()))
                 .toArray(CompletableFuture<?>[]::new))
         .join();
   }

@@ -39,12 +39,11 @@ public final class ChronicleSetup {
       System.setProperty("chronicle." + feature + ".disable", "true");
     }
     ExceptionHandler others = Jvm.error();
-    Jvm.setErrorExceptionHandler(
-        (source, message, thrown) -> {
-          if (!report(message, thrown)) {
-            others.on(source, message, thrown);
-          }
-        });
+    Jvm.setErrorExceptionHandler((source, message, thrown) -> {
+      if (!report(message, thrown)) {
+        others.on(source, message, thrown);
+      }
+    });
     done = true;
   }
 

@@ -111,18 +111,17 @@ final class Housekeeper implements AutoCloseable {
    * behind.
    */
   void start() {
-    later(
-        () -> {
-          synchronized (preparing) {
-            try {
-              if (!closing && shared.usableBytes() >= LEAST_AHEAD_BYTES) {
-                SegmentTemplate.of(directory, options, disk);
-              }
-            } catch (IOException full) {
-              // The first append tries again, and reports it.
-            }
+    later(() -> {
+      synchronized (preparing) {
+        try {
+          if (!closing && shared.usableBytes() >= LEAST_AHEAD_BYTES) {
+            SegmentTemplate.of(directory, options, disk);
           }
-        });
+        } catch (IOException full) {
+          // The first append tries again, and reports it.
+        }
+      }
+    });
   }
 
   /**

@@ -127,14 +127,13 @@ final class Housekeeping implements AutoCloseable {
 
   private void divideRetention() {
     synchronized (retention) {
-      logs.replaceAll(
-          (log, claim) -> {
-            SegmentList segments = log.segmentList();
-            SegmentList.End end = segments.end();
-            long written = segments.bytesBetween(claim.end, end);
-            retention.onWritten(log, written);
-            return new Claim(end, claim.bytes + written);
-          });
+      logs.replaceAll((log, claim) -> {
+        SegmentList segments = log.segmentList();
+        SegmentList.End end = segments.end();
+        long written = segments.bytesBetween(claim.end, end);
+        retention.onWritten(log, written);
+        return new Claim(end, claim.bytes + written);
+      });
       retention.age();
       logs.replaceAll((log, claim) -> new Claim(claim.end, retention.bytesOf(log)));
     }

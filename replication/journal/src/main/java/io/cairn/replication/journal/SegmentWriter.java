@@ -148,11 +148,10 @@ final class SegmentWriter {
         && open.fits(record.lengthBytes())
         && contents.segments().last().info().epoch() == record.epoch()) {
       if (!open.hasReserved(record.lengthBytes())) {
-        room.allocate(
-            () -> {
-              open.reserve(record.lengthBytes());
-              return open;
-            });
+        room.allocate(() -> {
+          open.reserve(record.lengthBytes());
+          return open;
+        });
       }
       return open;
     }
@@ -217,11 +216,10 @@ final class SegmentWriter {
 
   private void reserveManifest() throws IOException {
     try {
-      room.allocate(
-          () -> {
-            ManifestFile.reserve(directory, contents.segments().manifest(), disk);
-            return directory;
-          });
+      room.allocate(() -> {
+        ManifestFile.reserve(directory, contents.segments().manifest(), disk);
+        return directory;
+      });
     } catch (IOException e) {
       LOG.debug("a fault of the disk shows when the manifest is written: {}", e.toString());
     }
@@ -268,12 +266,11 @@ final class SegmentWriter {
     // The search may meet damage and end this log. The shared journal must not be left to keep it.
     failure.guard(() -> forceActive(true));
     Seal cut = findCutOrNull(newEndOffset);
-    failure.guard(
-        () -> {
-          sealActive();
-          reserveManifest();
-          goOnWith(newEndOffset, contents.segments().cut(newEndOffset, cut));
-        });
+    failure.guard(() -> {
+      sealActive();
+      reserveManifest();
+      goOnWith(newEndOffset, contents.segments().cut(newEndOffset, cut));
+    });
   }
 
   /**
@@ -290,12 +287,11 @@ final class SegmentWriter {
   }
 
   void reset(LogStart start) {
-    failure.guard(
-        () -> {
-          sealActive();
-          reserveManifest();
-          goOnWith(LogContents.RESET, contents.segments().reset(start));
-        });
+    failure.guard(() -> {
+      sealActive();
+      reserveManifest();
+      goOnWith(LogContents.RESET, contents.segments().reset(start));
+    });
   }
 
   /**
@@ -323,41 +319,38 @@ final class SegmentWriter {
   }
 
   void trim(long beforeOffset, long retentionBytes) {
-    unlessFull(
-        () -> {
-          SegmentList before = contents.segments();
-          SegmentList kept = before.trim(beforeOffset, retentionBytes);
-          if (kept.segments().size() < before.segments().size()) {
-            reserveManifest();
-            deleteOnceWritten(before.without(kept));
-            contents.segments(kept);
-            writeManifest();
-          }
-        });
+    unlessFull(() -> {
+      SegmentList before = contents.segments();
+      SegmentList kept = before.trim(beforeOffset, retentionBytes);
+      if (kept.segments().size() < before.segments().size()) {
+        reserveManifest();
+        deleteOnceWritten(before.without(kept));
+        contents.segments(kept);
+        writeManifest();
+      }
+    });
   }
 
   void rest() {
     if (active != null) {
-      unlessFull(
-          () -> {
-            reserveManifest();
-            sealActive();
-            writeManifest();
-            housekeeper.rest();
-          });
+      unlessFull(() -> {
+        reserveManifest();
+        sealActive();
+        writeManifest();
+        housekeeper.rest();
+      });
     }
   }
 
   /** Seals the open segment, so that the next start has nothing to recover. */
   void finish() {
-    unlessFull(
-        () -> {
-          if (active != null) {
-            sealActive();
-            reserveManifest();
-            writeManifest();
-          }
-        });
+    unlessFull(() -> {
+      if (active != null) {
+        sealActive();
+        reserveManifest();
+        writeManifest();
+      }
+    });
   }
 
   /** Runs optional work, which is skipped if the disk is full. */

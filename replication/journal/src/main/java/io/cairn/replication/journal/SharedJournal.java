@@ -279,21 +279,20 @@ public final class SharedJournal implements AutoCloseable {
     Set<ActiveSegment> segments = unsettled;
     unsettled = new HashSet<>();
     isSettling = true;
-    housekeeping.execute(
-        () -> {
-          boolean isSettled = false;
-          try {
-            isSettled = segments.stream().allMatch(ActiveSegment::settle);
-          } finally {
-            if (isSettled) {
-              settledOffset = endOffset;
-              isSettling = false;
-            } else {
-              mustStay = true;
-              hasFailed = true;
-            }
-          }
-        });
+    housekeeping.execute(() -> {
+      boolean isSettled = false;
+      try {
+        isSettled = segments.stream().allMatch(ActiveSegment::settle);
+      } finally {
+        if (isSettled) {
+          settledOffset = endOffset;
+          isSettling = false;
+        } else {
+          mustStay = true;
+          hasFailed = true;
+        }
+      }
+    });
   }
 
   private void fail(Exception cause) {

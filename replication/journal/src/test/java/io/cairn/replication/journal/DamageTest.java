@@ -273,12 +273,11 @@ final class DamageTest {
             file -> zero(file, last, last + Entry.HEADER_WORD_BYTES + Entry.PREFIX_BYTES))) {
       assertThat(problems(torn))
           .singleElement()
-          .satisfies(
-              problem -> {
-                assertThat(problem.corruption()).isFalse();
-                assertThat(problem.text()).contains("torn tail");
-                assertThat(problem.position()).isEqualTo(last);
-              });
+          .satisfies(problem -> {
+            assertThat(problem.corruption()).isFalse();
+            assertThat(problem.text()).contains("torn tail");
+            assertThat(problem.position()).isEqualTo(last);
+          });
     }
   }
 

@@ -149,11 +149,10 @@ final class FailureTest {
     disk.failBackground("Input/output error");
     ChronicleLog log = openWithWorkInTheBackground();
     await()
-        .untilAsserted(
-            () ->
-                assertThatThrownBy(log::checkUsable)
-                    .isInstanceOf(LogFailedException.class)
-                    .hasMessageContaining("Input/output error"));
+        .untilAsserted(() ->
+            assertThatThrownBy(log::checkUsable)
+                .isInstanceOf(LogFailedException.class)
+                .hasMessageContaining("Input/output error"));
     assertFailedForGood(log, 0);
   }
 
@@ -163,12 +162,11 @@ final class FailureTest {
     disk.failBackgroundForces("Input/output error");
     ChronicleLog log = openWithWorkInTheBackground();
     await()
-        .untilAsserted(
-            () ->
-                assertThatThrownBy(log::checkUsable)
-                    .isInstanceOf(LogFailedException.class)
-                    .hasMessageContaining("ahead of its use")
-                    .hasMessageContaining("Input/output error"));
+        .untilAsserted(() ->
+            assertThatThrownBy(log::checkUsable)
+                .isInstanceOf(LogFailedException.class)
+                .hasMessageContaining("ahead of its use")
+                .hasMessageContaining("Input/output error"));
     assertFailedForGood(log, 0);
   }
 

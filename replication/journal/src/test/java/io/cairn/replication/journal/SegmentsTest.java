@@ -132,10 +132,9 @@ final class SegmentsTest {
       log.rest();
       assertThat(log.sizeBytes()).isLessThan(256 << 10);
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(root.resolve("log"))
-                      .isDirectoryNotContaining("glob:**/" + ChronicleLog.PREPARED_PREFIX + "*"));
+          .untilAsserted(() ->
+              assertThat(root.resolve("log"))
+                  .isDirectoryNotContaining("glob:**/" + ChronicleLog.PREPARED_PREFIX + "*"));
       assertThat(log.durableEndOffset()).isOne();
       assertThat(log.space()).isEqualTo(LogSpace.AVAILABLE);
       log.rest();
@@ -240,11 +239,10 @@ final class SegmentsTest {
 
       disk.usableBytes(2 * options.reserveBytes() - 1);
       await()
-          .untilAsserted(
-              () -> {
-                log.trim(400);
-                assertThat(log.startOffset()).isGreaterThan(350);
-              });
+          .untilAsserted(() -> {
+            log.trim(400);
+            assertThat(log.startOffset()).isGreaterThan(350);
+          });
       assertThat(log.space()).isEqualTo(LogSpace.AVAILABLE);
     }
   }
@@ -272,21 +270,20 @@ final class SegmentsTest {
     int records = 5_000;
     try (ChronicleLog log = open(TestLogs.FILES_ONLY)) {
       CompletableFuture<Integer> reading =
-          CompletableFuture.supplyAsync(
-              () -> {
-                int seen = 0;
-                try (ReplicaLog.Reader reader = log.read(0)) {
-                  while (seen < records) {
-                    LogRecord record = reader.nextOrNull();
-                    if (record == null) {
-                      Thread.onSpinWait();
-                    } else if (record.baseOffset() != seen++) {
-                      throw new IllegalStateException("out of order: " + record);
-                    }
-                  }
+          CompletableFuture.supplyAsync(() -> {
+            int seen = 0;
+            try (ReplicaLog.Reader reader = log.read(0)) {
+              while (seen < records) {
+                LogRecord record = reader.nextOrNull();
+                if (record == null) {
+                  Thread.onSpinWait();
+                } else if (record.baseOffset() != seen++) {
+                  throw new IllegalStateException("out of order: " + record);
                 }
-                return seen;
-              });
+              }
+            }
+            return seen;
+          });
       for (int i = 0; i < records; i++) {
         TestLogs.append(log, i % 500);
       }

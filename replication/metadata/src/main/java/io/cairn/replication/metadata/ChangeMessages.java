@@ -242,14 +242,13 @@ final class ChangeMessages {
 
   private static List<io.cairn.replication.metadata.v1.LogEnd> endMessages(List<LogEnd> ends) {
     return ends.stream()
-        .map(
-            end ->
-                io.cairn.replication.metadata.v1.LogEnd.newBuilder()
-                    .setShard(end.shard())
-                    .setNodeId(end.nodeId())
-                    .setLastEpoch(end.lastEpoch())
-                    .setDurableEndOffset(end.durableEndOffset())
-                    .build())
+        .map(end ->
+            io.cairn.replication.metadata.v1.LogEnd.newBuilder()
+                .setShard(end.shard())
+                .setNodeId(end.nodeId())
+                .setLastEpoch(end.lastEpoch())
+                .setDurableEndOffset(end.durableEndOffset())
+                .build())
         .toList();
   }
 
@@ -381,10 +380,9 @@ final class ChangeMessages {
 
   private static List<LogEnd> knownEnds(List<io.cairn.replication.metadata.v1.LogEnd> messages) {
     return messages.stream()
-        .map(
-            end ->
-                new LogEnd(
-                    end.getShard(), end.getNodeId(), end.getLastEpoch(), end.getDurableEndOffset()))
+        .map(end ->
+            new LogEnd(
+                end.getShard(), end.getNodeId(), end.getLastEpoch(), end.getDurableEndOffset()))
         .toList();
   }
 

@@ -51,15 +51,14 @@ public final class LearnedMetadata implements MetadataQuorum {
     if (!result.isDone()) {
       forward
           .apply(change)
-          .whenComplete(
-              (outcome, failure) -> {
-                if (failure == null) {
-                  onOutcome(outcome);
-                  result.complete(outcome);
-                } else {
-                  result.completeExceptionally(unavailable(failure));
-                }
-              });
+          .whenComplete((outcome, failure) -> {
+            if (failure == null) {
+              onOutcome(outcome);
+              result.complete(outcome);
+            } else {
+              result.completeExceptionally(unavailable(failure));
+            }
+          });
     }
     return result;
   }

@@ -264,10 +264,8 @@ final class MetadataStateMachine extends BaseStateMachine {
   /** On a new leader, Ratis calls this before it sends anything. */
   @Override
   public void notifyLeaderChanged(RaftGroupMemberId memberId, RaftPeerId leader) {
-    noteOrStop(
-        () ->
-            promises.noteTerm(
-                getServer().join().getDivision(getGroupId()).getInfo().getCurrentTerm()));
+    noteOrStop(() ->
+        promises.noteTerm(getServer().join().getDivision(getGroupId()).getInfo().getCurrentTerm()));
     owner.onLeaderChanged();
   }
 

@@ -55,12 +55,11 @@ final class QuorumWatch implements AutoCloseable {
     if (thread.isShutdown()) {
       return;
     }
-    watches.forEach(
-        (member, watch) -> {
-          if (!members.contains(member)) {
-            watch.close();
-          }
-        });
+    watches.forEach((member, watch) -> {
+      if (!members.contains(member)) {
+        watch.close();
+      }
+    });
     watches.keySet().retainAll(members);
     Set<Integer> silent = new HashSet<>();
     for (Peer member : members) {

@@ -129,12 +129,11 @@ final class RatisConnections implements MemberWatch.Connections {
     call.request(1);
     call.sendMessage(question);
     call.halfClose();
-    answer.thenAccept(
-        answered -> {
-          if (!answered) {
-            call.cancel("the answer is no longer needed", null);
-          }
-        });
+    answer.thenAccept(answered -> {
+      if (!answered) {
+        call.cancel("the answer is no longer needed", null);
+      }
+    });
   }
 
   @Override

@@ -258,14 +258,13 @@ final class RatisMember implements AutoCloseable {
                 .build());
     // Closing a connection may take seconds. The caller must not wait for that.
     return aside(() -> reconnect(added))
-        .thenCompose(
-            reconnected -> {
-              try {
-                return server.setConfigurationAsync(request);
-              } catch (IOException e) {
-                return CompletableFuture.failedFuture(e);
-              }
-            });
+        .thenCompose(reconnected -> {
+          try {
+            return server.setConfigurationAsync(request);
+          } catch (IOException e) {
+            return CompletableFuture.failedFuture(e);
+          }
+        });
   }
 
   /**

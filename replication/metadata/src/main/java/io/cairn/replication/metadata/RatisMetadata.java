@@ -247,19 +247,18 @@ public final class RatisMetadata implements MetadataQuorum {
         running == null
             ? CompletableFuture.failedFuture(new IllegalStateException("this member does not run"))
             : running.changeMembers(members);
-    return reply.handle(
-        (answer, failure) -> {
-          Throwable problem = failure != null ? failure : answer.getException();
-          if (problem != null) {
-            throw new IllegalStateException(
-                "the members of the metadata quorum were not changed; node "
-                    + controllerOrNone()
-                    + " is its controller: "
-                    + RatisSupervisor.innermost(problem).getMessage(),
-                problem);
-          }
-          return null;
-        });
+    return reply.handle((answer, failure) -> {
+      Throwable problem = failure != null ? failure : answer.getException();
+      if (problem != null) {
+        throw new IllegalStateException(
+            "the members of the metadata quorum were not changed; node "
+                + controllerOrNone()
+                + " is its controller: "
+                + RatisSupervisor.innermost(problem).getMessage(),
+            problem);
+      }
+      return null;
+    });
   }
 
   /**

@@ -157,12 +157,8 @@ final class RatisSettings {
 
   static List<RaftPeer> peers(List<Peer> peers) {
     return peers.stream()
-        .map(
-            peer ->
-                RaftPeer.newBuilder()
-                    .setId(peerId(peer.nodeId()))
-                    .setAddress(address(peer))
-                    .build())
+        .map(peer ->
+            RaftPeer.newBuilder().setId(peerId(peer.nodeId())).setAddress(address(peer)).build())
         .toList();
   }
 

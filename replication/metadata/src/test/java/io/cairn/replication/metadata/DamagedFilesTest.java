@@ -123,12 +123,11 @@ class DamagedFilesTest {
     // Ratis announces its snapshot before its first election. A restart asks whether the disk is
     // full.
     try (RatisMetadata member = new RatisMetadata(cluster.options(1), cause -> obstacle.delete())) {
-      member.listen(
-          loaded -> {
-            if (loaded.version() == 1) {
-              assertThat(obstacle.mkdir()).isTrue();
-            }
-          });
+      member.listen(loaded -> {
+        if (loaded.version() == 1) {
+          assertThat(obstacle.mkdir()).isTrue();
+        }
+      });
       member.begin();
       assertContinues(member);
       assertThat(obstacle).doesNotExist();

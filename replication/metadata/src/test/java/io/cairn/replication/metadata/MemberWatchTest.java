@@ -72,12 +72,11 @@ class MemberWatchTest {
 
   private void pass(int seconds) {
     for (int end = now + seconds * TICKS_PER_SECOND; now < end; now++) {
-      dueTicks.forEach(
-          (answer, due) -> {
-            if (due <= now && !paused) {
-              answer.complete(true);
-            }
-          });
+      dueTicks.forEach((answer, due) -> {
+        if (due <= now && !paused) {
+          answer.complete(true);
+        }
+      });
       watch.tick();
       wasUnreached |= watch.isUnreached();
     }

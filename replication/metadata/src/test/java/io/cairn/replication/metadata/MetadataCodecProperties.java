@@ -173,17 +173,15 @@ class MetadataCodecProperties {
             new AssignId("a".repeat(32)));
     return Arbitraries.integers()
         .between(0, beginning.size())
-        .flatMap(
-            length ->
-                changes()
-                    .list()
-                    .ofMaxSize(5)
-                    .map(
-                        more -> {
-                          List<MetadataChange> all = new ArrayList<>(beginning.subList(0, length));
-                          all.addAll(more);
-                          return all;
-                        }));
+        .flatMap(length ->
+            changes()
+                .list()
+                .ofMaxSize(5)
+                .map(more -> {
+                  List<MetadataChange> all = new ArrayList<>(beginning.subList(0, length));
+                  all.addAll(more);
+                  return all;
+                }));
   }
 
   private static Release release(int oldestLevel, int newestLevel) {
@@ -215,13 +213,12 @@ class MetadataCodecProperties {
                 .as(IsrChange.AlterIsr::new)
                 .list()
                 .ofMaxSize(3)
-                .flatMap(
-                    changes ->
-                        Combinators.combine(ints, longs, ends)
-                            .as(IsrChange.Elect::new)
-                            .list()
-                            .ofMaxSize(3)
-                            .map(elections -> new IsrBatch(changes, elections))),
+                .flatMap(changes ->
+                    Combinators.combine(ints, longs, ends)
+                        .as(IsrChange.Elect::new)
+                        .list()
+                        .ofMaxSize(3)
+                        .map(elections -> new IsrBatch(changes, elections))),
             Combinators.combine(ints, longs, ints).as(IsrChange.Transfer::new),
             Arbitraries.<ShardBatch.Part>oneOf(
                     Combinators.combine(ints, longs, ints).as(IsrChange.Transfer::new),

@@ -81,11 +81,10 @@ abstract class MetadataQuorumContract {
   void aListenerThatFailsKeepsNobodyFromAnything() throws Exception {
     AtomicInteger calls = new AtomicInteger();
     quorum()
-        .listen(
-            metadata -> {
-              calls.incrementAndGet();
-              throw new IllegalStateException("a listener that fails");
-            });
+        .listen(metadata -> {
+          calls.incrementAndGet();
+          throw new IllegalStateException("a listener that fails");
+        });
     List<ClusterMetadata> heard = new CopyOnWriteArrayList<>();
     quorum().listen(heard::add);
     ClusterMetadata after = applied(Changes.minInsyncReplicas(1));
@@ -113,12 +112,11 @@ abstract class MetadataQuorumContract {
   @Test
   void aListenerMayPropose() throws Exception {
     quorum()
-        .listen(
-            metadata -> {
-              if (metadata.version() == 1) {
-                assertThat(quorum().propose(Changes.minInsyncReplicas(2))).isNotNull();
-              }
-            });
+        .listen(metadata -> {
+          if (metadata.version() == 1) {
+            assertThat(quorum().propose(Changes.minInsyncReplicas(2))).isNotNull();
+          }
+        });
     applied(Changes.minInsyncReplicas(1));
     await().atMost(LIMIT).until(() -> quorum().current().minInsyncReplicas(9) == 2);
   }

@@ -28,35 +28,33 @@ class RatisConnectionsTest {
 
   @Test
   void connectionsThatAFirewallHasForgottenAreReplaced() throws Exception {
-    with(
-        (cluster, links) -> {
-          int follower = cluster.controller() % 3 + 1;
-          links.get(follower - 1).forget();
+    with((cluster, links) -> {
+      int follower = cluster.controller() % 3 + 1;
+      links.get(follower - 1).forget();
 
-          cluster.awaitAllKnow(cluster.apply(Changes.minInsyncReplicas(2)));
-        });
+      cluster.awaitAllKnow(cluster.apply(Changes.minInsyncReplicas(2)));
+    });
   }
 
   @Test
   void aControllerWhosePortIsClosedHandsOverAndCatchesUpOnceItOpens() throws Exception {
-    with(
-        (cluster, links) -> {
-          int closed = cluster.controller();
-          RatisMetadata other = cluster.member(closed % 3 + 1);
-          links.get(closed - 1).block();
-          cluster.member(closed).standAside(true);
-          await().atMost(LIMIT).until(() -> cluster.controller() != closed);
-          RatisCluster.applyBy(other, Changes.minInsyncReplicas(2));
+    with((cluster, links) -> {
+      int closed = cluster.controller();
+      RatisMetadata other = cluster.member(closed % 3 + 1);
+      links.get(closed - 1).block();
+      cluster.member(closed).standAside(true);
+      await().atMost(LIMIT).until(() -> cluster.controller() != closed);
+      RatisCluster.applyBy(other, Changes.minInsyncReplicas(2));
 
-          await().atMost(LIMIT).until(() -> other.unreachedMembers().equals(Set.of(closed)));
-          await().atMost(LIMIT).until(cluster.member(closed)::isVoting);
-          await().atMost(LIMIT).until(() -> cluster.member(closed).unreachedMembers().isEmpty());
-          assertThat(cluster.controller()).isNotEqualTo(closed);
+      await().atMost(LIMIT).until(() -> other.unreachedMembers().equals(Set.of(closed)));
+      await().atMost(LIMIT).until(cluster.member(closed)::isVoting);
+      await().atMost(LIMIT).until(() -> cluster.member(closed).unreachedMembers().isEmpty());
+      assertThat(cluster.controller()).isNotEqualTo(closed);
 
-          links.get(closed - 1).open();
-          await().atMost(LIMIT).until(() -> other.unreachedMembers().isEmpty());
-          cluster.awaitAllKnow(RatisCluster.applyBy(other, Changes.minInsyncReplicas(3)));
-        });
+      links.get(closed - 1).open();
+      await().atMost(LIMIT).until(() -> other.unreachedMembers().isEmpty());
+      cluster.awaitAllKnow(RatisCluster.applyBy(other, Changes.minInsyncReplicas(3)));
+    });
   }
 
   private void with(Fault fault) throws Exception {

@@ -100,11 +100,10 @@ class RatisFaultsTest {
           .atMost(LIMIT)
           .pollDelay(Duration.ZERO)
           .pollInterval(Duration.ofSeconds(2))
-          .until(
-              () -> {
-                cluster.member(second).campaign();
-                return cluster.member(second).isController();
-              });
+          .until(() -> {
+            cluster.member(second).campaign();
+            return cluster.member(second).isController();
+          });
       cluster.member(second).campaign();
       cluster.awaitAllKnow(cluster.apply(Changes.minInsyncReplicas(2)));
       assertThat(cluster.controller()).isEqualTo(second);

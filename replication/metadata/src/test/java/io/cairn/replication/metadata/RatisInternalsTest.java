@@ -80,12 +80,11 @@ class RatisInternalsTest {
       Succession succession = new Succession(division, () -> false);
       await()
           .atMost(RatisCluster.LIMIT)
-          .until(
-              () -> {
-                synchronized (candidate) {
-                  return division.getInfo().isCandidate() && !succession.hasGivenUp();
-                }
-              });
+          .until(() -> {
+            synchronized (candidate) {
+              return division.getInfo().isCandidate() && !succession.hasGivenUp();
+            }
+          });
     }
   }
 

@@ -34,11 +34,10 @@ class RatisMetadataTest extends MetadataQuorumContract {
     applied(Changes.minInsyncReplicas(1));
     int controller = cluster.controller();
     assertThat(cluster.members())
-        .allSatisfy(
-            member -> {
-              assertThat(member.controllerOrNone()).isEqualTo(controller);
-              assertThat(member.isController()).isEqualTo(member == cluster.member(controller));
-              assertThat(member.members()).isEqualTo(cluster.peers);
-            });
+        .allSatisfy(member -> {
+          assertThat(member.controllerOrNone()).isEqualTo(controller);
+          assertThat(member.isController()).isEqualTo(member == cluster.member(controller));
+          assertThat(member.members()).isEqualTo(cluster.peers);
+        });
   }
 }

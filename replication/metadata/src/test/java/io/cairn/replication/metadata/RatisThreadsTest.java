@@ -36,15 +36,14 @@ class RatisThreadsTest {
     runAndClose("second");
     await()
         .atMost(LIMIT.multipliedBy(3))
-        .untilAsserted(
-            () ->
-                assertThat(
-                        Thread.getAllStackTraces().entrySet().stream()
-                            .filter(entry -> !before.contains(entry.getKey()))
-                            .filter(entry -> !entry.getKey().getName().startsWith("awaitility"))
-                            .map(entry -> entry.getKey() + " in " + List.of(entry.getValue())))
-                    .as("threads and where they are")
-                    .isEmpty());
+        .untilAsserted(() ->
+            assertThat(
+                    Thread.getAllStackTraces().entrySet().stream()
+                        .filter(entry -> !before.contains(entry.getKey()))
+                        .filter(entry -> !entry.getKey().getName().startsWith("awaitility"))
+                        .map(entry -> entry.getKey() + " in " + List.of(entry.getValue())))
+                .as("threads and where they are")
+                .isEmpty());
   }
 
   /** A thread that spins allocates about 80 MB between two samples. */
@@ -59,11 +58,10 @@ class RatisThreadsTest {
           .atMost(LIMIT)
           .pollInterval(Duration.ofMillis(500))
           .during(Duration.ofSeconds(1))
-          .untilAsserted(
-              () -> {
-                long now = bytesOfAppenders();
-                assertThat(now - before.getAndSet(now)).isBetween(1L, 4L << 20);
-              });
+          .untilAsserted(() -> {
+            long now = bytesOfAppenders();
+            assertThat(now - before.getAndSet(now)).isBetween(1L, 4L << 20);
+          });
     }
   }
 

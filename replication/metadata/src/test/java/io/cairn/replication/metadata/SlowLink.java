@@ -28,24 +28,23 @@ final class SlowLink implements AutoCloseable {
   private volatile boolean blocked;
 
   SlowLink(int port, Duration delay) throws IOException {
-    readers.submit(
-        () -> {
-          while (true) {
-            Socket caller = entrance.accept();
-            sockets.add(caller);
-            if (blocked) {
-              continue;
-            }
-            try {
-              Socket called = new Socket(InetAddress.getLoopbackAddress(), port);
-              sockets.add(called);
-              readers.submit(() -> forward(caller, called, Duration.ZERO));
-              readers.submit(() -> forward(called, caller, delay));
-            } catch (IOException notStartedYet) {
-              caller.close();
-            }
-          }
-        });
+    readers.submit(() -> {
+      while (true) {
+        Socket caller = entrance.accept();
+        sockets.add(caller);
+        if (blocked) {
+          continue;
+        }
+        try {
+          Socket called = new Socket(InetAddress.getLoopbackAddress(), port);
+          sockets.add(called);
+          readers.submit(() -> forward(caller, called, Duration.ZERO));
+          readers.submit(() -> forward(called, caller, delay));
+        } catch (IOException notStartedYet) {
+          caller.close();
+        }
+      }
+    });
   }
 
   int port() {

@@ -78,11 +78,8 @@ class SoleMetadataTest extends MetadataQuorumContract {
   }
 
   private void assertUnavailable() {
-    assertThatThrownBy(
-            () ->
-                quorum
-                    .propose(Changes.minInsyncReplicas(2))
-                    .get(LIMIT.toSeconds(), TimeUnit.SECONDS))
+    assertThatThrownBy(() ->
+            quorum.propose(Changes.minInsyncReplicas(2)).get(LIMIT.toSeconds(), TimeUnit.SECONDS))
         .hasCauseInstanceOf(MetadataUnavailableException.class)
         .hasMessageContaining("check the disk");
   }

@@ -151,17 +151,15 @@ public final class LivenessSimulation {
     boolean hasChoice = fault.spared().size() > fault.healthy().size();
     return fault.healthy().stream()
         .map(node -> cluster.member(node).standAside())
-        .anyMatch(
-            judge ->
-                nodeIds().stream()
-                    .filter(node -> !judge.standsAside(node))
-                    .anyMatch(
-                        node ->
-                            fault.healthy().contains(node)
-                                ? hasChoice && judge.view().sendsMost(node)
-                                : loadsThinLink
-                                    || judge.view().sendsMost(node)
-                                    || judge.view().allowsForLoad()));
+        .anyMatch(judge ->
+            nodeIds().stream()
+                .filter(node -> !judge.standsAside(node))
+                .anyMatch(node ->
+                    fault.healthy().contains(node)
+                        ? hasChoice && judge.view().sendsMost(node)
+                        : loadsThinLink
+                            || judge.view().sendsMost(node)
+                            || judge.view().allowsForLoad()));
   }
 
   /**

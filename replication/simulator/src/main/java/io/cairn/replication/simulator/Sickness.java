@@ -55,13 +55,12 @@ final class Sickness {
         .forEach(node -> node.disk().delay.begin(world, world.chance.between(micros, 2 * micros)));
     List<NodeMetadata> alive =
         cluster.metadata().nodes().values().stream().filter(NodeMetadata::alive).toList();
-    pass(
-        () -> {
-          if (!alive.stream()
-              .allMatch(node -> cluster.metadata().isElectable(node.process().member()))) {
-            throw new Failure("a node counts as failed, although all disks are slow");
-          }
-        });
+    pass(() -> {
+      if (!alive.stream()
+          .allMatch(node -> cluster.metadata().isElectable(node.process().member()))) {
+        throw new Failure("a node counts as failed, although all disks are slow");
+      }
+    });
   }
 
   private void sickenLeader() {

@@ -23,27 +23,25 @@ final class AbsenceBug {
       new PlantedBug(
           "60 s after the last fault: most replicas run",
           PLAIN.with(CALM, FEW_CLIENTS).without(FORCED_LEADERS),
-          whileKeeping(
-              (machine, shard, effects) -> {
-                ProcessId self = machine.setup.self();
-                effects.accept(
-                    new Effect.ProposeIsr(
-                        new AlterIsr(
-                            shard.shard(),
-                            self.nodeId(),
-                            shard.epoch(),
-                            shard.version(),
-                            List.of(self))));
-              }));
+          whileKeeping((machine, shard, effects) -> {
+            ProcessId self = machine.setup.self();
+            effects.accept(
+                new Effect.ProposeIsr(
+                    new AlterIsr(
+                        shard.shard(),
+                        self.nodeId(),
+                        shard.epoch(),
+                        shard.version(),
+                        List.of(self))));
+          }));
 
   /** They may still lead, but the leader commits without them. */
   static final PlantedBug COMMITS_WITHOUT_THE_ABSENT =
       new PlantedBug(
           "I4: node ",
           PLAIN.with(CRASHES),
-          whileKeeping(
-              (machine, shard, effects) ->
-                  machine.pretend(List.of(machine.setup.self().member()), effects)));
+          whileKeeping((machine, shard, effects) ->
+              machine.pretend(List.of(machine.setup.self().member()), effects)));
 
   private interface Mistake {
     void make(ProposingMachine machine, ShardMetadata shard, Consumer<Effect> effects);
@@ -51,23 +49,22 @@ final class AbsenceBug {
 
   /** Makes the mistake with each tick at which the leader is the only running member. */
   private static Parts whileKeeping(Mistake mistake) {
-    return MutantMachine.parts(
-        setup ->
-            new ProposingMachine(setup) {
-              @Override
-              public void step(Input input, Consumer<Effect> effects) {
-                super.step(input, effects);
-                ClusterMetadata known = metadata;
-                ShardMetadata shard = known == null ? null : known.shards().get(setup.shard());
-                if (input instanceof Input.Tick
-                    && shard != null
-                    && leads()
-                    && status().isr().size() == 1
-                    && shard.isr().size() > 1) {
-                  mistake.make(this, shard, effects);
-                }
-              }
-            });
+    return MutantMachine.parts(setup ->
+        new ProposingMachine(setup) {
+          @Override
+          public void step(Input input, Consumer<Effect> effects) {
+            super.step(input, effects);
+            ClusterMetadata known = metadata;
+            ShardMetadata shard = known == null ? null : known.shards().get(setup.shard());
+            if (input instanceof Input.Tick
+                && shard != null
+                && leads()
+                && status().isr().size() == 1
+                && shard.isr().size() > 1) {
+              mistake.make(this, shard, effects);
+            }
+          }
+        });
   }
 
   private AbsenceBug() {}

@@ -46,63 +46,60 @@ final class ClusterBug {
       new PlantedBug(
           "I4: node ",
           PLAIN,
-          MutantMachine.parts(
-              setup ->
-                  new ProposingMachine(setup) {
-                    @Override
-                    void onEffect(Effect effect, Consumer<Effect> effects) {
-                      effects.accept(effect);
-                      if (effect instanceof Effect.ProposeIsr propose) {
-                        pretend(
-                            propose.change().isr().stream().map(ProcessId::member).toList(),
-                            effects);
-                      }
-                    }
-                  }));
+          MutantMachine.parts(setup ->
+              new ProposingMachine(setup) {
+                @Override
+                void onEffect(Effect effect, Consumer<Effect> effects) {
+                  effects.accept(effect);
+                  if (effect instanceof Effect.ProposeIsr propose) {
+                    pretend(
+                        propose.change().isr().stream().map(ProcessId::member).toList(), effects);
+                  }
+                }
+              }));
 
   /** A replica that is being added does not count for a commit until the new ISR is agreed. */
   static final PlantedBug WATERMARK_OF_THE_AGREED =
       new PlantedBug(
           "I4: node ",
           PLAIN.with(DELAYS, REPLICAS_COME_BACK).without(FEW_CLIENTS),
-          MutantMachine.parts(
-              setup ->
-                  new ProposingMachine(setup) {
-                    private final Map<ProcessId, PeerMessage.Ack> acks = new HashMap<>();
-                    private List<ProcessId> proposed = List.of();
+          MutantMachine.parts(setup ->
+              new ProposingMachine(setup) {
+                private final Map<ProcessId, PeerMessage.Ack> acks = new HashMap<>();
+                private List<ProcessId> proposed = List.of();
 
-                    @Override
-                    void onAck(ProcessId from, PeerMessage.Ack ack, Consumer<Effect> effects) {
-                      acks.put(from, ack);
-                      for (ProcessId added : proposed) {
-                        PeerMessage.Ack last = acks.get(added);
-                        if (last != null
-                            && last.epoch() == ack.epoch()
-                            && !status().isr().contains(added.nodeId())) {
-                          long end = ack.durableEndOffset();
-                          real.step(
-                              new Input.Received(
-                                  added,
-                                  new PeerMessage.Ack(
-                                      last.epoch(),
-                                      end,
-                                      end,
-                                      last.round(),
-                                      last.tickNanos(),
-                                      last.reopened())),
-                              effects);
-                        }
-                      }
+                @Override
+                void onAck(ProcessId from, PeerMessage.Ack ack, Consumer<Effect> effects) {
+                  acks.put(from, ack);
+                  for (ProcessId added : proposed) {
+                    PeerMessage.Ack last = acks.get(added);
+                    if (last != null
+                        && last.epoch() == ack.epoch()
+                        && !status().isr().contains(added.nodeId())) {
+                      long end = ack.durableEndOffset();
+                      real.step(
+                          new Input.Received(
+                              added,
+                              new PeerMessage.Ack(
+                                  last.epoch(),
+                                  end,
+                                  end,
+                                  last.round(),
+                                  last.tickNanos(),
+                                  last.reopened())),
+                          effects);
                     }
+                  }
+                }
 
-                    @Override
-                    void onEffect(Effect effect, Consumer<Effect> effects) {
-                      effects.accept(effect);
-                      if (effect instanceof Effect.ProposeIsr propose) {
-                        proposed = propose.change().isr();
-                      }
-                    }
-                  }));
+                @Override
+                void onEffect(Effect effect, Consumer<Effect> effects) {
+                  effects.accept(effect);
+                  if (effect instanceof Effect.ProposeIsr propose) {
+                    proposed = propose.change().isr();
+                  }
+                }
+              }));
 
   /**
    * A leader that has proposed to split its shard accepts writes before the proposal is decided.
@@ -111,17 +108,16 @@ final class ClusterBug {
       new PlantedBug(
           "I13: ",
           RESHAPED,
-          MutantMachine.parts(
-              setup ->
-                  new ProposingMachine(setup) {
-                    @Override
-                    void onEffect(Effect effect, Consumer<Effect> effects) {
-                      effects.accept(effect);
-                      if (effect instanceof Effect.ProposeKeys) {
-                        pretend(agreedIsr(), effects);
-                      }
-                    }
-                  }));
+          MutantMachine.parts(setup ->
+              new ProposingMachine(setup) {
+                @Override
+                void onEffect(Effect effect, Consumer<Effect> effects) {
+                  effects.accept(effect);
+                  if (effect instanceof Effect.ProposeKeys) {
+                    pretend(agreedIsr(), effects);
+                  }
+                }
+              }));
 
   /** Trap 7: a node with a new disk still counts as an in-sync replica. */
   static final PlantedBug WIPED_DISK_COUNTS_AS_THE_MEMBER =
@@ -267,19 +263,18 @@ final class ClusterBug {
       new PlantedBug(
           "60 s after the last fault: ",
           PLAIN.with(FORCED_LEADERS),
-          MutantMachine.parts(
-              setup ->
-                  new MutantMachine(setup) {
-                    @Override
-                    public void step(Input input, Consumer<Effect> effects) {
-                      super.step(
-                          input instanceof Input.MetadataChanged changed
-                              ? new Input.MetadataChanged(
-                                  withShards(changed.metadata(), ClusterBug::unforced), 0, 0, 0)
-                              : input,
-                          effects);
-                    }
-                  }));
+          MutantMachine.parts(setup ->
+              new MutantMachine(setup) {
+                @Override
+                public void step(Input input, Consumer<Effect> effects) {
+                  super.step(
+                      input instanceof Input.MetadataChanged changed
+                          ? new Input.MetadataChanged(
+                              withShards(changed.metadata(), ClusterBug::unforced), 0, 0, 0)
+                          : input,
+                      effects);
+                }
+              }));
 
   /**
    * Incarnations are counted instead of random, so a process on an old copy of a disk gets the

@@ -64,10 +64,9 @@ final class CommitBug {
               }
               List<byte[]> puts =
                   command.writes().stream()
-                      .map(
-                          put ->
-                              Operation.put(
-                                  put.key(), put.value(), -put.ttlMillis(), Operation.NO_CLIENT, 0))
+                      .map(put ->
+                          Operation.put(
+                              put.key(), put.value(), -put.ttlMillis(), Operation.NO_CLIENT, 0))
                       .toList();
               List<byte[]> part =
                   List.of(

@@ -48,14 +48,13 @@ final class ConditionBug {
       new PlantedBug(
           "T1: a write of ",
           PLAIN.with(CONDITIONS, HOT_KEYS, DELAYS, CALM).without(FEW_CLIENTS),
-          MutantMachine.parts(
-              setup ->
-                  new MutantMachine(setup) {
-                    @Override
-                    public void step(Input input, Consumer<Effect> effects) {
-                      super.step(judgedOn(input, (look, i) -> newestInLog(real, look, i)), effects);
-                    }
-                  }));
+          MutantMachine.parts(setup ->
+              new MutantMachine(setup) {
+                @Override
+                public void step(Input input, Consumer<Effect> effects) {
+                  super.step(judgedOn(input, (look, i) -> newestInLog(real, look, i)), effects);
+                }
+              }));
 
   /**
    * A write that changed the key after the lookup is missed, because it has already left the
@@ -82,44 +81,41 @@ final class ConditionBug {
       new PlantedBug(
           "a read saw what is not committed",
           PLAIN.with(CONDITIONS, HOT_KEYS),
-          MutantMachine.parts(
-              setup ->
-                  new MutantMachine(setup) {
-                    @Override
-                    void onEffect(Effect effect, Consumer<Effect> effects) {
-                      effects.accept(
-                          effect instanceof Effect.CompleteWrite complete
-                                  && complete.result() instanceof WriteResult.NotMet notMet
-                              ? new Effect.CompleteWrite(
-                                  complete.proposal(),
-                                  new WriteResult.NotMet(
-                                      notMet.epoch(), ReadBarrier.NOTHING_PENDING))
-                              : effect);
-                    }
-                  }));
+          MutantMachine.parts(setup ->
+              new MutantMachine(setup) {
+                @Override
+                void onEffect(Effect effect, Consumer<Effect> effects) {
+                  effects.accept(
+                      effect instanceof Effect.CompleteWrite complete
+                              && complete.result() instanceof WriteResult.NotMet notMet
+                          ? new Effect.CompleteWrite(
+                              complete.proposal(),
+                              new WriteResult.NotMet(notMet.epoch(), ReadBarrier.NOTHING_PENDING))
+                          : effect);
+                }
+              }));
 
   /** "Not met" is answered without asking whether the replica still leads. */
   static final PlantedBug NOT_MET_BY_A_DEPOSED_LEADER =
       new PlantedBug(
           "a read missed what was committed",
           DEPOSED.with(CONDITIONS).without(READ_LEASE, LONG_READ_LEASE),
-          MutantMachine.parts(
-              setup ->
-                  new MutantMachine(setup) {
+          MutantMachine.parts(setup ->
+              new MutantMachine(setup) {
 
-                    @Override
-                    public void step(Input input, Consumer<Effect> effects) {
-                      for (Input one : oneByOne(input)) {
-                        if (one instanceof Input.Read read
-                            && ((PendingRead) read.barriers().get(0).context()).isVerdict()
-                            && mayAnswer(read.barriers().get(0), true, () -> 0)) {
-                          effects.accept(new Effect.CompleteRead(read.barriers().get(0)));
-                        } else {
-                          super.step(one, effects);
-                        }
-                      }
+                @Override
+                public void step(Input input, Consumer<Effect> effects) {
+                  for (Input one : oneByOne(input)) {
+                    if (one instanceof Input.Read read
+                        && ((PendingRead) read.barriers().get(0).context()).isVerdict()
+                        && mayAnswer(read.barriers().get(0), true, () -> 0)) {
+                      effects.accept(new Effect.CompleteRead(read.barriers().get(0)));
+                    } else {
+                      super.step(one, effects);
                     }
-                  }));
+                  }
+                }
+              }));
 
   /**
    * A retry whose condition is not met does not block the first attempt, which arrives late and
@@ -129,66 +125,62 @@ final class ConditionBug {
       new PlantedBug(
           "a write happened after its client heard that it does not",
           PLAIN.with(CONDITIONS, HOT_KEYS, HASTY_CLIENTS, DELAYS),
-          MutantMachine.parts(
-              setup ->
-                  new MutantMachine(setup) {
-                    @Override
-                    public void step(Input input, Consumer<Effect> effects) {
-                      super.step(
-                          changed(input, each -> each.guard() == null ? each : firstAttempt(each)),
-                          effects);
-                    }
+          MutantMachine.parts(setup ->
+              new MutantMachine(setup) {
+                @Override
+                public void step(Input input, Consumer<Effect> effects) {
+                  super.step(
+                      changed(input, each -> each.guard() == null ? each : firstAttempt(each)),
+                      effects);
+                }
 
-                    private Proposal firstAttempt(Proposal each) {
-                      return new Proposal(
-                          each.operation(),
-                          each.consistency(),
-                          each.clientId(),
-                          each.sequence(),
-                          each.seenOffset(),
-                          true,
-                          each.guard(),
-                          each.context());
-                    }
-                  }));
+                private Proposal firstAttempt(Proposal each) {
+                  return new Proposal(
+                      each.operation(),
+                      each.consistency(),
+                      each.clientId(),
+                      each.sequence(),
+                      each.seenOffset(),
+                      true,
+                      each.guard(),
+                      each.context());
+                }
+              }));
 
   /** A retry's condition is checked again, although the first attempt has changed the key. */
   static final PlantedBug JUDGED_BEFORE_THE_RETRY_WINDOW =
       new PlantedBug(
           "a write was judged again",
           PLAIN.with(CONDITIONS, HOT_KEYS),
-          MutantMachine.parts(
-              setup ->
-                  new MutantMachine(setup) {
-                    @Override
-                    public void step(Input input, Consumer<Effect> effects) {
-                      if (!(input instanceof Input.Propose propose)
-                          || status().role() != Role.LEADER) {
-                        super.step(input, effects);
-                        return;
-                      }
-                      List<Proposal> others = new ArrayList<>();
-                      for (Proposal proposal : propose.proposals()) {
-                        if (proposal.guard() == null || isMet(proposal.guard())) {
-                          others.add(proposal);
-                        } else {
-                          effects.accept(
-                              new Effect.CompleteWrite(
-                                  proposal,
-                                  new WriteResult.NotMet(
-                                      status().epoch(), ReadBarrier.NOTHING_PENDING)));
-                        }
-                      }
-                      super.step(
-                          new Input.Propose(others, propose.nowMillis(), propose.nowNanos()),
-                          effects);
+          MutantMachine.parts(setup ->
+              new MutantMachine(setup) {
+                @Override
+                public void step(Input input, Consumer<Effect> effects) {
+                  if (!(input instanceof Input.Propose propose) || status().role() != Role.LEADER) {
+                    super.step(input, effects);
+                    return;
+                  }
+                  List<Proposal> others = new ArrayList<>();
+                  for (Proposal proposal : propose.proposals()) {
+                    if (proposal.guard() == null || isMet(proposal.guard())) {
+                      others.add(proposal);
+                    } else {
+                      effects.accept(
+                          new Effect.CompleteWrite(
+                              proposal,
+                              new WriteResult.NotMet(
+                                  status().epoch(), ReadBarrier.NOTHING_PENDING)));
                     }
+                  }
+                  super.step(
+                      new Input.Propose(others, propose.nowMillis(), propose.nowNanos()), effects);
+                }
 
-                    private boolean isMet(Guard guard) {
-                      Look newest = copy(guard.look(), (look, i) -> newestInLog(real, look, i));
-                      return guard.judge().operationsOrNull(newest) != null;
-                    }
-                  }));
+                private boolean isMet(Guard guard) {
+                  Look newest = copy(guard.look(), (look, i) -> newestInLog(real, look, i));
+                  return guard.judge().operationsOrNull(newest) != null;
+                }
+              }));
 
   private ConditionBug() {}
 

@@ -26,15 +26,14 @@ final class CutBug {
       new PlantedBug(
           "a cut is not one moment",
           SHARDED.with(BACKUPS, CALM).without(TRANSACTIONS),
-          MutantMachine.parts(
-              setup ->
-                  new Trusting(setup) {
-                    @Override
-                    void pause(ReadBarrier pause, Consumer<Effect> effects) {
-                      super.pause(pause, effects);
-                      release(pause, effects);
-                    }
-                  }));
+          MutantMachine.parts(setup ->
+              new Trusting(setup) {
+                @Override
+                void pause(ReadBarrier pause, Consumer<Effect> effects) {
+                  super.pause(pause, effects);
+                  release(pause, effects);
+                }
+              }));
 
   /** The leader confirms its bound although writes have come since its pause ran out. */
   static final PlantedBug PAUSE_HAS_RUN_OUT =
@@ -48,36 +47,33 @@ final class CutBug {
       new PlantedBug(
           "a cut has a part of a transaction",
           SHARDED.with(BACKUPS, CALM, TRANSACTIONS),
-          MutantMachine.parts(
-              setup ->
-                  new Trusting(setup) {
-                    @Override
-                    void pause(ReadBarrier pause, Consumer<Effect> effects) {
-                      Range known = keys;
-                      if (known == null || replica.transactions().prepared().isEmpty()) {
-                        super.pause(pause, effects);
-                        return;
-                      }
-                      super.pause(ReadBarrier.pause(pause.offset(), UNHEARD), effects);
-                      Bound end =
-                          new Bound(setup.shard(), status().epoch(), status().logEndOffset());
-                      onEffect(new Effect.Paused(pause, new Span(known, end)), effects);
-                    }
-                  }));
+          MutantMachine.parts(setup ->
+              new Trusting(setup) {
+                @Override
+                void pause(ReadBarrier pause, Consumer<Effect> effects) {
+                  Range known = keys;
+                  if (known == null || replica.transactions().prepared().isEmpty()) {
+                    super.pause(pause, effects);
+                    return;
+                  }
+                  super.pause(ReadBarrier.pause(pause.offset(), UNHEARD), effects);
+                  Bound end = new Bound(setup.shard(), status().epoch(), status().logEndOffset());
+                  onEffect(new Effect.Paused(pause, new Span(known, end)), effects);
+                }
+              }));
 
   /** The leader confirms its bound at once, although its log may yet be cut off. */
   static final PlantedBug NO_BARRIER =
       new PlantedBug(
           "a cut has a write that was not committed when it ended",
           SHARDED.with(BACKUPS),
-          MutantMachine.parts(
-              setup ->
-                  new Trusting(setup) {
-                    @Override
-                    void confirm(ReadBarrier proof, Consumer<Effect> effects) {
-                      effects.accept(new Effect.CompleteRead(proof));
-                    }
-                  }));
+          MutantMachine.parts(setup ->
+              new Trusting(setup) {
+                @Override
+                void confirm(ReadBarrier proof, Consumer<Effect> effects) {
+                  effects.accept(new Effect.CompleteRead(proof));
+                }
+              }));
 
   /** A leader that confirms each bound that it has named, whatever its log has got since. */
   private static class Trusting extends MutantMachine {

@@ -27,31 +27,30 @@ final class ExpiryBug {
       new PlantedBug(
           "E1: ",
           PLAIN.with(EXPIRY, HOT_KEYS, DELAYS, CALM),
-          MutantMachine.parts(
-              setup ->
-                  new MutantMachine(setup) {
-                    @Override
-                    public void step(Input input, Consumer<Effect> effects) {
-                      super.step(
-                          ofTheSweep(
-                              input,
-                              each ->
-                                  Operation.isDelete(each.operation()) && isOvertaken(each)
-                                      ? blind(each)
-                                      : each),
-                          effects);
-                    }
+          MutantMachine.parts(setup ->
+              new MutantMachine(setup) {
+                @Override
+                public void step(Input input, Consumer<Effect> effects) {
+                  super.step(
+                      ofTheSweep(
+                          input,
+                          each ->
+                              Operation.isDelete(each.operation()) && isOvertaken(each)
+                                  ? blind(each)
+                                  : each),
+                      effects);
+                }
 
-                    private boolean isOvertaken(Proposal each) {
-                      return Invariant.checkPresent(each.guard(), "a guard").look().endOffset()
-                          < status().logEndOffset();
-                    }
+                private boolean isOvertaken(Proposal each) {
+                  return Invariant.checkPresent(each.guard(), "a guard").look().endOffset()
+                      < status().logEndOffset();
+                }
 
-                    private Proposal blind(Proposal each) {
-                      return new Proposal(
-                          each.operation(), each.consistency(), 0, 0, 0, true, each.context());
-                    }
-                  }));
+                private Proposal blind(Proposal each) {
+                  return new Proposal(
+                      each.operation(), each.consistency(), 0, 0, 0, true, each.context());
+                }
+              }));
 
   /**
    * The expiry sweep logs a future time as the time up to which it has deleted all expired keys.
@@ -60,55 +59,52 @@ final class ExpiryBug {
       new PlantedBug(
           "E2: ",
           PLAIN.with(EXPIRY),
-          MutantMachine.parts(
-              setup ->
-                  new MutantMachine(setup) {
-                    @Override
-                    public void step(Input input, Consumer<Effect> effects) {
-                      super.step(
-                          ofTheSweep(
-                              input,
-                              each -> Operation.isDelete(each.operation()) ? each : later(each)),
-                          effects);
-                    }
+          MutantMachine.parts(setup ->
+              new MutantMachine(setup) {
+                @Override
+                public void step(Input input, Consumer<Effect> effects) {
+                  super.step(
+                      ofTheSweep(
+                          input, each -> Operation.isDelete(each.operation()) ? each : later(each)),
+                      effects);
+                }
 
-                    private Proposal later(Proposal each) {
-                      byte[] mark = Operation.clock(Operation.expiry(each.operation()) + 1_000);
-                      Look look = Invariant.checkPresent(each.guard(), "a guard").look();
-                      return MutantMachine.withGuard(
-                          each, new Guard(look, List.of(mark), newest -> List.of(mark)));
-                    }
-                  }));
+                private Proposal later(Proposal each) {
+                  byte[] mark = Operation.clock(Operation.expiry(each.operation()) + 1_000);
+                  Look look = Invariant.checkPresent(each.guard(), "a guard").look();
+                  return MutantMachine.withGuard(
+                      each, new Guard(look, List.of(mark), newest -> List.of(mark)));
+                }
+              }));
 
   /** A new leader begins with a clock that is ahead of the previous leader's. */
   static final PlantedBug CLOCK_RUNS_AHEAD_AFTER_A_FAILOVER =
       new PlantedBug(
           "a key expired too early",
           PLAIN.with(EXPIRY, RESTLESS_OPERATOR),
-          MutantMachine.parts(
-              setup ->
-                  new MutantMachine(setup) {
-                    @Override
-                    public void step(Input input, Consumer<Effect> effects) {
-                      if (input instanceof Input.Received received
-                          && received.message() instanceof PeerMessage.Append append) {
-                        super.step(
-                            new Input.Received(
-                                received.from(),
-                                new PeerMessage.Append(
-                                    append.epoch(),
-                                    append.records(),
-                                    append.highWatermark(),
-                                    append.round(),
-                                    append.clockMillis() == 0 ? 0 : append.clockMillis() + 5_000,
-                                    append.freshNanos(),
-                                    0)),
-                            effects);
-                      } else {
-                        super.step(input, effects);
-                      }
-                    }
-                  }));
+          MutantMachine.parts(setup ->
+              new MutantMachine(setup) {
+                @Override
+                public void step(Input input, Consumer<Effect> effects) {
+                  if (input instanceof Input.Received received
+                      && received.message() instanceof PeerMessage.Append append) {
+                    super.step(
+                        new Input.Received(
+                            received.from(),
+                            new PeerMessage.Append(
+                                append.epoch(),
+                                append.records(),
+                                append.highWatermark(),
+                                append.round(),
+                                append.clockMillis() == 0 ? 0 : append.clockMillis() + 5_000,
+                                append.freshNanos(),
+                                0)),
+                        effects);
+                  } else {
+                    super.step(input, effects);
+                  }
+                }
+              }));
 
   private ExpiryBug() {}
 

@@ -51,11 +51,10 @@ final class FeedBug {
       new PlantedBug(
           "the copy of feed",
           PLAIN,
-          resuming(
-              (saved, source) ->
-                  saved.bound().offset() < source.startOffset()
-                      ? at(saved, source, source.startOffset())
-                      : saved));
+          resuming((saved, source) ->
+              saved.bound().offset() < source.startOffset()
+                  ? at(saved, source, source.startOffset())
+                  : saved));
 
   /** A feed sends uncommitted records from its replica's log, which may still be truncated. */
   static final PlantedBug UNCOMMITTED_CHANGES_SENT =
@@ -103,12 +102,11 @@ final class FeedBug {
       new PlantedBug(
           "the copy of feed",
           PLAIN.with(FORCED_LEADERS),
-          resuming(
-              (saved, source) ->
-                  saved.bound().offset() <= source.highWatermark()
-                          && saved.bound().offset() >= source.startOffset()
-                      ? at(saved, source, saved.bound().offset())
-                      : saved));
+          resuming((saved, source) ->
+              saved.bound().offset() <= source.highWatermark()
+                      && saved.bound().offset() >= source.startOffset()
+                  ? at(saved, source, saved.bound().offset())
+                  : saved));
 
   /**
    * A cursor of a merged shard continues where the neighbour's log begins, even if that is after

@@ -133,21 +133,20 @@ class LivenessSimulationTest {
   @Test
   void aThinLinkIsFloodedIfEachJoinGetsANewWindow() {
     Parts bug =
-        MutantMachine.parts(
-            setup ->
-                new MutantMachine(setup) {
-                  @Override
-                  public void step(Input input, Consumer<Effect> effects) {
-                    List<Effect> made = new ArrayList<>();
-                    super.step(input, effects.andThen(made::add));
-                    if (input instanceof Input.Received received
-                        && received.message() instanceof PeerMessage.Join join) {
-                      ackOfProbe(join, made)
-                          .ifPresent(
-                              ack -> super.step(new Input.Received(received.from(), ack), effects));
-                    }
-                  }
-                });
+        MutantMachine.parts(setup ->
+            new MutantMachine(setup) {
+              @Override
+              public void step(Input input, Consumer<Effect> effects) {
+                List<Effect> made = new ArrayList<>();
+                super.step(input, effects.andThen(made::add));
+                if (input instanceof Input.Received received
+                    && received.message() instanceof PeerMessage.Join join) {
+                  ackOfProbe(join, made)
+                      .ifPresent(
+                          ack -> super.step(new Input.Received(received.from(), ack), effects));
+                }
+              }
+            });
     assertFinds(
         bug, LongStream.range(0, 50).mapToObj(LivenessCase::catchUp), "catching up has sent");
   }
@@ -212,14 +211,13 @@ class LivenessSimulationTest {
   }
 
   private static Stream<String> failures(Stream<LivenessCase> cases) {
-    return cases.flatMap(
-        each -> {
-          try {
-            each.run(Transcript.none());
-            return Stream.empty();
-          } catch (RuntimeException | AssertionError failure) {
-            return Stream.of(each.name() + ": " + failure);
-          }
-        });
+    return cases.flatMap(each -> {
+      try {
+        each.run(Transcript.none());
+        return Stream.empty();
+      } catch (RuntimeException | AssertionError failure) {
+        return Stream.of(each.name() + ": " + failure);
+      }
+    });
   }
 }

@@ -36,30 +36,28 @@ final class MergeBug {
       new PlantedBug(
           "a shard has answered a read ",
           MERGED.with(READERS, STRIKES_AT_RESHAPING).without(ONE_REPLICA),
-          MutantMachine.parts(
-              setup ->
-                  new MutantMachine(setup) {
-                    @Override
-                    void onEffect(Effect effect, Consumer<Effect> effects) {
-                      effects.accept(
-                          effect instanceof Effect.FailRead fail
-                                  && fail.reason() == WriteResult.Refusal.NOT_SERVING
-                                  && status().role() == Role.LEADER
-                              ? new Effect.CompleteRead(fail.barrier())
-                              : effect);
-                    }
-                  }));
+          MutantMachine.parts(setup ->
+              new MutantMachine(setup) {
+                @Override
+                void onEffect(Effect effect, Consumer<Effect> effects) {
+                  effects.accept(
+                      effect instanceof Effect.FailRead fail
+                              && fail.reason() == WriteResult.Refusal.NOT_SERVING
+                              && status().role() == Role.LEADER
+                          ? new Effect.CompleteRead(fail.barrier())
+                          : effect);
+                }
+              }));
 
   /** Copying a shard for a merge counts as complete after the first slice of keys. */
   static final PlantedBug MERGE_OF_AN_UNFINISHED_COPY =
       new PlantedBug(
           "a merge has copied ",
           MERGED.with(ONE_REPLICA),
-          MutantMachine.inputs(
-              input ->
-                  input instanceof Input.KeysRead keys && keys.read().range().start().length() > 1
-                      ? new Input.KeysRead(keys.read(), List.of())
-                      : input));
+          MutantMachine.inputs(input ->
+              input instanceof Input.KeysRead keys && keys.read().range().start().length() > 1
+                  ? new Input.KeysRead(keys.read(), List.of())
+                  : input));
 
   /** A shard is merged although it was written while it was copied. */
   static final PlantedBug MERGE_OF_A_STALE_COPY =
@@ -110,18 +108,17 @@ final class MergeBug {
       new PlantedBug(
           "a read missed a key ",
           MERGED.with(READERS),
-          MutantMachine.parts(
-              setup ->
-                  new MutantMachine(setup) {
-                    @Override
-                    public WriteResult.@Nullable Refusal readRefusalOrNull(Consistency level) {
-                      return level == Consistency.EVENTUAL
-                              && status().holdsShard()
-                              && !status().role().isOver()
-                          ? null
-                          : super.readRefusalOrNull(level);
-                    }
-                  }));
+          MutantMachine.parts(setup ->
+              new MutantMachine(setup) {
+                @Override
+                public WriteResult.@Nullable Refusal readRefusalOrNull(Consistency level) {
+                  return level == Consistency.EVENTUAL
+                          && status().holdsShard()
+                          && !status().role().isOver()
+                      ? null
+                      : super.readRefusalOrNull(level);
+                }
+              }));
 
   /** A copied key gets another version. */
   static final PlantedBug COPY_WITHOUT_VERSIONS =
@@ -152,12 +149,9 @@ final class MergeBug {
       new PlantedBug(
           "a write is in the log twice",
           MERGED.with(ONE_REPLICA).without(CONDITIONS),
-          SplitBug.metadata(
-              known ->
-                  SplitBug.with(
-                      known,
-                      known.shards(),
-                      new FormerShards(known.former().numbers(), List.of()))));
+          SplitBug.metadata(known ->
+              SplitBug.with(
+                  known, known.shards(), new FormerShards(known.former().numbers(), List.of()))));
 
   private MergeBug() {}
 

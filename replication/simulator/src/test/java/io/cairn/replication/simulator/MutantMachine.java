@@ -39,14 +39,13 @@ class MutantMachine extends Machine {
 
   /** Returns parts whose replicas get changed inputs. */
   static Parts inputs(UnaryOperator<Input> bug) {
-    return parts(
-        setup ->
-            new MutantMachine(setup) {
-              @Override
-              public void step(Input input, Consumer<Effect> effects) {
-                super.step(bug.apply(input), effects);
-              }
-            });
+    return parts(setup ->
+        new MutantMachine(setup) {
+          @Override
+          public void step(Input input, Consumer<Effect> effects) {
+            super.step(bug.apply(input), effects);
+          }
+        });
   }
 
   /** Returns the input with each of its proposals changed. */

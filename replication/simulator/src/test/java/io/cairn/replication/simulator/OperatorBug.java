@@ -80,22 +80,21 @@ final class OperatorBug {
       new PlantedBug(
           "60 s after the last fault: ",
           PLAIN.with(OPERATOR_FAULTS),
-          MutantMachine.parts(
-              setup ->
-                  new MutantMachine(setup) {
-                    @Override
-                    public void step(Input input, Consumer<Effect> effects) {
-                      boolean tooLarge =
-                          input instanceof Input.Received received
-                              && received.message() instanceof PeerMessage.Append append
-                              && append.records().stream()
-                                  .mapToInt(LogRecord::lengthBytes)
-                                  .anyMatch(length -> length > setup.options().maxRecordBytes());
-                      if (!tooLarge) {
-                        super.step(input, effects);
-                      }
-                    }
-                  }));
+          MutantMachine.parts(setup ->
+              new MutantMachine(setup) {
+                @Override
+                public void step(Input input, Consumer<Effect> effects) {
+                  boolean tooLarge =
+                      input instanceof Input.Received received
+                          && received.message() instanceof PeerMessage.Append append
+                          && append.records().stream()
+                              .mapToInt(LogRecord::lengthBytes)
+                              .anyMatch(length -> length > setup.options().maxRecordBytes());
+                  if (!tooLarge) {
+                    super.step(input, effects);
+                  }
+                }
+              }));
 
   private OperatorBug() {}
 }

@@ -204,11 +204,10 @@ class SimulationTest {
   private static void assertThreeRunsHave(Event event, Bias bias) {
     LongStream seeds =
         LongStream.rangeClosed(1, 1_000)
-            .filter(
-                seed ->
-                    new Simulation(seed, bias, new Parts(), Transcript.none())
-                        .run()
-                        .containsKey(event));
+            .filter(seed ->
+                new Simulation(seed, bias, new Parts(), Transcript.none())
+                    .run()
+                    .containsKey(event));
     assertThat(seeds.limit(3).count()).isEqualTo(3);
   }
 
@@ -252,31 +251,29 @@ class SimulationTest {
     Map<Long, String> failures = new ConcurrentSkipListMap<>();
     seeds
         .parallel()
-        .forEach(
-            seed -> {
-              try {
-                new Simulation(seed, bias, new Parts(), Transcript.none())
-                    .run()
-                    .forEach((event, count) -> totals.merge(event, (long) count, Long::sum));
-              } catch (RuntimeException | AssertionError failure) {
-                failures.put(
-                    seed,
-                    failure instanceof Failure
-                        ? String.valueOf(failure.getMessage())
-                        : failure.toString());
-              }
-            });
+        .forEach(seed -> {
+          try {
+            new Simulation(seed, bias, new Parts(), Transcript.none())
+                .run()
+                .forEach((event, count) -> totals.merge(event, (long) count, Long::sum));
+          } catch (RuntimeException | AssertionError failure) {
+            failures.put(
+                seed,
+                failure instanceof Failure
+                    ? String.valueOf(failure.getMessage())
+                    : failure.toString());
+          }
+        });
     assertThat(failures)
-        .withFailMessage(
-            () ->
-                failures.entrySet().stream()
-                        .map(each -> "seed " + each.getKey() + ": " + each.getValue() + "\n")
-                        .collect(Collectors.joining())
-                    + "The bias was "
-                    + bias
-                    + ". Repeat a seed without one, and see all its events, with\n"
-                    + "./mvnw -q -pl replication/simulator -am test -Dtest=SimulationTest#oneSeed"
-                    + " -Dsurefire.failIfNoSpecifiedTests=false -Dcairn.seed=SEED")
+        .withFailMessage(() ->
+            failures.entrySet().stream()
+                    .map(each -> "seed " + each.getKey() + ": " + each.getValue() + "\n")
+                    .collect(Collectors.joining())
+                + "The bias was "
+                + bias
+                + ". Repeat a seed without one, and see all its events, with\n"
+                + "./mvnw -q -pl replication/simulator -am test -Dtest=SimulationTest#oneSeed"
+                + " -Dsurefire.failIfNoSpecifiedTests=false -Dcairn.seed=SEED")
         .isEmpty();
     return totals;
   }

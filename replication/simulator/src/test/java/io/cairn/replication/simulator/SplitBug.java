@@ -100,17 +100,16 @@ final class SplitBug {
       new PlantedBug(
           "a write is in the log twice",
           RESHAPED,
-          MutantMachine.inputs(
-              input -> {
-                if (!(input instanceof Input.Inherited earlier)) {
-                  return input;
-                }
-                RetryWindow blank = new RetryWindow(200, earlier.window().startOffset());
-                while (blank.endOffset() < earlier.window().endOffset()) {
-                  blank.add(Operation.NO_CLIENT, 0);
-                }
-                return new Input.Inherited(blank, earlier.clock());
-              }));
+          MutantMachine.inputs(input -> {
+            if (!(input instanceof Input.Inherited earlier)) {
+              return input;
+            }
+            RetryWindow blank = new RetryWindow(200, earlier.window().startOffset());
+            while (blank.endOffset() < earlier.window().endOffset()) {
+              blank.add(Operation.NO_CLIENT, 0);
+            }
+            return new Input.Inherited(blank, earlier.clock());
+          }));
 
   /**
    * A read checks that the shard has its key only before the lookup, and misses that a split drops
@@ -132,11 +131,10 @@ final class SplitBug {
       new PlantedBug(
           "I11: ",
           RESHAPED.with(ONE_REPLICA),
-          MutantMachine.parts(
-              setup ->
-                  setup.shard() == 0
-                      ? metadata(SplitBug::onlyFirst).machine(setup)
-                      : new Machine(setup)));
+          MutantMachine.parts(setup ->
+              setup.shard() == 0
+                  ? metadata(SplitBug::onlyFirst).machine(setup)
+                  : new Machine(setup)));
 
   /** The old shard continues in its epoch. */
   static final PlantedBug OLD_SHARD_KEEPS_ITS_EPOCH =
@@ -173,19 +171,17 @@ final class SplitBug {
           RESHAPED
               .with(LONG_READ_LEASE, READERS, STRIKES_AT_RESHAPING, CALM)
               .without(ONE_REPLICA, MERGING, SPARE_NODES),
-          MutantMachine.parts(
-              setup ->
-                  new MutantMachine(setup) {
-                    @Override
-                    public void step(Input input, Consumer<Effect> effects) {
-                      super.step(input, effects);
-                      if (input instanceof Input.Inherited) {
-                        super.step(
-                            new Input.Tick(-100_000_000_000L),
-                            effects); // backdates the lease promise
-                      }
-                    }
-                  }));
+          MutantMachine.parts(setup ->
+              new MutantMachine(setup) {
+                @Override
+                public void step(Input input, Consumer<Effect> effects) {
+                  super.step(input, effects);
+                  if (input instanceof Input.Inherited) {
+                    super.step(
+                        new Input.Tick(-100_000_000_000L), effects); // backdates the lease promise
+                  }
+                }
+              }));
 
   /**
    * A leader accepts a {@code WriteId.seen_offset} beyond the end of its log. The client got that
@@ -195,17 +191,16 @@ final class SplitBug {
       new PlantedBug(
           "a write lies before its seen offset ",
           RESHAPED,
-          MutantMachine.parts(
-              setup ->
-                  new MutantMachine(setup) {
-                    @Override
-                    public void step(Input input, Consumer<Effect> effects) {
-                      super.step(
-                          ReplicaBug.withSeenOffset(
-                              input, seen -> Math.min(seen, status().logEndOffset())),
-                          effects);
-                    }
-                  }));
+          MutantMachine.parts(setup ->
+              new MutantMachine(setup) {
+                @Override
+                public void step(Input input, Consumer<Effect> effects) {
+                  super.step(
+                      ReplicaBug.withSeenOffset(
+                          input, seen -> Math.min(seen, status().logEndOffset())),
+                      effects);
+                }
+              }));
 
   /**
    * A follower offers its truncated writes to the leader of a shard that no longer has their keys.
@@ -217,25 +212,24 @@ final class SplitBug {
               .with(DEPOSED_LEADERS)
               .without(
                   ONE_REPLICA, SPARE_NODES, MERGING, TRANSACTIONS, CONDITIONS, LONG_READ_LEASE),
-          MutantMachine.parts(
-              setup ->
-                  new MutantMachine(setup) {
-                    @Override
-                    public void step(Input input, Consumer<Effect> effects) {
-                      super.step(input, effects);
-                      if (setup.shard() == 0
-                          && status().role() == Role.FOLLOWER
-                          && input instanceof Input.MetadataChanged changed) {
-                        super.step(
-                            new Input.MetadataChanged(
-                                onlyFirst(changed.metadata()),
-                                changed.nowMillis(),
-                                changed.nowMillis(),
-                                changed.nowNanos()),
-                            effects);
-                      }
-                    }
-                  }));
+          MutantMachine.parts(setup ->
+              new MutantMachine(setup) {
+                @Override
+                public void step(Input input, Consumer<Effect> effects) {
+                  super.step(input, effects);
+                  if (setup.shard() == 0
+                      && status().role() == Role.FOLLOWER
+                      && input instanceof Input.MetadataChanged changed) {
+                    super.step(
+                        new Input.MetadataChanged(
+                            onlyFirst(changed.metadata()),
+                            changed.nowMillis(),
+                            changed.nowMillis(),
+                            changed.nowNanos()),
+                        effects);
+                  }
+                }
+              }));
 
   /**
    * A scan continues at the shard's end according to the client's outdated metadata, instead of
@@ -275,21 +269,20 @@ final class SplitBug {
       new PlantedBug(
           "I4: node ",
           PLAIN.with(REPLICAS_COME_BACK, DELAYS, RESTLESS_OPERATOR, CALM),
-          MutantMachine.inputs(
-              input ->
-                  input instanceof Input.Received received
-                          && received.message() instanceof PeerMessage.Join join
-                      ? new Input.Received(
-                          received.from(),
-                          new PeerMessage.Join(
-                              join.epoch(),
-                              join.number(),
-                              join.history(),
-                              join.logEndOffset(),
-                              join.highWatermark(),
-                              Long.MAX_VALUE,
-                              join.clockMillis()))
-                      : input));
+          MutantMachine.inputs(input ->
+              input instanceof Input.Received received
+                      && received.message() instanceof PeerMessage.Join join
+                  ? new Input.Received(
+                      received.from(),
+                      new PeerMessage.Join(
+                          join.epoch(),
+                          join.number(),
+                          join.history(),
+                          join.logEndOffset(),
+                          join.highWatermark(),
+                          Long.MAX_VALUE,
+                          join.clockMillis()))
+                  : input));
 
   /**
    * The new shard of a split does not inherit the running clock, and goes by a wall clock that was
@@ -299,31 +292,29 @@ final class SplitBug {
       new PlantedBug(
           "a key expired too early",
           RESHAPED.with(LOCKS, EXPIRY, WALL_CLOCK_JUMPS, CALM, ONE_REPLICA).without(SPARE_NODES),
-          MutantMachine.parts(
-              setup ->
-                  new MutantMachine(setup) {
-                    @Override
-                    public void step(Input input, Consumer<Effect> effects) {
-                      super.step(
-                          input instanceof Input.Inherited inherited
-                              ? new Input.Inherited(inherited.window(), replica.clock())
-                              : input,
-                          effects);
-                    }
-                  }));
+          MutantMachine.parts(setup ->
+              new MutantMachine(setup) {
+                @Override
+                public void step(Input input, Consumer<Effect> effects) {
+                  super.step(
+                      input instanceof Input.Inherited inherited
+                          ? new Input.Inherited(inherited.window(), replica.clock())
+                          : input,
+                      effects);
+                }
+              }));
 
   private SplitBug() {}
 
   static Parts metadata(UnaryOperator<ClusterMetadata> bug) {
-    return MutantMachine.inputs(
-        input ->
-            input instanceof Input.MetadataChanged changed
-                ? new Input.MetadataChanged(
-                    bug.apply(changed.metadata()),
-                    changed.nowMillis(),
-                    changed.nowMillis(),
-                    changed.nowNanos())
-                : input);
+    return MutantMachine.inputs(input ->
+        input instanceof Input.MetadataChanged changed
+            ? new Input.MetadataChanged(
+                bug.apply(changed.metadata()),
+                changed.nowMillis(),
+                changed.nowMillis(),
+                changed.nowNanos())
+            : input);
   }
 
   /** A leader in this role proposes a planned split after each record that it appends. */

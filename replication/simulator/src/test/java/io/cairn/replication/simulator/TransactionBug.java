@@ -39,25 +39,23 @@ final class TransactionBug {
       new PlantedBug(
           "T1: a write of ",
           PLAIN.with(TRANSACTIONS),
-          judging(
-              guard -> {
-                Look looked = copy(guard.look(), guard.look(), 0);
-                return newest -> guard.judge().operationsOrNull(copy(newest, looked, 1));
-              }));
+          judging(guard -> {
+            Look looked = copy(guard.look(), guard.look(), 0);
+            return newest -> guard.judge().operationsOrNull(copy(newest, looked, 1));
+          }));
 
   /** A scanned range is checked for changes up to the lookup, but not for later ones. */
   static final PlantedBug RANGE_IS_COMPARED_UP_TO_THE_LOOK =
       new PlantedBug(
           "T1: a write rests on a scan",
           PLAIN.with(TRANSACTIONS, HOT_KEYS, DELAYS),
-          judging(
-              guard -> {
-                boolean changed = guard.look().isRangeChanged();
-                return newest ->
-                    changed
-                        ? null
-                        : guard.judge().operationsOrNull(copy(newest, newest, newest.count()));
-              }));
+          judging(guard -> {
+            boolean changed = guard.look().isRangeChanged();
+            return newest ->
+                changed
+                    ? null
+                    : guard.judge().operationsOrNull(copy(newest, newest, newest.count()));
+          }));
 
   /** An increment after a clear that begins with its key gets the write id too. */
   static final PlantedBug FIRST_WRITE_FOUND_BY_ITS_KEY =
@@ -94,15 +92,12 @@ final class TransactionBug {
               return next.with(
                   Frontier.of(
                       earlier.spans().stream()
-                          .map(
-                              span ->
-                                  span.bound().shard() == bound.shard()
-                                      ? span
-                                      : new Frontier.Span(
-                                          span.keys(),
-                                          bound.shard() > span.bound().shard()
-                                              ? bound
-                                              : span.bound()))
+                          .map(span ->
+                              span.bound().shard() == bound.shard()
+                                  ? span
+                                  : new Frontier.Span(
+                                      span.keys(),
+                                      bound.shard() > span.bound().shard() ? bound : span.bound()))
                           .toList()));
             }
           });

@@ -81,14 +81,10 @@ final class BucketClient {
         S3Client.builder()
             .defaultsMode(DefaultsMode.STANDARD)
             .httpClientBuilder(http())
-            .serviceConfiguration(
-                service ->
-                    service.pathStyleAccessEnabled(isPathStyle).chunkedEncodingEnabled(isAmazon))
-            .overrideConfiguration(
-                configuration ->
-                    configuration
-                        .retryStrategy(retries())
-                        .addExecutionInterceptor(new WholeAnswers()));
+            .serviceConfiguration(service ->
+                service.pathStyleAccessEnabled(isPathStyle).chunkedEncodingEnabled(isAmazon))
+            .overrideConfiguration(configuration ->
+                configuration.retryStrategy(retries()).addExecutionInterceptor(new WholeAnswers()));
     if (endpoint != null) {
       // Other vendors lack trailing checksums, and the region of an EC2 machine is not theirs.
       builder

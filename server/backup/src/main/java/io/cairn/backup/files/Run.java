@@ -80,13 +80,12 @@ public final class Run {
 
   private static List<Run> of(Map<String, Long> files) {
     Map<String, Run> runs = new TreeMap<>();
-    files.forEach(
-        (file, bytes) -> {
-          String[] names = file.split("/", 2);
-          if (names.length == 2 && isName(names[0])) {
-            runs.computeIfAbsent(names[0], Run::new).add(names[1], bytes);
-          }
-        });
+    files.forEach((file, bytes) -> {
+      String[] names = file.split("/", 2);
+      if (names.length == 2 && isName(names[0])) {
+        runs.computeIfAbsent(names[0], Run::new).add(names[1], bytes);
+      }
+    });
     for (Run run : runs.values()) {
       run.cuts.sort(Comparator.comparingInt(CutFile::lastPart));
       run.parts.sort(null);

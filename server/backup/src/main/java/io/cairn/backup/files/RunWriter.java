@@ -211,12 +211,11 @@ public final class RunWriter {
     Future<?> previous = storing;
     FutureTask<byte[]> seal = new FutureTask<>(() -> seal(file, changes, cursor, previous));
     FutureTask<String> store =
-        new FutureTask<>(
-            () -> {
-              seal.run();
-              target.create(file, await(seal));
-              return file;
-            });
+        new FutureTask<>(() -> {
+          seal.run();
+          target.create(file, await(seal));
+          return file;
+        });
     compressing = seal;
     storing = store;
     return store;

@@ -53,14 +53,13 @@ final class ScratchFile implements AutoCloseable {
             new CRC32C(),
             false);
     DataOutputStream out = new DataOutputStream(blocks);
-    content.passTo(
-        change -> {
-          Envelope.writeBytes(out, change.key());
-          out.writeByte(change.kind().code);
-          Envelope.writeBytes(out, change.value());
-          out.writeLong(change.expiresMillis());
-          changes++;
-        });
+    content.passTo(change -> {
+      Envelope.writeBytes(out, change.key());
+      out.writeByte(change.kind().code);
+      Envelope.writeBytes(out, change.value());
+      out.writeLong(change.expiresMillis());
+      changes++;
+    });
     blocks.finish();
   }
 

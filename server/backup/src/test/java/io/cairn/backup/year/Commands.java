@@ -345,11 +345,8 @@ final class Commands implements AutoCloseable {
       return intact.filter(model.unfinished.backup()::equals).findAny();
     }
     return intact
-        .filter(
-            backup ->
-                order.time() == null
-                    ? backup.covers(order.from())
-                    : backup.time().equals(order.time()))
+        .filter(backup ->
+            order.time() == null ? backup.covers(order.from()) : backup.time().equals(order.time()))
         .findFirst();
   }
 

@@ -156,11 +156,10 @@ public final class BenchCommand extends ClientCommand {
     try (Progress progress = new Progress(shell(), "load")) {
       Stream<Map.Entry<byte[], byte[]>> entries =
           LongStream.range(0, keys.count())
-              .mapToObj(
-                  number -> {
-                    progress.update(number, number, keys.count());
-                    return Map.entry(keys.key(number), values.next(random));
-                  });
+              .mapToObj(number -> {
+                progress.update(number, number, keys.count());
+                return Map.entry(keys.key(number), values.next(random));
+              });
       client.putAll(entries::iterator, consistency.level);
     } catch (PutAllException failed) {
       if (Thread.interrupted()) {

@@ -89,15 +89,13 @@ record BenchReport(BenchResult result, List<String> heading) {
     }
     tally
         .failures()
-        .forEach(
-            (reason, count) ->
-                out.println("%s: %s failed, %s".formatted(name, Units.count(count), reason)));
+        .forEach((reason, count) ->
+            out.println("%s: %s failed, %s".formatted(name, Units.count(count), reason)));
     tally
         .unknownOutcomes()
-        .forEach(
-            (reason, count) ->
-                out.println(
-                    "%s: outcome of %s unknown, %s".formatted(name, Units.count(count), reason)));
+        .forEach((reason, count) ->
+            out.println(
+                "%s: outcome of %s unknown, %s".formatted(name, Units.count(count), reason)));
   }
 
   private void printDelays(DataOut out) {
@@ -119,24 +117,23 @@ record BenchReport(BenchResult result, List<String> heading) {
   }
 
   String json() {
-    return Json.object(
-        json -> {
-          Json.array(json, "heading", heading);
-          json.name("measured_millis").value(TimeUnit.NANOSECONDS.toMillis(result.windowNanos()));
-          json.name("interrupted").value(result.interrupted());
-          json.name("unsent").value(result.unsent());
-          json.name("operations").beginArray();
-          for (Tally tally : result.tallies()) {
-            writeTally(json, tally);
-          }
-          json.endArray();
-          json.name("all").beginObject();
-          writeAnswers(json, result.latencies(), result.answersInWindow());
-          Json.array(json, "answers_by_second", result.answersBySecond());
-          json.endObject();
-          json.name("send_delay_micros");
-          writeLatencies(json, result.sendDelays());
-        });
+    return Json.object(json -> {
+      Json.array(json, "heading", heading);
+      json.name("measured_millis").value(TimeUnit.NANOSECONDS.toMillis(result.windowNanos()));
+      json.name("interrupted").value(result.interrupted());
+      json.name("unsent").value(result.unsent());
+      json.name("operations").beginArray();
+      for (Tally tally : result.tallies()) {
+        writeTally(json, tally);
+      }
+      json.endArray();
+      json.name("all").beginObject();
+      writeAnswers(json, result.latencies(), result.answersInWindow());
+      Json.array(json, "answers_by_second", result.answersBySecond());
+      json.endObject();
+      json.name("send_delay_micros");
+      writeLatencies(json, result.sendDelays());
+    });
   }
 
   private void writeTally(JsonWriter json, Tally tally) throws IOException {

@@ -81,15 +81,13 @@ final class BenchRun implements PacedLoop.Sender {
     var unused =
         target
             .send(request)
-            .whenComplete(
-                (answer, failure) -> {
-                  recording.onAnswer(
-                      request, dueNanos, sentNanos, clock.nanoTime(), answer, failure);
-                  if (isScan) {
-                    scansUnderWay.decrementAndGet();
-                  }
-                  onEnd.run();
-                });
+            .whenComplete((answer, failure) -> {
+              recording.onAnswer(request, dueNanos, sentNanos, clock.nanoTime(), answer, failure);
+              if (isScan) {
+                scansUnderWay.decrementAndGet();
+              }
+              onEnd.run();
+            });
     next = workload.next();
   }
 

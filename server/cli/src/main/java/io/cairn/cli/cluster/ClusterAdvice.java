@@ -42,28 +42,25 @@ final class ClusterAdvice {
           "No node that answers reaches a majority, so this view may be outdated. If the others run, ask from their side of the network.");
     }
     view.statuses()
-        .forEach(
-            (nodeId, status) -> {
-              status
-                  .getSecurity()
-                  .getAdviceList()
-                  .forEach(one -> advice.add("Node " + nodeId + ": " + one));
-              status
-                  .getRepairsList()
-                  .forEach(repair -> advice.add("Node " + nodeId + ": " + repair));
-              List<Integer> configured = status.getConfiguredMembersList();
-              if (!configured.isEmpty()
-                  && !members.isEmpty()
-                  && !Set.copyOf(members).equals(Set.copyOf(configured))) {
-                advice.add(
-                    String.format(
-                        Locale.ROOT,
-                        "Node %d is configured with the cluster.members %s, but nodes %s agree on the metadata. Correct its file, and restart it when convenient.",
-                        nodeId,
-                        ClusterView.list(configured),
-                        ClusterView.list(members)));
-              }
-            });
+        .forEach((nodeId, status) -> {
+          status
+              .getSecurity()
+              .getAdviceList()
+              .forEach(one -> advice.add("Node " + nodeId + ": " + one));
+          status.getRepairsList().forEach(repair -> advice.add("Node " + nodeId + ": " + repair));
+          List<Integer> configured = status.getConfiguredMembersList();
+          if (!configured.isEmpty()
+              && !members.isEmpty()
+              && !Set.copyOf(members).equals(Set.copyOf(configured))) {
+            advice.add(
+                String.format(
+                    Locale.ROOT,
+                    "Node %d is configured with the cluster.members %s, but nodes %s agree on the metadata. Correct its file, and restart it when convenient.",
+                    nodeId,
+                    ClusterView.list(configured),
+                    ClusterView.list(members)));
+          }
+        });
     compare(view, advice, "use different access files", ClusterAdvice::accessFile);
     if (view.statuses().values().stream().allMatch(status -> status.getSecurity().hasTls())) {
       boolean byFingerprint =
@@ -138,11 +135,10 @@ final class ClusterAdvice {
       Function<SecurityStatus, String> of) {
     Map<String, List<Integer>> groups = new LinkedHashMap<>();
     new TreeMap<>(view.statuses())
-        .forEach(
-            (nodeId, status) ->
-                groups
-                    .computeIfAbsent(of.apply(status.getSecurity()), unused -> new ArrayList<>())
-                    .add(nodeId));
+        .forEach((nodeId, status) ->
+            groups
+                .computeIfAbsent(of.apply(status.getSecurity()), unused -> new ArrayList<>())
+                .add(nodeId));
     if (groups.size() > 1) {
       advice.add(
           groups.entrySet().stream()

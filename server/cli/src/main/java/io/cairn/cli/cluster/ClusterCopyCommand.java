@@ -140,15 +140,14 @@ abstract class ClusterCopyCommand extends ClusterChangeCommand {
     String behind =
         view.followers().stream()
             .filter(one -> one.status().getNodeId() == nodeId && left.contains(one.shard()))
-            .map(
-                one ->
-                    ", shard "
-                        + one.shard()
-                        + (one.behindOperations() > 0
-                            ? " " + Units.count(one.behindOperations()) + " operations behind"
-                            : waits(view, one.shard())
-                                ? " waits until more replicas are in sync"
-                                : " nearly done"))
+            .map(one ->
+                ", shard "
+                    + one.shard()
+                    + (one.behindOperations() > 0
+                        ? " " + Units.count(one.behindOperations()) + " operations behind"
+                        : waits(view, one.shard())
+                            ? " waits until more replicas are in sync"
+                            : " nearly done"))
             .collect(Collectors.joining());
     String line =
         String.format(

@@ -35,14 +35,13 @@ final class ClusterDifference {
     }
     after.getMergedShardsList().stream()
         .filter(merged -> old.containsKey(merged.getShard()))
-        .forEach(
-            merged ->
-                sentences.add(
-                    "Shard "
-                        + merged.getShard()
-                        + " was empty and is gone: shard "
-                        + merged.getInto()
-                        + " has its keys now."));
+        .forEach(merged ->
+            sentences.add(
+                "Shard "
+                    + merged.getShard()
+                    + " was empty and is gone: shard "
+                    + merged.getInto()
+                    + " has its keys now."));
     Map<Integer, Boolean> isLeaving =
         after.getNodesList().stream()
             .collect(Collectors.toMap(NodeDescription::getNodeId, NodeDescription::getLeaving));

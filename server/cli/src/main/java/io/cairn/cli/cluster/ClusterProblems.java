@@ -89,18 +89,16 @@ final class ClusterProblems {
     statuses.forEach((nodeId, status) -> lookAtLinks(nodeId, status, prefix.apply(nodeId)));
     lookAtController();
     lookAtShards();
-    statuses.forEach(
-        (nodeId, status) ->
-            status.getRisksList().forEach(risk -> report(0, prefix.apply(nodeId) + risk)));
+    statuses.forEach((nodeId, status) ->
+        status.getRisksList().forEach(risk -> report(0, prefix.apply(nodeId) + risk)));
     List<Diagnosis.Problem> problems =
         causes.stream()
-            .map(
-                cause ->
-                    new Diagnosis.Problem(
-                        cause.kind,
-                        cause.sentences.get(0),
-                        cause.sentences.subList(1, cause.sentences.size()),
-                        cause.shards))
+            .map(cause ->
+                new Diagnosis.Problem(
+                    cause.kind,
+                    cause.sentences.get(0),
+                    cause.sentences.subList(1, cause.sentences.size()),
+                    cause.shards))
             .toList();
     return new Diagnosis(problems, unserved, unwritable, ClusterAdvice.of(view));
   }
@@ -238,18 +236,17 @@ final class ClusterProblems {
   /** It is no news that a node which is gone cannot be reached. */
   private void lookAtLinks(int nodeId, StatusResponse status, String prefix) {
     new TreeMap<>(status.getUnreachableMap())
-        .forEach(
-            (sentence, other) -> {
-              if (links.covers(nodeId, other)) {
-                return;
-              }
-              if (!ofNode.containsKey(other)) {
-                boolean isCutOff = ofNode.containsKey(nodeId) && view.statuses().containsKey(other);
-                report(isCutOff ? nodeId : other, prefix + sentence);
-              } else if (view.statuses().containsKey(other)) {
-                report(other, prefix + sentence);
-              }
-            });
+        .forEach((sentence, other) -> {
+          if (links.covers(nodeId, other)) {
+            return;
+          }
+          if (!ofNode.containsKey(other)) {
+            boolean isCutOff = ofNode.containsKey(nodeId) && view.statuses().containsKey(other);
+            report(isCutOff ? nodeId : other, prefix + sentence);
+          } else if (view.statuses().containsKey(other)) {
+            report(other, prefix + sentence);
+          }
+        });
   }
 
   private void lookAtController() {
@@ -281,9 +278,8 @@ final class ClusterProblems {
       }
     }
     behind.keySet().removeIf(view.links()::isAsynchronous);
-    behind.forEach(
-        (nodeId, shards) ->
-            report(new Finding(nodeId, Kind.NOT_IN_SYNC, notInSync(nodeId, shards)), shards));
+    behind.forEach((nodeId, shards) ->
+        report(new Finding(nodeId, Kind.NOT_IN_SYNC, notInSync(nodeId, shards)), shards));
 
     Map<Finding, List<Integer>> findings = new LinkedHashMap<>();
     for (ShardDescription shard : agreed.getShardsList()) {

@@ -90,11 +90,10 @@ public final class ClusterReport {
     diagnosis = ClusterProblems.of(view);
     diagnosis.problems().forEach(problem -> affected.addAll(problem.shards()));
     view.statuses()
-        .forEach(
-            (nodeId, status) ->
-                status
-                    .getShardsList()
-                    .forEach(shard -> replicas.put(new Replica(shard.getShard(), nodeId), shard)));
+        .forEach((nodeId, status) ->
+            status
+                .getShardsList()
+                .forEach(shard -> replicas.put(new Replica(shard.getShard(), nodeId), shard)));
   }
 
   public static String json(ClusterView view) {

@@ -101,18 +101,17 @@ final class ClusterStatusCommand extends ClientCommand {
   private static String json(ClusterView view, Diagnosis diagnosis) {
     JsonFormat.Printer printer =
         JsonFormat.printer().alwaysPrintFieldsWithNoPresence().omittingInsignificantWhitespace();
-    return Json.object(
-        json -> {
-          json.name("verdict").value(diagnosis.verdict().name());
-          json.name("backups").jsonValue(printer.print(BackupLines.merged(view)));
-          json.name("agreed").jsonValue(printer.print(view.agreed()));
-          json.name("nodes").beginArray();
-          for (StatusResponse status : view.statuses().values()) {
-            json.jsonValue(printer.print(status));
-          }
-          json.endArray();
-          Json.array(json, "problems", diagnosis.sentences());
-          Json.array(json, "advice", diagnosis.advice());
-        });
+    return Json.object(json -> {
+      json.name("verdict").value(diagnosis.verdict().name());
+      json.name("backups").jsonValue(printer.print(BackupLines.merged(view)));
+      json.name("agreed").jsonValue(printer.print(view.agreed()));
+      json.name("nodes").beginArray();
+      for (StatusResponse status : view.statuses().values()) {
+        json.jsonValue(printer.print(status));
+      }
+      json.endArray();
+      Json.array(json, "problems", diagnosis.sentences());
+      Json.array(json, "advice", diagnosis.advice());
+    });
   }
 }

@@ -124,14 +124,12 @@ public record ClusterView(
   /** Returns all followers, as their leaders report them. */
   List<Follower> followers() {
     return agreed.getShardsList().stream()
-        .flatMap(
-            shard -> {
-              ShardStatus leader = shardOnNodeOrNull(shard.getShard(), shard.getLeader());
-              return leader == null
-                  ? Stream.empty()
-                  : leader.getFollowersList().stream()
-                      .map(follower -> new Follower(leader, follower));
-            })
+        .flatMap(shard -> {
+          ShardStatus leader = shardOnNodeOrNull(shard.getShard(), shard.getLeader());
+          return leader == null
+              ? Stream.empty()
+              : leader.getFollowersList().stream().map(follower -> new Follower(leader, follower));
+        })
         .toList();
   }
 

@@ -63,15 +63,12 @@ final class LeaderBalance {
   static List<Integer> tooFarBehind(DescribeResponse cluster) {
     LeaderBalance balance = new LeaderBalance(cluster);
     return cluster.getShardsList().stream()
-        .flatMap(
-            shard ->
-                shard.getReplicasList().stream()
-                    .filter(to -> !shard.getInSyncReplicasList().contains(to))
-                    .filter(balance.led::containsKey)
-                    .filter(
-                        to ->
-                            balance.difference(new Move(shard.getShard(), shard.getLeader(), to))
-                                >= 2))
+        .flatMap(shard ->
+            shard.getReplicasList().stream()
+                .filter(to -> !shard.getInSyncReplicasList().contains(to))
+                .filter(balance.led::containsKey)
+                .filter(to ->
+                    balance.difference(new Move(shard.getShard(), shard.getLeader(), to)) >= 2))
         .distinct()
         .sorted()
         .toList();
@@ -84,11 +81,10 @@ final class LeaderBalance {
   private Optional<Move> best() {
     return cluster.getShardsList().stream()
         .filter(shard -> led.containsKey(leader(shard)))
-        .flatMap(
-            shard ->
-                shard.getInSyncReplicasList().stream()
-                    .filter(led::containsKey)
-                    .map(to -> new Move(shard.getShard(), leader(shard), to)))
+        .flatMap(shard ->
+            shard.getInSyncReplicasList().stream()
+                .filter(led::containsKey)
+                .map(to -> new Move(shard.getShard(), leader(shard), to)))
         .filter(move -> difference(move) >= 2)
         .max(
             Comparator.<Move>comparingInt(this::difference)

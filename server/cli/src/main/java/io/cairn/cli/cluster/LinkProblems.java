@@ -127,9 +127,8 @@ final class LinkProblems {
     return status.getUnreachableMap().entrySet().stream()
         .filter(one -> one.getValue() == called(link))
         .map(one -> one.getKey().replaceFirst("^Node \\d+ (at \\S+) cannot be reached", "$1"))
-        .map(
-            error ->
-                "Node " + caller(link) + " last tried " + error + (error.endsWith(".") ? "" : "."));
+        .map(error ->
+            "Node " + caller(link) + " last tried " + error + (error.endsWith(".") ? "" : "."));
   }
 
   private static int caller(Link link) {

@@ -74,25 +74,24 @@ final class StatusRound {
     }
     awaitOrCancel(answers);
     List<CairnException> refusals = new ArrayList<>();
-    answers.forEach(
-        (nodeId, answer) -> {
-          try {
-            statuses.put(nodeId, answer.join());
-          } catch (CancellationException givenUp) {
-            silent.put(nodeId, "Neither this command nor the nodes that answer can reach it.");
-          } catch (CompletionException failed) {
-            if (failed.getCause() instanceof CairnException refused
-                && (refused.reason() == Failure.PERMISSION_DENIED
-                    || refused.reason() == Failure.UNAUTHENTICATED)) {
-              refusals.add(refused);
-            }
-            silent.put(
-                nodeId,
-                failed.getCause() instanceof CairnException cairn
-                    ? String.valueOf(cairn.getMessage())
-                    : String.valueOf(failed));
-          }
-        });
+    answers.forEach((nodeId, answer) -> {
+      try {
+        statuses.put(nodeId, answer.join());
+      } catch (CancellationException givenUp) {
+        silent.put(nodeId, "Neither this command nor the nodes that answer can reach it.");
+      } catch (CompletionException failed) {
+        if (failed.getCause() instanceof CairnException refused
+            && (refused.reason() == Failure.PERMISSION_DENIED
+                || refused.reason() == Failure.UNAUTHENTICATED)) {
+          refusals.add(refused);
+        }
+        silent.put(
+            nodeId,
+            failed.getCause() instanceof CairnException cairn
+                ? String.valueOf(cairn.getMessage())
+                : String.valueOf(failed));
+      }
+    });
     if (statuses.isEmpty() && !refusals.isEmpty()) {
       throw refusals.get(0); // the cluster may be well; this user may not see that
     }

@@ -227,20 +227,19 @@ public final class WatchCommand extends ClientCommand {
   }
 
   private static String json(Change change) {
-    return Json.object(
-        json -> {
-          json.name("type").value(nameOf(change.type()));
-          JsonLinesCodec.writeBytes(json, "key", change.key());
-          if (change.type() == Change.Type.RANGE_DELETE) {
-            JsonLinesCodec.writeBytes(json, "end", change.end());
-          }
-          byte[] value = change.value();
-          if (value != null) {
-            JsonLinesCodec.writeBytes(json, "value", value);
-          }
-          json.name("version").value(change.version());
-          json.name("modified").value(Instant.ofEpochMilli(change.modifiedMillis()).toString());
-        });
+    return Json.object(json -> {
+      json.name("type").value(nameOf(change.type()));
+      JsonLinesCodec.writeBytes(json, "key", change.key());
+      if (change.type() == Change.Type.RANGE_DELETE) {
+        JsonLinesCodec.writeBytes(json, "end", change.end());
+      }
+      byte[] value = change.value();
+      if (value != null) {
+        JsonLinesCodec.writeBytes(json, "value", value);
+      }
+      json.name("version").value(change.version());
+      json.name("modified").value(Instant.ofEpochMilli(change.modifiedMillis()).toString());
+    });
   }
 
   // The cursor file

@@ -143,21 +143,19 @@ final class DemoGrowth {
     Map<Integer, Integer> held = new TreeMap<>();
     cluster
         .getShardsList()
-        .forEach(
-            shard ->
-                shard.getReplicasList().forEach(nodeId -> held.merge(nodeId, 1, Integer::sum)));
+        .forEach(shard ->
+            shard.getReplicasList().forEach(nodeId -> held.merge(nodeId, 1, Integer::sum)));
     return held;
   }
 
   private static boolean isWhole(DescribeResponse cluster) {
     return cluster.getShardsList().stream()
-        .allMatch(
-            shard ->
-                shard.getLeader() != 0
-                    && shard.getAdding() == 0
-                    && shard.getSplitAt().isEmpty()
-                    && shard.getReplicasCount() == REPLICAS
-                    && shard.getInSyncReplicasCount() == REPLICAS);
+        .allMatch(shard ->
+            shard.getLeader() != 0
+                && shard.getAdding() == 0
+                && shard.getSplitAt().isEmpty()
+                && shard.getReplicasCount() == REPLICAS
+                && shard.getInSyncReplicasCount() == REPLICAS);
   }
 
   private void await(String what, Predicate<DescribeResponse> reached) {

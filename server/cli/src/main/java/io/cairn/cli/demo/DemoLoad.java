@@ -58,14 +58,13 @@ final class DemoLoad {
   private CompletionStage<?> put(int number) {
     return client
         .put(key(number), value(number), level)
-        .whenComplete(
-            (version, failure) -> {
-              if (failure instanceof BelowLevelException) {
-                belowLevel.incrementAndGet();
-              } else if (failure != null) {
-                firstFailure.compareAndSet(null, failure);
-              }
-            });
+        .whenComplete((version, failure) -> {
+          if (failure instanceof BelowLevelException) {
+            belowLevel.incrementAndGet();
+          } else if (failure != null) {
+            firstFailure.compareAndSet(null, failure);
+          }
+        });
   }
 
   private byte[] key(int number) {

@@ -55,12 +55,11 @@ final class ConfigShowCommand extends BaseCommand {
                   value.setting().key(),
                   value.value().isEmpty() ? "-" : value.value(),
                   value.source())
-              : Json.object(
-                  json -> {
-                    json.name("setting").value(value.setting().key());
-                    json.name("value").value(value.value());
-                    json.name("source").value(value.source());
-                  }));
+              : Json.object(json -> {
+                json.name("setting").value(value.setting().key());
+                json.name("value").value(value.value());
+                json.name("source").value(value.source());
+              }));
     }
     return ExitCode.OK;
   }

@@ -122,10 +122,9 @@ final class LogbackFile extends LoggerContext {
     return getStatusManager().getCopyOfStatusList().stream()
         .filter(status -> status.getLevel() == level)
         .findFirst()
-        .map(
-            it ->
-                it.getMessage()
-                    + (it.getThrowable() == null ? "" : " " + it.getThrowable().getMessage()));
+        .map(it ->
+            it.getMessage()
+                + (it.getThrowable() == null ? "" : " " + it.getThrowable().getMessage()));
   }
 
   long scanMillis() {

@@ -45,13 +45,12 @@ public final class Json {
 
   /** Returns a key with its value, version and time of change. */
   public static String entry(byte[] key, VersionedValue value) {
-    return object(
-        json -> {
-          JsonLinesCodec.writeBytes(json, "key", key);
-          JsonLinesCodec.writeBytes(json, "value", value.value());
-          json.name("version").value(value.version());
-          JsonLinesCodec.writeTtl(json, value.ttlMillis());
-          json.name("modified").value(Instant.ofEpochMilli(value.modifiedMillis()).toString());
-        });
+    return object(json -> {
+      JsonLinesCodec.writeBytes(json, "key", key);
+      JsonLinesCodec.writeBytes(json, "value", value.value());
+      json.name("version").value(value.version());
+      JsonLinesCodec.writeTtl(json, value.ttlMillis());
+      json.name("modified").value(Instant.ofEpochMilli(value.modifiedMillis()).toString());
+    });
   }
 }

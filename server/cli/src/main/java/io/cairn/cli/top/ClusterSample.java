@@ -62,16 +62,15 @@ public record ClusterSample(
           answer.obstacle.complete("its address is not valid.");
         }
       }
-      answers.forEach(
-          (nodeId, answer) -> {
-            String obstacle = answer.obstacle.join();
-            if (obstacle.isEmpty()) {
-              nodes.add(nodeId);
-              calls.addAll(answer.calls);
-            } else {
-              missing.put(nodeId, "Node " + nodeId + " was not sampled: " + obstacle);
-            }
-          });
+      answers.forEach((nodeId, answer) -> {
+        String obstacle = answer.obstacle.join();
+        if (obstacle.isEmpty()) {
+          nodes.add(nodeId);
+          calls.addAll(answer.calls);
+        } else {
+          missing.put(nodeId, "Node " + nodeId + " was not sampled: " + obstacle);
+        }
+      });
     } finally {
       channels.forEach(ManagedChannel::shutdownNow);
     }

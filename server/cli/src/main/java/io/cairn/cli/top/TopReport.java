@@ -88,20 +88,19 @@ public final class TopReport {
   }
 
   public String json() {
-    return Json.object(
-        json -> {
-          json.name("millis").value(sample.duration().toMillis());
-          Json.array(json, "nodes", sample.nodes());
-          json.name("missing").beginArray();
-          for (Map.Entry<Integer, String> node : sample.missing().entrySet()) {
-            json.beginObject();
-            json.name("node").value(node.getKey()).name("reason").value(node.getValue());
-            json.endObject();
-          }
-          json.endArray();
-          write(json.name("reads"), reads);
-          write(json.name("writes"), writes);
-        });
+    return Json.object(json -> {
+      json.name("millis").value(sample.duration().toMillis());
+      Json.array(json, "nodes", sample.nodes());
+      json.name("missing").beginArray();
+      for (Map.Entry<Integer, String> node : sample.missing().entrySet()) {
+        json.beginObject();
+        json.name("node").value(node.getKey()).name("reason").value(node.getValue());
+        json.endObject();
+      }
+      json.endArray();
+      write(json.name("reads"), reads);
+      write(json.name("writes"), writes);
+    });
   }
 
   private void write(JsonWriter json, Ranking ranking) throws IOException {

@@ -55,11 +55,10 @@ final class ClusterSurvey implements AutoCloseable {
         .max(
             Comparator.comparing(DescribeResponse::getVersion)
                 .thenComparing(answer -> answer.getController() != 0))
-        .orElseGet(
-            () -> {
-              keepOnly(List.of());
-              return client.describe();
-            });
+        .orElseGet(() -> {
+          keepOnly(List.of());
+          return client.describe();
+        });
   }
 
   private void keepOnly(List<String> addresses) {

@@ -56,18 +56,17 @@ record KeyBrowser(CairnClient client) {
         found.forEachRemaining(entries::add);
       }
     }
-    return Json.object(
-        json -> {
-          json.name("entries").beginArray();
-          for (KeyValue entry : entries.subList(0, Math.min(PAGE_KEYS, entries.size()))) {
-            json.beginObject();
-            write(json, entry.key(), entry.value(), LISTED_BYTES);
-            json.endObject();
-          }
-          json.endArray();
-          json.name("more").value(entries.size() > PAGE_KEYS);
-          json.name("isNarrowed").value(!parts.equals(List.of(KeyRange.between(start, end))));
-        });
+    return Json.object(json -> {
+      json.name("entries").beginArray();
+      for (KeyValue entry : entries.subList(0, Math.min(PAGE_KEYS, entries.size()))) {
+        json.beginObject();
+        write(json, entry.key(), entry.value(), LISTED_BYTES);
+        json.endObject();
+      }
+      json.endArray();
+      json.name("more").value(entries.size() > PAGE_KEYS);
+      json.name("isNarrowed").value(!parts.equals(List.of(KeyRange.between(start, end))));
+    });
   }
 
   /** A node refuses a range that reaches beyond the user's rights. */

@@ -146,9 +146,8 @@ public final class PageServer implements AutoCloseable {
       return new Answer(
           502,
           "application/json",
-          Json.object(
-              json ->
-                  json.name("error").value(failed.getMessage()).name("isDenied").value(isDenied)));
+          Json.object(json ->
+              json.name("error").value(failed.getMessage()).name("isDenied").value(isDenied)));
     } catch (CliException failed) {
       return Answer.error(502, failed.sentence());
     } catch (IllegalArgumentException malformed) {

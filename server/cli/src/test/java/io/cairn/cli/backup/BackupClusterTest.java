@@ -104,11 +104,10 @@ class BackupClusterTest {
   private static void split(TestShell shell, CairnClient client, String key, int shards) {
     Awaitility.await("the split at " + key)
         .atMost(Duration.ofMinutes(2))
-        .untilAsserted(
-            () -> {
-              TestShell.Result split = shell.run("cluster", "split", key, "--timeout=1m");
-              assertThat(client.describe().getShardsCount()).as(split.err()).isEqualTo(shards);
-            });
+        .untilAsserted(() -> {
+          TestShell.Result split = shell.run("cluster", "split", key, "--timeout=1m");
+          assertThat(client.describe().getShardsCount()).as(split.err()).isEqualTo(shards);
+        });
   }
 
   private void transfer(CairnClient client) {

@@ -67,10 +67,9 @@ final class FollowThread implements AutoCloseable {
     await()
         .atMost(Duration.ofMinutes(2))
         .pollDelay(Duration.ZERO)
-        .until(
-            () -> {
-              thread.interrupt();
-              return result.isDone();
-            });
+        .until(() -> {
+          thread.interrupt();
+          return result.isDone();
+        });
   }
 }

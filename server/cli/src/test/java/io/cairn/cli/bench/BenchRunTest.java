@@ -130,12 +130,11 @@ class BenchRunTest {
   void aRunThatIsStoppedTellsOfTheTimeBefore() {
     FakeNode node = new FakeNode(now -> now + MILLI);
     BenchRun run = run(node, new Schedule.Open(100), 10, 1, 60);
-    node.onSend(
-        () -> {
-          if (node.requests.size() == 1_051) {
-            run.stop();
-          }
-        });
+    node.onSend(() -> {
+      if (node.requests.size() == 1_051) {
+        run.stop();
+      }
+    });
 
     BenchResult result = run.run();
 
@@ -183,10 +182,9 @@ class BenchRunTest {
 
     assertThat(one.requests).usingRecursiveComparison().isEqualTo(other.requests);
     assertThat(one.requests)
-        .allSatisfy(
-            request -> {
-              boolean put = request.share().kind() == OperationKind.PUT;
-              assertThat(request.value()).hasSizeBetween(put ? 10 : 0, put ? 20 : 0);
-            });
+        .allSatisfy(request -> {
+          boolean put = request.share().kind() == OperationKind.PUT;
+          assertThat(request.value()).hasSizeBetween(put ? 10 : 0, put ? 20 : 0);
+        });
   }
 }

@@ -116,15 +116,14 @@ class ClusterCommandsTest {
     awaitHealthy();
     AtomicBoolean isBusy = new AtomicBoolean(true);
     CompletableFuture<Void> load =
-        CompletableFuture.runAsync(
-            () -> {
-              try (CairnClient client =
-                  TestNodes.clientOf(members.node(1)).deadline(Duration.ofSeconds(60)).build()) {
-                for (int i = 0; isBusy.get(); i++) {
-                  client.put(new byte[] {'b', (byte) i}, new byte[] {1});
-                }
-              }
-            });
+        CompletableFuture.runAsync(() -> {
+          try (CairnClient client =
+              TestNodes.clientOf(members.node(1)).deadline(Duration.ofSeconds(60)).build()) {
+            for (int i = 0; isBusy.get(); i++) {
+              client.put(new byte[] {'b', (byte) i}, new byte[] {1});
+            }
+          }
+        });
     try {
       assertThat(ok("verify"))
           .contains("Shard 0: ", "Shard 1: ", "All replicas are sound and equal.");

@@ -82,10 +82,9 @@ class NodeLoggingTest {
 
     edit(example().replace("${CAIRN_LOG:-info}", "error"));
     await()
-        .until(
-            () ->
-                Level.ERROR.equals(context.getLogger("io.cairn").getLevel())
-                    && context.getLogger("io.cairn.audit").isInfoEnabled());
+        .until(() ->
+            Level.ERROR.equals(context.getLogger("io.cairn").getLevel())
+                && context.getLogger("io.cairn.audit").isInfoEnabled());
   }
 
   /** Edits of the example, each as a text and its replacement. An empty text stands for all. */

@@ -81,9 +81,8 @@ final class Inputs {
     return parts.length == 2
         && Settings.ALL.stream()
             .filter(setting -> setting.key().equals(parts[0]))
-            .anyMatch(
-                setting ->
-                    setting.min() <= Long.parseLong(parts[1])
-                        && Long.parseLong(parts[1]) <= setting.max());
+            .anyMatch(setting ->
+                setting.min() <= Long.parseLong(parts[1])
+                    && Long.parseLong(parts[1]) <= setting.max());
   }
 }

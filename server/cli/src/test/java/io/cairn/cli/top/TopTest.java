@@ -57,20 +57,19 @@ class TopTest {
         CairnClient client = CairnClient.connect(TestNodes.address(node))) {
       await()
           .atMost(Duration.ofMinutes(2))
-          .untilAsserted(
-              () -> {
-                CompletableFuture<TestShell.Result> top =
-                    CompletableFuture.supplyAsync(
-                        () -> TestNode.shell(node).run("top", "--duration", "100ms"));
-                while (!top.isDone()) {
-                  client.get("users/42".getBytes(UTF_8));
-                }
-                assertThat(top.join().ok())
-                    .startsWith("Sampled 1 of 1 node for 0.1 s.")
-                    .containsPattern("key .* 100 % .* 100 % +users/42\n")
-                    .containsPattern("caller .* 127.0.0.1\n")
-                    .endsWith("Writes: none\n");
-              });
+          .untilAsserted(() -> {
+            CompletableFuture<TestShell.Result> top =
+                CompletableFuture.supplyAsync(
+                    () -> TestNode.shell(node).run("top", "--duration", "100ms"));
+            while (!top.isDone()) {
+              client.get("users/42".getBytes(UTF_8));
+            }
+            assertThat(top.join().ok())
+                .startsWith("Sampled 1 of 1 node for 0.1 s.")
+                .containsPattern("key .* 100 % .* 100 % +users/42\n")
+                .containsPattern("caller .* 127.0.0.1\n")
+                .endsWith("Writes: none\n");
+          });
     }
   }
 
@@ -194,16 +193,15 @@ class TopTest {
   }
 
   private static BindableService answering(String nodeId, long nanos) {
-    return node(
-        caller -> {
-          caller.onNext(
-              SampleResponse.newBuilder()
-                  .setHeader(ResponseHeader.newBuilder().setNodeId(nodeId))
-                  .build());
-          caller.onNext(
-              SampleResponse.newBuilder().setNanos(nanos).addCalls(call("k", 10, 10)).build());
-          caller.onCompleted();
-        });
+    return node(caller -> {
+      caller.onNext(
+          SampleResponse.newBuilder()
+              .setHeader(ResponseHeader.newBuilder().setNodeId(nodeId))
+              .build());
+      caller.onNext(
+          SampleResponse.newBuilder().setNanos(nanos).addCalls(call("k", 10, 10)).build());
+      caller.onCompleted();
+    });
   }
 
   private static BindableService node(Consumer<StreamObserver<SampleResponse>> answer) {

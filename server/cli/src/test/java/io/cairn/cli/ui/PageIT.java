@@ -64,11 +64,10 @@ class PageIT {
                 .orElseThrow());
         await(() -> assertThat(page.texts("h1")).containsExactly("All is well."));
         await(() -> assertThat(page.texts("#name")).containsExactly("test"));
-        await(
-            () ->
-                assertThat(page.texts("#links td.good"))
-                    .hasSize(6)
-                    .allMatch(text -> text.endsWith(" ms")));
+        await(() ->
+            assertThat(page.texts("#links td.good"))
+                .hasSize(6)
+                .allMatch(text -> text.endsWith(" ms")));
         keysStayText(page);
         writesAreDrawn(page, cluster);
         theNextLeaderIsNamed(page, cluster);
@@ -91,84 +90,74 @@ class PageIT {
     awaitKeys(page, KEY, VALUE, "lines", "one\\ntwo\\xe2\\x80\\xae");
     page.type("#prefix", "\\x3cimg ");
     awaitKeys(page, KEY, VALUE);
-    await(
-        () -> {
-          page.click("#keys tbody tr");
-          assertThat(page.texts("dialog[open] pre")).containsExactly(KEY, VALUE);
-        });
+    await(() -> {
+      page.click("#keys tbody tr");
+      assertThat(page.texts("dialog[open] pre")).containsExactly(KEY, VALUE);
+    });
     assertThat(page.texts("main img, dialog img, body script")).isEmpty();
   }
 
   /** Asks again after an error, as a user would: a starved cluster may miss a deadline. */
   private static void awaitKeys(Browser page, String... keysAndValues) {
-    await(
-        () -> {
-          if (!page.texts("#keys-note.bad").isEmpty()) {
-            page.click("#look");
-          }
-          assertThat(page.texts("#keys code")).containsExactly(keysAndValues);
-        });
+    await(() -> {
+      if (!page.texts("#keys-note.bad").isEmpty()) {
+        page.click("#look");
+      }
+      assertThat(page.texts("#keys code")).containsExactly(keysAndValues);
+    });
   }
 
   private static void writesAreDrawn(Browser page, CairnCluster cluster) {
-    await(
-        () -> {
-          cluster.store().put("load", "1");
-          assertThat(page.texts("#rates b")).first().asString().matches("[1-9].*");
-          assertThat(page.texts("#latency b")).first().asString().matches("[0-9.]+ m?s");
-        });
+    await(() -> {
+      cluster.store().put("load", "1");
+      assertThat(page.texts("#rates b")).first().asString().matches("[1-9].*");
+      assertThat(page.texts("#latency b")).first().asString().matches("[0-9.]+ m?s");
+    });
   }
 
   private static void theNextLeaderIsNamed(Browser page, CairnCluster cluster) {
     AtomicReference<TestNode> shown = new AtomicReference<>();
-    await(
-        () -> {
-          TestNode leader = cluster.leader();
-          shown.set(leader);
-          assertThat(page.texts("#shards .leader")).containsExactly("Node " + leader.id());
-          assertThat(page.texts("h1")).containsExactly("All is well.");
-        });
+    await(() -> {
+      TestNode leader = cluster.leader();
+      shown.set(leader);
+      assertThat(page.texts("#shards .leader")).containsExactly("Node " + leader.id());
+      assertThat(page.texts("h1")).containsExactly("All is well.");
+    });
     TestNode killed = Objects.requireNonNull(shown.get());
     killed.kill();
 
-    await(
-        () -> {
-          int next = cluster.leader().id();
-          assertThat(page.texts("#shards .leader")).containsExactly("Node " + next);
-          assertThat(page.texts("#events span")).contains("Node " + next + " now leads shard 0.");
-          assertThat(page.texts("#problems h3")).contains("Node " + killed.id() + " is not alive.");
-          assertThat(page.texts(".remedy")).anyMatch(text -> text.contains("Start the node."));
-          assertThat(shell(cluster).run("cluster", "status").out())
-              .startsWith(String.join(" ", page.texts("#verdict > *")) + "\n");
-        });
+    await(() -> {
+      int next = cluster.leader().id();
+      assertThat(page.texts("#shards .leader")).containsExactly("Node " + next);
+      assertThat(page.texts("#events span")).contains("Node " + next + " now leads shard 0.");
+      assertThat(page.texts("#problems h3")).contains("Node " + killed.id() + " is not alive.");
+      assertThat(page.texts(".remedy")).anyMatch(text -> text.contains("Start the node."));
+      assertThat(shell(cluster).run("cluster", "status").out())
+          .startsWith(String.join(" ", page.texts("#verdict > *")) + "\n");
+    });
   }
 
   private static void theBusiestKeyIsShownWithoutTheDeadNode(Browser page, CairnCluster cluster) {
-    await(
-        () -> {
-          cluster.store().put(KEY, VALUE);
-          List<String> shown = page.texts("#busiest code");
-          if (shown.isEmpty()) {
-            page.click("#sample"); // does nothing while it samples
-          }
-          assertThat(shown).contains(KEY);
-          assertThat(page.texts("#top-note"))
-              .singleElement()
-              .asString()
-              .contains("was not sampled");
-        });
+    await(() -> {
+      cluster.store().put(KEY, VALUE);
+      List<String> shown = page.texts("#busiest code");
+      if (shown.isEmpty()) {
+        page.click("#sample"); // does nothing while it samples
+      }
+      assertThat(shown).contains(KEY);
+      assertThat(page.texts("#top-note")).singleElement().asString().contains("was not sampled");
+    });
   }
 
   private static void aSplitIsDrawn(Browser page, CairnCluster cluster) {
-    await(
-        () -> {
-          if (cluster.client().describe().getShardsCount() == 1) {
-            cluster.store().put("0", "an empty shard might be merged again");
-            shell(cluster).run("cluster", "split", KEY);
-          }
-          assertThat(page.texts(".tile")).hasSize(2);
-          assertThat(page.texts("#shards code")).containsExactlyInAnyOrder("(first key)", KEY);
-        });
+    await(() -> {
+      if (cluster.client().describe().getShardsCount() == 1) {
+        cluster.store().put("0", "an empty shard might be merged again");
+        shell(cluster).run("cluster", "split", KEY);
+      }
+      assertThat(page.texts(".tile")).hasSize(2);
+      assertThat(page.texts("#shards code")).containsExactlyInAnyOrder("(first key)", KEY);
+    });
   }
 
   private static TestShell shell(CairnCluster cluster) {

@@ -197,12 +197,11 @@ class PageServerTest {
   @Test
   void theLoadOfAShardIsReported() {
     await()
-        .until(
-            () -> {
-              for (int i = 0; i < 50; i++) {
-                client.get("a".getBytes(UTF_8));
-              }
-              return first(json("cluster"), "shards").get("load").getAsLong() > 0;
-            });
+        .until(() -> {
+          for (int i = 0; i < 50; i++) {
+            client.get("a".getBytes(UTF_8));
+          }
+          return first(json("cluster"), "shards").get("load").getAsLong() > 0;
+        });
   }
 }

@@ -90,14 +90,13 @@ public final class Cluster implements AutoCloseable {
     if (!mine.isDone()) {
       timer.schedule(() -> mine.completeExceptionally(tooLate()), nanos);
     }
-    mine.whenComplete(
-        (fetched, error) -> {
-          if (error == null) {
-            then.accept(fetched);
-          } else {
-            otherwise.accept(noMap(error));
-          }
-        });
+    mine.whenComplete((fetched, error) -> {
+      if (error == null) {
+        then.accept(fetched);
+      } else {
+        otherwise.accept(noMap(error));
+      }
+    });
   }
 
   /** The failure of a fetch. */
@@ -169,20 +168,19 @@ public final class Cluster implements AutoCloseable {
   @SuppressWarnings("FutureReturnValueIgnored") // its callback handles both endings
   private void fetch(CompletableFuture<ShardMap> mine) {
     Call<?, ?, DescribeResponse> call = describe.get();
-    call.whenComplete(
-        (answer, error) -> {
-          ShardMap fetched = error == null ? adopt(answer, call.answeredBy()) : null;
-          synchronized (this) {
-            fetching = null;
-            nextFetchNanos = timer.nanoTime() + FETCH_PAUSE_NANOS;
-          }
-          if (fetched == null) {
-            mine.completeExceptionally(new NoMapException(call.failedFor(), error.getMessage()));
-          } else {
-            mine.complete(fetched);
-            onMap.accept(Objects.requireNonNull(map)); // another fetch may have overtaken this one
-          }
-        });
+    call.whenComplete((answer, error) -> {
+      ShardMap fetched = error == null ? adopt(answer, call.answeredBy()) : null;
+      synchronized (this) {
+        fetching = null;
+        nextFetchNanos = timer.nanoTime() + FETCH_PAUSE_NANOS;
+      }
+      if (fetched == null) {
+        mine.completeExceptionally(new NoMapException(call.failedFor(), error.getMessage()));
+      } else {
+        mine.complete(fetched);
+        onMap.accept(Objects.requireNonNull(map)); // another fetch may have overtaken this one
+      }
+    });
   }
 
   /**

@@ -81,12 +81,11 @@ final class Handshake {
               RequestInfo call, Executor executor, MetadataApplier applier) {
             Attributes connection = call.getTransportAttrs();
             if (!decide(connection, needed, applier)) {
-              ask(
-                  status -> {
-                    if (!decide(connection, needed, applier)) {
-                      applier.fail(status.isOk() ? RECONNECTED : status);
-                    }
-                  });
+              ask(status -> {
+                if (!decide(connection, needed, applier)) {
+                  applier.fail(status.isOk() ? RECONNECTED : status);
+                }
+              });
             }
           }
         });

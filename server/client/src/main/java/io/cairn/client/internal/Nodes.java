@@ -225,14 +225,13 @@ public final class Nodes implements AutoCloseable {
     }
     seedOf.entrySet().removeIf(e -> !e.getValue().address.equals(addresses.get(e.getKey())));
     Map<Integer, Node> members = new LinkedHashMap<>();
-    addresses.forEach(
-        (id, address) -> {
-          Seed seed = seedOf.get(id);
-          Node node = seed == null ? atOrNull(address) : seed.node;
-          if (node != null) {
-            members.put(id, node);
-          }
-        });
+    addresses.forEach((id, address) -> {
+      Seed seed = seedOf.get(id);
+      Node node = seed == null ? atOrNull(address) : seed.node;
+      if (node != null) {
+        members.put(id, node);
+      }
+    });
     Set<Node> kept = new LinkedHashSet<>(members.values());
     kept.addAll(seeds);
     byAddress.values().stream().filter(node -> !kept.contains(node)).forEach(left::add);

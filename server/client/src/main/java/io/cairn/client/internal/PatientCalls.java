@@ -112,14 +112,13 @@ final class PatientCalls {
 
   /** Ends the slow attempts at nodes that no longer lead. Adds all silent nodes to the set. */
   void onMap(ShardMap map, Set<Node> silent) {
-    attempts.forEach(
-        (exchange, attempt) -> {
-          if (!exchange.isOver() && attempt.needsMap()) {
-            if (!attempt.pulse.isBeating()) {
-              silent.add(attempt.node);
-            }
-            attempt.call.leaveFormerLeader(map);
-          }
-        });
+    attempts.forEach((exchange, attempt) -> {
+      if (!exchange.isOver() && attempt.needsMap()) {
+        if (!attempt.pulse.isBeating()) {
+          silent.add(attempt.node);
+        }
+        attempt.call.leaveFormerLeader(map);
+      }
+    });
   }
 }

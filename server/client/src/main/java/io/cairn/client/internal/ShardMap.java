@@ -375,10 +375,8 @@ public final class ShardMap {
 
   /** Notes the answer to a request for several keys. */
   public void saw(ResponseHeader header, List<Seen> positions) {
-    positions.forEach(
-        seen ->
-            session.onAnswer(
-                seen.hasStart() ? Positions.span(seen) : spanOf(Positions.bound(seen))));
+    positions.forEach(seen ->
+        session.onAnswer(seen.hasStart() ? Positions.span(seen) : spanOf(Positions.bound(seen))));
     if (header.getEpoch() > 0
         && positions.stream().noneMatch(seen -> seen.getShard() == header.getShard())) {
       session.onAnswer(spanOf(new Bound(header.getShard(), header.getEpoch(), header.getOffset())));

@@ -77,12 +77,11 @@ final class AccessFile {
   static Users replace(@Nullable Users former, Users users) {
     users
         .doubts()
-        .forEach(
-            (value, message) -> {
-              if (former != null && !former.doubts().containsKey(value)) {
-                throw new ConfigException(List.of(message));
-              }
-            });
+        .forEach((value, message) -> {
+          if (former != null && !former.doubts().containsKey(value)) {
+            throw new ConfigException(List.of(message));
+          }
+        });
     return users;
   }
 

@@ -104,12 +104,11 @@ final class Sample {
   synchronized List<SampledCall> estimates() {
     return kept.stream()
         .map(Kept::call)
-        .map(
-            call ->
-                call.toBuilder()
-                    .setCalls(weight(call) * call.getCalls())
-                    .setBytes(weight(call) * call.getBytes())
-                    .build())
+        .map(call ->
+            call.toBuilder()
+                .setCalls(weight(call) * call.getCalls())
+                .setBytes(weight(call) * call.getBytes())
+                .build())
         .toList();
   }
 }

@@ -68,12 +68,11 @@ final class YamlText {
   /** Returns the entries of a map that may have only these names. */
   Map<String, Node> fields(Node node, String... names) {
     Map<String, Node> fields = entries(node);
-    fields.forEach(
-        (name, value) -> {
-          if (!List.of(names).contains(name)) {
-            throw problem(value, "only these names may stand here: " + String.join(", ", names));
-          }
-        });
+    fields.forEach((name, value) -> {
+      if (!List.of(names).contains(name)) {
+        throw problem(value, "only these names may stand here: " + String.join(", ", names));
+      }
+    });
     return fields;
   }
 

@@ -269,18 +269,17 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
   private static List<FollowerStatus> followers(ReplicaStatus status) {
     return status.followers().stream()
-        .map(
-            follower ->
-                FollowerStatus.newBuilder()
-                    .setNodeId(follower.nodeId())
-                    .setInSync(follower.inSync())
-                    .setConnected(follower.connected())
-                    .setAckedOffset(follower.ackedOffset())
-                    .setLagMillis(
-                        follower.ackedOffset() >= status.logEndOffset()
-                            ? 0
-                            : follower.lagTicks() * Shards.TICK_MILLIS)
-                    .build())
+        .map(follower ->
+            FollowerStatus.newBuilder()
+                .setNodeId(follower.nodeId())
+                .setInSync(follower.inSync())
+                .setConnected(follower.connected())
+                .setAckedOffset(follower.ackedOffset())
+                .setLagMillis(
+                    follower.ackedOffset() >= status.logEndOffset()
+                        ? 0
+                        : follower.lagTicks() * Shards.TICK_MILLIS)
+                .build())
         .toList();
   }
 

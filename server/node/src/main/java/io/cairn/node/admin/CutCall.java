@@ -143,12 +143,11 @@ final class CutCall implements StreamObserver<CutRequest> {
 
   @Override
   public void onCompleted() {
-    events.execute(
-        () -> {
-          if (state != State.RESUMING && end()) {
-            caller.onCompleted();
-          }
-        });
+    events.execute(() -> {
+      if (state != State.RESUMING && end()) {
+        caller.onCompleted();
+      }
+    });
   }
 
   /** Lets the writes continue, and returns false if the call had already ended. */

@@ -95,10 +95,9 @@ final class OperatorChange {
       case FORCE_LEADER ->
           request.getForceLeader().getAcceptDataLoss()
               ? shards(List.of(request.getForceLeader().getShard()), shard -> true)
-                  .map(
-                      shard ->
-                          new IsrChange.ForceLeader(
-                              shard.shard(), shard.epoch(), request.getForceLeader().getNodeId()))
+                  .map(shard ->
+                      new IsrChange.ForceLeader(
+                          shard.shard(), shard.epoch(), request.getForceLeader().getNodeId()))
                   .toList()
               : List.of();
       case REMOVE_NODE -> List.of(new NodeChange.Remove(request.getRemoveNode().getNodeId()));
@@ -189,10 +188,9 @@ final class OperatorChange {
     return shards(
             request.getShardsList(),
             shard -> request.getFrom() == NodeMetadata.NONE || shard.leader() == request.getFrom())
-        .flatMap(
-            shard ->
-                target(shard, request.getTo())
-                    .map(to -> new IsrChange.Transfer(shard.shard(), shard.epoch(), to)))
+        .flatMap(shard ->
+            target(shard, request.getTo())
+                .map(to -> new IsrChange.Transfer(shard.shard(), shard.epoch(), to)))
         .toList();
   }
 
@@ -203,11 +201,10 @@ final class OperatorChange {
     return shard.isr().stream()
         .map(member -> member.nodeId())
         .filter(nodeId -> nodeId != shard.leader())
-        .filter(
-            nodeId -> {
-              NodeMetadata node = metadata.nodes().get(nodeId);
-              return node != null && node.alive();
-            })
+        .filter(nodeId -> {
+          NodeMetadata node = metadata.nodes().get(nodeId);
+          return node != null && node.alive();
+        })
         .limit(1);
   }
 
@@ -245,22 +242,21 @@ final class OperatorChange {
   private void submit(MetadataChange change, Consumer<ClusterMetadata> then) {
     quorum
         .propose(change)
-        .whenComplete(
-            (result, failed) -> {
-              if (failed != null) {
-                observer.onError(
-                    FailureStatus.ofWrite(
-                            Failure.METADATA_UNAVAILABLE,
-                            "The metadata quorum gave no answer: "
-                                + failed.getMessage()
-                                + ". Look at the cluster's status before you try again.")
-                        .toException());
-              } else {
-                result.handTo(
-                    applied -> then.accept(applied.metadata()),
-                    refused -> refuse(refused.sentence() + "."));
-              }
-            });
+        .whenComplete((result, failed) -> {
+          if (failed != null) {
+            observer.onError(
+                FailureStatus.ofWrite(
+                        Failure.METADATA_UNAVAILABLE,
+                        "The metadata quorum gave no answer: "
+                            + failed.getMessage()
+                            + ". Look at the cluster's status before you try again.")
+                    .toException());
+          } else {
+            result.handTo(
+                applied -> then.accept(applied.metadata()),
+                refused -> refuse(refused.sentence() + "."));
+          }
+        });
   }
 
   private void refuse(String sentence) {

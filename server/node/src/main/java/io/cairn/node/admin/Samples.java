@@ -50,11 +50,10 @@ final class Samples implements AutoCloseable {
             () -> answer(recording, beganNanos, caller),
             request.getMillis(),
             TimeUnit.MILLISECONDS);
-    caller.setOnCancelHandler(
-        () -> {
-          end.cancel(false);
-          sampler.end(recording);
-        });
+    caller.setOnCancelHandler(() -> {
+      end.cancel(false);
+      sampler.end(recording);
+    });
   }
 
   private static void refuse(ServerCallStreamObserver<?> caller, Failure reason, String sentence) {

@@ -33,21 +33,16 @@ record HeartbeatMessage(
             wire.getLeaving(),
             wire.getDiskFull(),
             wire.getLogEndsList().stream()
-                .map(
-                    end ->
-                        new LogEnd(
-                            end.getShard(),
-                            fromNode,
-                            end.getLastEpoch(),
-                            end.getDurableEndOffset()))
+                .map(end ->
+                    new LogEnd(
+                        end.getShard(), fromNode, end.getLastEpoch(), end.getDurableEndOffset()))
                 .toList(),
             knownVersion(wire),
             wire.getFirstStartsList().stream().map(start -> Key.of(start.toByteArray())).toList(),
             wire.getSuspectsList().stream()
-                .map(
-                    suspect ->
-                        PeerCodec.process(
-                            suspect.getNodeId(), suspect.getStoreId(), suspect.getIncarnation()))
+                .map(suspect ->
+                    PeerCodec.process(
+                        suspect.getNodeId(), suspect.getStoreId(), suspect.getIncarnation()))
                 .toList(),
             new Usage(
                 new Placement.Disk(wire.getDiskTotalBytes(), wire.getDiskFreeBytes()),

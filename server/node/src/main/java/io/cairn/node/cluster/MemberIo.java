@@ -67,13 +67,9 @@ final class MemberIo implements ClusterHost {
   @Override
   public List<LogEnd> logEnds() {
     return around.shards().held().stream()
-        .map(
-            shard ->
-                new LogEnd(
-                    shard.number(),
-                    self,
-                    shard.log().lastEpoch(),
-                    shard.status().durableEndOffset()))
+        .map(shard ->
+            new LogEnd(
+                shard.number(), self, shard.log().lastEpoch(), shard.status().durableEndOffset()))
         .toList();
   }
 

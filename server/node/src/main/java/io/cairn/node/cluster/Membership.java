@@ -199,15 +199,14 @@ final class Membership {
 
   /** Proposes a change for the replica of a shard. Any thread. */
   void propose(int shard, MetadataChange change) {
-    thread.execute(
-        () ->
-            propose(
-                change,
-                result -> {
-                  if (result instanceof ChangeResult.Refused refused) {
-                    LOG.info("Shard {}: {}", shard, refused.sentence());
-                  }
-                }));
+    thread.execute(() ->
+        propose(
+            change,
+            result -> {
+              if (result instanceof ChangeResult.Refused refused) {
+                LOG.info("Shard {}: {}", shard, refused.sentence());
+              }
+            }));
   }
 
   /** Proposes the in-sync replicas of a shard, batched with other shards' proposals. Any thread. */
@@ -244,11 +243,10 @@ final class Membership {
 
   /** Notes the address that a node reported when it called. */
   void onTold(int nodeId, String address) {
-    thread.execute(
-        () -> {
-          addresses.onTold(nodeId, address);
-          connect();
-        });
+    thread.execute(() -> {
+      addresses.onTold(nodeId, address);
+      connect();
+    });
   }
 
   private void connect() {
@@ -259,15 +257,14 @@ final class Membership {
 
   /** At rest, a heartbeat without news waits for the next tick. Nothing is decided before that. */
   void onHeartbeat(ProcessId from, HeartbeatMessage message) {
-    reports.add(
-        () -> {
-          if (message.agreed() != null) {
-            quorum.hearsay().onController(from.nodeId());
-            onHearsay(from, message.agreed());
-          }
-          compare(from, message.metadata());
-          member.onHeartbeat(from, message.heartbeat());
-        });
+    reports.add(() -> {
+      if (message.agreed() != null) {
+        quorum.hearsay().onController(from.nodeId());
+        onHearsay(from, message.agreed());
+      }
+      compare(from, message.metadata());
+      member.onHeartbeat(from, message.heartbeat());
+    });
     if (message.heartbeat().hasNews() || message.agreed() != null) {
       rest.disturb();
     }
@@ -408,14 +405,13 @@ final class Membership {
   private void logChanges(ClusterMetadata before, ClusterMetadata after) {
     after
         .nodes()
-        .forEach(
-            (nodeId, node) -> {
-              NodeMetadata old = before.nodes().get(nodeId);
-              boolean wasAlive = old != null && old.alive();
-              if (nodeId != self.nodeId() && wasAlive != node.alive()) {
-                LOG.info("Node {} {}", nodeId, node.alive() ? "is ready" : "has failed or stops");
-              }
-            });
+        .forEach((nodeId, node) -> {
+          NodeMetadata old = before.nodes().get(nodeId);
+          boolean wasAlive = old != null && old.alive();
+          if (nodeId != self.nodeId() && wasAlive != node.alive()) {
+            LOG.info("Node {} {}", nodeId, node.alive() ? "is ready" : "has failed or stops");
+          }
+        });
   }
 
   // Time
@@ -443,15 +439,14 @@ final class Membership {
     rest.disturb();
     quorum
         .propose(change)
-        .whenComplete(
-            (result, failed) -> {
-              if (failed != null) {
-                LOG.debug("{} got no answer: {}", change, failed.toString());
-              } else if (result instanceof ChangeResult.Applied applied) {
-                hear(applied.metadata()); // queued before the callback below
-              }
-              thread.execute(() -> then.accept(failed == null ? result : null));
-            });
+        .whenComplete((result, failed) -> {
+          if (failed != null) {
+            LOG.debug("{} got no answer: {}", change, failed.toString());
+          } else if (result instanceof ChangeResult.Applied applied) {
+            hear(applied.metadata()); // queued before the callback below
+          }
+          thread.execute(() -> then.accept(failed == null ? result : null));
+        });
   }
 
   // Stopping

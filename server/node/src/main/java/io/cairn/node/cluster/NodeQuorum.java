@@ -83,14 +83,13 @@ final class NodeQuorum implements MetadataQuorum, PlannedMoves.Host {
             .setShard(shard.shard())
             .setEpoch(shard.epoch())
             .build();
-    Context.ROOT.run(
-        () ->
-            PeerCalls.<MoveAnswer>call(
-                network,
-                shard.leader(),
-                timeoutMillis,
-                (stub, answer) -> stub.prepareMove(request, answer),
-                (answer, status) -> then.run()));
+    Context.ROOT.run(() ->
+        PeerCalls.<MoveAnswer>call(
+            network,
+            shard.leader(),
+            timeoutMillis,
+            (stub, answer) -> stub.prepareMove(request, answer),
+            (answer, status) -> then.run()));
   }
 
   @Override

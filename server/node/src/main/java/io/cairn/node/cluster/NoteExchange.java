@@ -141,16 +141,15 @@ public final class NoteExchange {
       caller.onError(BUSY.toException());
       return;
     }
-    thread.execute(
-        () -> {
-          places.release();
-          caller.onNext(BackupNoteList.newBuilder().addAllNotes(notes.all()).build());
-          if (save()) {
-            caller.onCompleted();
-          } else {
-            caller.onError(Status.UNAVAILABLE.asRuntimeException());
-          }
-        });
+    thread.execute(() -> {
+      places.release();
+      caller.onNext(BackupNoteList.newBuilder().addAllNotes(notes.all()).build());
+      if (save()) {
+        caller.onCompleted();
+      } else {
+        caller.onError(Status.UNAVAILABLE.asRuntimeException());
+      }
+    });
   }
 
   /** A directory that the cluster refuses may have the notes of another cluster. */

@@ -68,13 +68,12 @@ public record Objections(
       return;
     }
     CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
-        .thenRun(
-            () ->
-                answers.stream()
-                    .map(CompletableFuture::join)
-                    .filter(answer -> !answer.equals(NONE))
-                    .findFirst()
-                    .ifPresentOrElse(answer -> otherwise.accept(refusal(answer)), then));
+        .thenRun(() ->
+            answers.stream()
+                .map(CompletableFuture::join)
+                .filter(answer -> !answer.equals(NONE))
+                .findFirst()
+                .ifPresentOrElse(answer -> otherwise.accept(refusal(answer)), then));
   }
 
   private int self() {
@@ -143,14 +142,13 @@ public record Objections(
   }
 
   void answer(AccessQuestion question, Consumer<AccessAnswer> then) {
-    diskThread.execute(
-        () -> {
-          String objection = objection(question.getChange());
-          then.accept(
-              objection.equals(NONE)
-                  ? AccessAnswer.getDefaultInstance()
-                  : AccessAnswer.newBuilder().setRefusal(refusal(objection).toAnswer()).build());
-        });
+    diskThread.execute(() -> {
+      String objection = objection(question.getChange());
+      then.accept(
+          objection.equals(NONE)
+              ? AccessAnswer.getDefaultInstance()
+              : AccessAnswer.newBuilder().setRefusal(refusal(objection).toAnswer()).build());
+    });
   }
 
   private static FailureStatus refusal(String objection) {

@@ -164,13 +164,12 @@ record ConfigReader(Map<String, LoadedConfig.Value> values, List<String> problem
     path.codePoints()
         .filter(Character::isSupplementaryCodePoint)
         .findFirst()
-        .ifPresent(
-            c ->
-                problem(
-                    Settings.DATA_DIR,
-                    ("has the character %s in its path %s, which RocksDB cannot open; rename that"
-                            + " folder, or give the path of a symbolic link to it")
-                        .formatted(Character.toString(c), path)));
+        .ifPresent(c ->
+            problem(
+                Settings.DATA_DIR,
+                ("has the character %s in its path %s, which RocksDB cannot open; rename that"
+                        + " folder, or give the path of a symbolic link to it")
+                    .formatted(Character.toString(c), path)));
   }
 
   /** True for "off", and also for "false", because YAML reads a bare {@code off} as false. */

@@ -106,11 +106,10 @@ public final class NodeConfigLoader {
 
   private static void override(
       Map<String, Value> values, Map<String, String> texts, String source) {
-    values.replaceAll(
-        (key, old) -> {
-          String text = texts.get(key);
-          return text == null ? old : new Value(old.setting(), text, source);
-        });
+    values.replaceAll((key, old) -> {
+      String text = texts.get(key);
+      return text == null ? old : new Value(old.setting(), text, source);
+    });
   }
 
   private static Value value(Map<String, Value> values, Setting setting) {

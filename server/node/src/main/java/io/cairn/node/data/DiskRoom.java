@@ -43,16 +43,13 @@ public final class DiskRoom {
     List<Throwable> causes = Throwables.getCausalChain(failed);
     boolean isCertain =
         causes.stream()
-            .anyMatch(
-                cause ->
-                    cause instanceof ReplicaLog.LogFullException
-                        || isOfStore(cause, StoreException.Category.NO_SPACE));
+            .anyMatch(cause ->
+                cause instanceof ReplicaLog.LogFullException
+                    || isOfStore(cause, StoreException.Category.NO_SPACE));
     if (!isCertain
         && causes.stream()
-            .noneMatch(
-                cause ->
-                    cause instanceof IOException
-                        || isOfStore(cause, StoreException.Category.FAILED))) {
+            .noneMatch(cause ->
+                cause instanceof IOException || isOfStore(cause, StoreException.Category.FAILED))) {
       return false;
     }
     DiskErrors.Room room = DiskErrors.Room.of(directory, () -> lacksInodes(true));

@@ -63,14 +63,13 @@ public final class ChangeFeedService extends ChangeFeedGrpc.ChangeFeedImplBase
 
   private BindableService forwarding(Forwarder forwarder, Routing routing) {
     Call<WatchRequest, WatchCaller> forwarding =
-        watch.withAction(
-            (request, bytes, caller) -> {
-              if (request.getShardsCount() == 0) {
-                caller.setSuccessor(
-                    failure -> feeds.forward(forwarder, routing, request, caller, failure));
-              }
-              watch.action().begin(request, bytes, caller);
-            });
+        watch.withAction((request, bytes, caller) -> {
+          if (request.getShardsCount() == 0) {
+            caller.setSuccessor(
+                failure -> feeds.forward(forwarder, routing, request, caller, failure));
+          }
+          watch.action().begin(request, bytes, caller);
+        });
     return new ChangeFeedGrpc.ChangeFeedImplBase() {
       @Override
       public void watch(WatchRequest request, StreamObserver<WatchResponse> observer) {

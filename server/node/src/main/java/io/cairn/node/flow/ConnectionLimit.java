@@ -66,11 +66,10 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
       listening.config().setAutoRead(false);
       channel
           .eventLoop()
-          .execute(
-              () -> {
-                channel.unsafe().close(channel.newPromise());
-                listening.config().setAutoRead(true);
-              });
+          .execute(() -> {
+            channel.unsafe().close(channel.newPromise());
+            listening.config().setAutoRead(true);
+          });
     }
   }
 }

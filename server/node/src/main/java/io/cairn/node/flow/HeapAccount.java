@@ -38,10 +38,8 @@ public final class HeapAccount {
     totalBytes = budget.accountBytes();
     accounts =
         Arrays.stream(Use.values())
-            .map(
-                use ->
-                    new Account(
-                        budget.reservedBytes(use), budget.mostBytes(use), () -> leftFor(use)))
+            .map(use ->
+                new Account(budget.reservedBytes(use), budget.mostBytes(use), () -> leftFor(use)))
             .toArray(Account[]::new);
   }
 

@@ -134,17 +134,15 @@ final class ForwardedCall<Q, R> extends FailureFilter<R> implements Runnable {
     }
     Relayed relayed = trace().add(new Relayed());
     CompletableFuture<R> sent = passage.sender().send(relay, next, leftNanos());
-    whenEnded(
-        () -> {
-          sent.cancel(true);
-          share.end();
-        });
-    sent.whenComplete(
-        (answer, failure) -> {
-          relayed.answer = (Message) answer;
-          relayed.end(System.nanoTime());
-          onRelayed(answer, failure, share, maybeApplied);
-        });
+    whenEnded(() -> {
+      sent.cancel(true);
+      share.end();
+    });
+    sent.whenComplete((answer, failure) -> {
+      relayed.answer = (Message) answer;
+      relayed.end(System.nanoTime());
+      onRelayed(answer, failure, share, maybeApplied);
+    });
   }
 
   /** The wait for the relay. */

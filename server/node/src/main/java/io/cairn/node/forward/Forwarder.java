@@ -147,14 +147,13 @@ public final class Forwarder implements AutoCloseable {
     ForwardedClear clear = new ForwardedClear(around, open, keys, level, nanos);
     clear
         .clearFrom(Key.EMPTY)
-        .whenComplete(
-            (cleared, failure) -> {
-              if (failure == null) {
-                onCleared.accept(cleared);
-              } else {
-                onFailure.accept(asUnknown(clear.isCancelled() ? ABANDONED : statusOf(failure)));
-              }
-            });
+        .whenComplete((cleared, failure) -> {
+          if (failure == null) {
+            onCleared.accept(cleared);
+          } else {
+            onFailure.accept(asUnknown(clear.isCancelled() ? ABANDONED : statusOf(failure)));
+          }
+        });
     return () -> clear.cancel(true);
   }
 

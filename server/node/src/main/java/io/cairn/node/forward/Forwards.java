@@ -83,25 +83,24 @@ public record Forwards(Forwarder forwarder, Routing routing, boolean pipelined) 
       CompletableFuture<MultiGetResponse> parts, int maxBytes) {
     CompletableFuture<MultiGetResponse> joined = new CompletableFuture<>();
     joined.whenComplete((answer, failure) -> parts.cancel(true));
-    parts.whenComplete(
-        (answer, failure) -> {
-          if (failure != null) {
-            joined.completeExceptionally(failure);
-            return;
-          }
-          MultiGetResponse whole =
-              answer.hasHeader()
-                  ? answer
-                  : answer.toBuilder()
-                      .setHeader(forwarder.around().answers().header(List.of()))
-                      .build();
-          MultiGetResponse fitted = Answers.fittedOrNull(whole, maxBytes);
-          if (fitted == null) {
-            joined.completeExceptionally(Answers.tooLarge(maxBytes).toException());
-          } else {
-            joined.complete(fitted);
-          }
-        });
+    parts.whenComplete((answer, failure) -> {
+      if (failure != null) {
+        joined.completeExceptionally(failure);
+        return;
+      }
+      MultiGetResponse whole =
+          answer.hasHeader()
+              ? answer
+              : answer.toBuilder()
+                  .setHeader(forwarder.around().answers().header(List.of()))
+                  .build();
+      MultiGetResponse fitted = Answers.fittedOrNull(whole, maxBytes);
+      if (fitted == null) {
+        joined.completeExceptionally(Answers.tooLarge(maxBytes).toException());
+      } else {
+        joined.complete(fitted);
+      }
+    });
     return joined;
   }
 

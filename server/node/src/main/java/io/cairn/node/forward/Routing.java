@@ -74,12 +74,10 @@ public enum Routing {
       ServerMethodDefinition<Q, R> method, Map<Routing, ServerServiceDefinition> bound) {
     String name = method.getMethodDescriptor().getFullMethodName();
     Map<Routing, ServerCallHandler<Q, R>> handlers = new EnumMap<>(Routing.class);
-    bound.forEach(
-        (routing, variant) ->
-            handlers.put(
-                routing, (ServerCallHandler<Q, R>) variant.getMethod(name).getServerCallHandler()));
-    return method.withServerCallHandler(
-        (call, headers) ->
-            Objects.requireNonNull(handlers.get(of(headers))).startCall(call, headers));
+    bound.forEach((routing, variant) ->
+        handlers.put(
+            routing, (ServerCallHandler<Q, R>) variant.getMethod(name).getServerCallHandler()));
+    return method.withServerCallHandler((call, headers) ->
+        Objects.requireNonNull(handlers.get(of(headers))).startCall(call, headers));
   }
 }

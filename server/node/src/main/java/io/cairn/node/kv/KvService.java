@@ -73,14 +73,13 @@ public final class KvService implements BindableService {
   /** Returns this service for the network, where it forwards unless the client routes. */
   public BindableService forwarding(Forwarder forwarder, int maxScans) {
     ForwardedScans scans = new ForwardedScans(forwarder, maxScans);
-    return Routing.choosing(
-        routing ->
-            routing == Routing.CLIENT
-                ? this
-                : () ->
-                    bind(
-                        new Calls(own, new Forwards(forwarder, routing, false), scans),
-                        new Calls(own, new Forwards(forwarder, routing, true), scans)));
+    return Routing.choosing(routing ->
+        routing == Routing.CLIENT
+            ? this
+            : () ->
+                bind(
+                    new Calls(own, new Forwards(forwarder, routing, false), scans),
+                    new Calls(own, new Forwards(forwarder, routing, true), scans)));
   }
 
   private ServerServiceDefinition bind(Calls calls, Calls pipelined) {
@@ -114,10 +113,8 @@ public final class KvService implements BindableService {
     Call<Q, Caller<R>> call = declared.call();
     return ServerMethodDefinition.create(
         (MethodDescriptor<Q, R>) method,
-        ServerCalls.asyncUnaryCall(
-            (request, observer) ->
-                gate.enterOrShed(
-                    call, request, new UnaryCaller<>(observer, call.timer(), leaving))));
+        ServerCalls.asyncUnaryCall((request, observer) ->
+            gate.enterOrShed(call, request, new UnaryCaller<>(observer, call.timer(), leaving))));
   }
 
   /**

@@ -46,19 +46,17 @@ public final class AddressBook {
     }
     metadata
         .nodes()
-        .forEach(
-            (nodeId, node) -> {
-              if (!node.peerAddress().isEmpty()) {
-                add(addresses, nodeId, node.peerAddress());
-              }
-            });
-    // Addresses reported by callers come last, because a caller may be a clone of the real node.
-    told.forEach(
-        (nodeId, address) -> {
-          if (addresses.containsKey(nodeId) || metadata.nodes().containsKey(nodeId)) {
-            add(addresses, nodeId, address);
+        .forEach((nodeId, node) -> {
+          if (!node.peerAddress().isEmpty()) {
+            add(addresses, nodeId, node.peerAddress());
           }
         });
+    // Addresses reported by callers come last, because a caller may be a clone of the real node.
+    told.forEach((nodeId, address) -> {
+      if (addresses.containsKey(nodeId) || metadata.nodes().containsKey(nodeId)) {
+        add(addresses, nodeId, address);
+      }
+    });
     addresses.remove(self);
     return addresses;
   }

@@ -46,16 +46,15 @@ public final class ClientPorts implements AutoCloseable {
     if (!isChecking.compareAndSet(false, true)) {
       return false;
     }
-    thread.execute(
-        () -> {
-          try {
-            closed = check(addresses, timeoutMillis);
-          } catch (IOException own) {
-            closed = Set.of();
-            LOG.debug("The client ports of the other nodes were not checked: {}", own.toString());
-          }
-          isChecking.set(false);
-        });
+    thread.execute(() -> {
+      try {
+        closed = check(addresses, timeoutMillis);
+      } catch (IOException own) {
+        closed = Set.of();
+        LOG.debug("The client ports of the other nodes were not checked: {}", own.toString());
+      }
+      isChecking.set(false);
+    });
     return true;
   }
 

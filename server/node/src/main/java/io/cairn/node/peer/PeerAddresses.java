@@ -92,14 +92,13 @@ final class PeerAddresses {
   /** The reasons why the link is not connected, one sentence for each address. */
   synchronized List<String> problems() {
     return problems.entrySet().stream()
-        .map(
-            problem ->
-                "Node "
-                    + nodeId
-                    + " at "
-                    + problem.getKey()
-                    + " cannot be reached: "
-                    + problem.getValue())
+        .map(problem ->
+            "Node "
+                + nodeId
+                + " at "
+                + problem.getKey()
+                + " cannot be reached: "
+                + problem.getValue())
         .toList();
   }
 

@@ -176,27 +176,26 @@ public final class PeerNetwork implements LinkHost, AutoCloseable {
         link.close();
       }
     }
-    addresses.forEach(
-        (nodeId, places) -> {
-          PeerLink known = links.get(nodeId);
-          if (known != null) {
-            known.addresses().mayBeAt(places);
-            return;
-          }
-          EventLoop loop = channels.loops().next();
-          PeerLink link =
-              new PeerLink(
-                  nodeId,
-                  places,
-                  address -> channels.open(loop, address, strangers),
-                  loop,
-                  hello.toBuilder().setToNodeId(nodeId).build(),
-                  timer,
-                  backlog,
-                  listener);
-          links.put(nodeId, link);
-          link.connect();
-        });
+    addresses.forEach((nodeId, places) -> {
+      PeerLink known = links.get(nodeId);
+      if (known != null) {
+        known.addresses().mayBeAt(places);
+        return;
+      }
+      EventLoop loop = channels.loops().next();
+      PeerLink link =
+          new PeerLink(
+              nodeId,
+              places,
+              address -> channels.open(loop, address, strangers),
+              loop,
+              hello.toBuilder().setToNodeId(nodeId).build(),
+              timer,
+              backlog,
+              listener);
+      links.put(nodeId, link);
+      link.connect();
+    });
   }
 
   public ManagedChannel newChannel(String address) {
@@ -303,9 +302,8 @@ public final class PeerNetwork implements LinkHost, AutoCloseable {
   public List<LinkReport.Link> measurements(int timeoutTicks, IntPredicate reachesMetadata) {
     return new TreeMap<>(links)
         .entrySet().stream()
-            .map(
-                link ->
-                    link.getValue().measurement(timeoutTicks, reachesMetadata.test(link.getKey())))
+            .map(link ->
+                link.getValue().measurement(timeoutTicks, reachesMetadata.test(link.getKey())))
             .toList();
   }
 
@@ -347,12 +345,11 @@ public final class PeerNetwork implements LinkHost, AutoCloseable {
   /** The nodes at whose address no process listens. */
   public Set<Integer> absent() {
     Set<Integer> absent = new HashSet<>();
-    links.forEach(
-        (nodeId, link) -> {
-          if (link.addresses().isNobodyThere()) {
-            absent.add(nodeId);
-          }
-        });
+    links.forEach((nodeId, link) -> {
+      if (link.addresses().isNobodyThere()) {
+        absent.add(nodeId);
+      }
+    });
     return absent;
   }
 

@@ -41,11 +41,10 @@ public final class ForkCheck {
   boolean isStranded(ClusterMetadata own, int member, Map<Integer, Long> registeredVersions) {
     boolean contradicts =
         own.nodes().values().stream()
-            .anyMatch(
-                node -> {
-                  long version = registeredVersions.getOrDefault(node.nodeId(), 0L);
-                  return node.registeredAtVersion() < version && version <= own.version();
-                });
+            .anyMatch(node -> {
+              long version = registeredVersions.getOrDefault(node.nodeId(), 0L);
+              return node.registeredAtVersion() < version && version <= own.version();
+            });
     if (contradicts) {
       contradicting.add(member);
     } else {

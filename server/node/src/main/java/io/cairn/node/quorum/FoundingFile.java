@@ -82,9 +82,8 @@ public final class FoundingFile {
   static void write(FoundingRecord record, Path directory) throws IOException {
     StringBuilder text = new StringBuilder("begun=").append(record.joined() ? "joined" : "founded");
     new TreeMap<>(record.stores())
-        .forEach(
-            (nodeId, store) ->
-                text.append('\n').append(STORE).append(nodeId).append('=').append(store));
+        .forEach((nodeId, store) ->
+            text.append('\n').append(STORE).append(nodeId).append('=').append(store));
     text.append('\n');
     DurableFiles.createDirectory(directory);
     CheckedText.write(directory.resolve(FILE), text.toString());

@@ -77,12 +77,11 @@ final class NewestStarts {
       return lines
           .lines()
           .map(line -> line.split(" ", 3))
-          .map(
-              fields ->
-                  new ProcessId(
-                      Integer.parseInt(fields[0]),
-                      UUID.fromString(fields[1]),
-                      Long.parseLong(fields[2])))
+          .map(fields ->
+              new ProcessId(
+                  Integer.parseInt(fields[0]),
+                  UUID.fromString(fields[1]),
+                  Long.parseLong(fields[2])))
           .toList();
     } catch (IllegalArgumentException | IndexOutOfBoundsException malformed) {
       return List.of();

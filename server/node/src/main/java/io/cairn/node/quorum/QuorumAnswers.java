@@ -54,18 +54,17 @@ public final class QuorumAnswers {
     try {
       metadata
           .propose(MetadataCodec.decodeChange(request.getChange().toByteArray()))
-          .whenComplete(
-              (result, failed) -> {
-                if (failed != null) {
-                  fail(Status.UNAVAILABLE, failed, observer);
-                } else {
-                  observer.onNext(
-                      ProposeResponse.newBuilder()
-                          .setResult(ByteString.copyFrom(MetadataCodec.encode(result)))
-                          .build());
-                  observer.onCompleted();
-                }
-              });
+          .whenComplete((result, failed) -> {
+            if (failed != null) {
+              fail(Status.UNAVAILABLE, failed, observer);
+            } else {
+              observer.onNext(
+                  ProposeResponse.newBuilder()
+                      .setResult(ByteString.copyFrom(MetadataCodec.encode(result)))
+                      .build());
+              observer.onCompleted();
+            }
+          });
     } catch (MetadataFormatException unknown) {
       fail(Status.INVALID_ARGUMENT, unknown, observer);
     }
@@ -147,15 +146,14 @@ public final class QuorumAnswers {
 
   @SuppressWarnings("FutureReturnValueIgnored") // its callback handles both endings
   private void answer(CompletableFuture<Void> changed, StreamObserver<SeatAnswer> observer) {
-    changed.whenComplete(
-        (nothing, failed) -> {
-          if (failed != null) {
-            fail(Status.FAILED_PRECONDITION, failed, observer);
-          } else {
-            observer.onNext(SeatAnswer.newBuilder().setRandomId(randomId.get()).build());
-            observer.onCompleted();
-          }
-        });
+    changed.whenComplete((nothing, failed) -> {
+      if (failed != null) {
+        fail(Status.FAILED_PRECONDITION, failed, observer);
+      } else {
+        observer.onNext(SeatAnswer.newBuilder().setRandomId(randomId.get()).build());
+        observer.onCompleted();
+      }
+    });
   }
 
   private static void fail(Status status, Throwable why, StreamObserver<?> observer) {

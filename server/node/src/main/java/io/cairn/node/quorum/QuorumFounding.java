@@ -280,18 +280,16 @@ final class QuorumFounding implements MemberHost {
 
   @Override
   public boolean write(FoundingRecord record, String randomId) {
-    return attempt(
-        () -> {
-          peers.randomId().note(randomId);
-          FoundingFile.write(record, directory);
-          if (record.joined()) {
-            LOG.info("The metadata quorum is older than this disk: this node joins it");
-          } else if (!record.stores().isEmpty()) {
-            LOG.info(
-                "Founds the metadata quorum with nodes {}",
-                new TreeSet<>(record.stores().keySet()));
-          }
-        });
+    return attempt(() -> {
+      peers.randomId().note(randomId);
+      FoundingFile.write(record, directory);
+      if (record.joined()) {
+        LOG.info("The metadata quorum is older than this disk: this node joins it");
+      } else if (!record.stores().isEmpty()) {
+        LOG.info(
+            "Founds the metadata quorum with nodes {}", new TreeSet<>(record.stores().keySet()));
+      }
+    });
   }
 
   @Override

@@ -136,12 +136,11 @@ public final class QuorumMember {
   private static void stopWith(RatisMetadata metadata, FailStop failStop) {
     metadata
         .stopped()
-        .whenComplete(
-            (nothing, failed) -> {
-              if (failed != null) {
-                failStop.fail("This node can no longer keep the cluster's metadata", failed);
-              }
-            });
+        .whenComplete((nothing, failed) -> {
+          if (failed != null) {
+            failStop.fail("This node can no longer keep the cluster's metadata", failed);
+          }
+        });
   }
 
   /** Starts to take part in the quorum. Call it once the other members can call this node. */

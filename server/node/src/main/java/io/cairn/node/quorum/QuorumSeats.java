@@ -76,12 +76,10 @@ final class QuorumSeats {
         members.remove(member);
         LOG.info("Node {} is forgotten and removed from the metadata quorum", member.nodeId());
         change(members)
-            .exceptionally(
-                failed -> {
-                  LOG.warn(
-                      "Removing the member failed, and is tried again: {}", failed.getMessage());
-                  return null;
-                });
+            .exceptionally(failed -> {
+              LOG.warn("Removing the member failed, and is tried again: {}", failed.getMessage());
+              return null;
+            });
         return;
       }
     }

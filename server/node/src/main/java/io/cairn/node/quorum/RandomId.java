@@ -54,10 +54,9 @@ final class RandomId {
     boolean mayChoose =
         CairnVersion.release().newestLevel() >= FeatureLevel.CLUSTER_ID
             && answers.stream()
-                .allMatch(
-                    answer ->
-                        answer.newestLevel() >= FeatureLevel.CLUSTER_ID
-                            && answer.founding() == MemberAnswer.Founding.NOT_BEGUN);
+                .allMatch(answer ->
+                    answer.newestLevel() >= FeatureLevel.CLUSTER_ID
+                        && answer.founding() == MemberAnswer.Founding.NOT_BEGUN);
     if (!known.isEmpty() || !mayChoose) {
       return known;
     }

@@ -20,11 +20,10 @@ public final class Wakeups {
    */
   public Wakeups(ServerCallStreamObserver<?> observer) {
     observer.setOnReadyHandler(() -> sender.run());
-    observer.setOnCancelHandler(
-        () -> {
-          onCancel.run();
-          sender.run();
-        });
+    observer.setOnCancelHandler(() -> {
+      onCancel.run();
+      sender.run();
+    });
   }
 
   /** Runs the task when the stream is cancelled, whoever sends then. */

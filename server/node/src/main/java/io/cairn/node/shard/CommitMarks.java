@@ -181,11 +181,10 @@ public final class CommitMarks {
 
   private static ByteBuffer encode(Map<Integer, CommitMark> marks) {
     ByteBuffer bytes = ByteBuffer.allocate(marks.size() * ENTRY_BYTES);
-    marks.forEach(
-        (shard, mark) -> {
-          bytes.putInt(shard).putLong(mark.epoch()).putLong(mark.endOffset());
-          bytes.putInt(crcBeforePosition(bytes));
-        });
+    marks.forEach((shard, mark) -> {
+      bytes.putInt(shard).putLong(mark.epoch()).putLong(mark.endOffset());
+      bytes.putInt(crcBeforePosition(bytes));
+    });
     return bytes.flip();
   }
 }

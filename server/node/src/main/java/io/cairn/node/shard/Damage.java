@@ -47,12 +47,11 @@ public final class Damage {
   /** True if the failure, or one of its causes, says that files are damaged or missing. */
   public static boolean isCauseOf(Throwable failed) {
     return Throwables.getCausalChain(failed).stream()
-        .anyMatch(
-            cause ->
-                cause instanceof StoreException refused
-                    ? refused.category() == StoreException.Category.CORRUPTION
-                    : cause instanceof ReplicaLog.LogCorruptedException
-                        || cause instanceof CorruptRecordException);
+        .anyMatch(cause ->
+            cause instanceof StoreException refused
+                ? refused.category() == StoreException.Category.CORRUPTION
+                : cause instanceof ReplicaLog.LogCorruptedException
+                    || cause instanceof CorruptRecordException);
   }
 
   /** True if the failure is damage that another node can make up for. It then stops no node. */
@@ -179,10 +178,9 @@ public final class Damage {
   /** One sentence for each shard that is damaged now. */
   public List<String> problems() {
     List<String> problems = new ArrayList<>();
-    found.forEach(
-        (shard, damage) ->
-            problems.add(
-                "Shard " + shard + " " + state(damage) + ": " + damage + ". " + outlook(shard)));
+    found.forEach((shard, damage) ->
+        problems.add(
+            "Shard " + shard + " " + state(damage) + ": " + damage + ". " + outlook(shard)));
     return problems;
   }
 

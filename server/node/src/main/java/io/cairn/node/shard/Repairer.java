@@ -179,22 +179,20 @@ public final class Repairer implements RepairHost {
   }
 
   private void begin(int shard, Job job) {
-    shards.inBackground(
-        () -> {
-          try {
-            end(shard, job.run());
-          } catch (IOException | NodeStartException failed) {
-            LOG.warn("Shard {} cannot be repaired now: {}", shard, failed.getMessage());
-            end(shard, Outcome.FAILED);
-          }
-        });
+    shards.inBackground(() -> {
+      try {
+        end(shard, job.run());
+      } catch (IOException | NodeStartException failed) {
+        LOG.warn("Shard {} cannot be repaired now: {}", shard, failed.getMessage());
+        end(shard, Outcome.FAILED);
+      }
+    });
   }
 
   private void end(int shard, Outcome outcome) {
-    thread.execute(
-        () -> {
-          repairs.onJobEnded(shard, outcome, System.nanoTime());
-          advanceAll.run();
-        });
+    thread.execute(() -> {
+      repairs.onJobEnded(shard, outcome, System.nanoTime());
+      advanceAll.run();
+    });
   }
 }

@@ -108,11 +108,10 @@ public final class ReplyLane {
   private void refuse(PendingCall call) {
     call.refuse(WriteResult.Refusal.NOT_LEADER);
     if (call.takesAnswer()) {
-      executor.execute(
-          () -> {
-            call.answer(false);
-            call.flush();
-          });
+      executor.execute(() -> {
+        call.answer(false);
+        call.flush();
+      });
     }
   }
 
@@ -176,10 +175,9 @@ public final class ReplyLane {
   /** Leaves an exception to the executor, in a task of its own: the other calls must go on. */
   private void onFailure(FailStop failStop, Throwable failed) {
     if (failed instanceof RuntimeException exception) {
-      executor.execute(
-          () -> {
-            throw exception;
-          });
+      executor.execute(() -> {
+        throw exception;
+      });
     } else {
       failStop.fail("Answering a call failed", failed); // an event loop would only log it
     }

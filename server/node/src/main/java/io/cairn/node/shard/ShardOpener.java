@@ -137,9 +137,8 @@ final class ShardOpener {
                 around.reopened(),
                 clockOf(store),
                 store.systemEntries().stream()
-                    .map(
-                        entry ->
-                            new OpenTransactions.Entry(Key.of(entry.key()), Key.of(entry.value())))
+                    .map(entry ->
+                        new OpenTransactions.Entry(Key.of(entry.key()), Key.of(entry.value())))
                     .toList()),
             around.account());
     long from = replica.recoverFromOffset();
@@ -195,21 +194,20 @@ final class ShardOpener {
 
   private static void apply(Replica replica, StoreWriter writer) {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
-    writer.apply(
-        () -> {
-          if (Thread.interrupted()) {
-            throw NodeStartException.interrupted(new InterruptedException());
-          }
-          if (System.nanoTime() - deadline > 0) {
-            throw new NodeStartException(
-                writer.problemOrNull()
-                    + ". This lasted "
-                    + PATIENCE_SECONDS
-                    + " s while its log was replayed. "
-                    + START_AGAIN);
-          }
-          return false;
-        });
+    writer.apply(() -> {
+      if (Thread.interrupted()) {
+        throw NodeStartException.interrupted(new InterruptedException());
+      }
+      if (System.nanoTime() - deadline > 0) {
+        throw new NodeStartException(
+            writer.problemOrNull()
+                + ". This lasted "
+                + PATIENCE_SECONDS
+                + " s while its log was replayed. "
+                + START_AGAIN);
+      }
+      return false;
+    });
     replica.step(new Input.Applied(writer.endOffset()), effect -> {});
   }
 

@@ -128,19 +128,18 @@ public final class Shards {
     Semaphore replays = new Semaphore(StoreWriter.mostAtOnce(heap.budget()));
     for (int number : numbers) {
       replays.acquireUninterruptibly();
-      openers.execute(
-          () -> {
-            try {
-              if (refused.get() == null) {
-                hold(number);
-              }
-            } catch (RuntimeException | Error failed) {
-              refused.compareAndSet(null, failed);
-            } finally {
-              replays.release();
-              left.countDown();
-            }
-          });
+      openers.execute(() -> {
+        try {
+          if (refused.get() == null) {
+            hold(number);
+          }
+        } catch (RuntimeException | Error failed) {
+          refused.compareAndSet(null, failed);
+        } finally {
+          replays.release();
+          left.countDown();
+        }
+      });
     }
     Uninterruptibles.awaitUninterruptibly(left); // because what was opened must be closed
     Throwable first = refused.get();
@@ -310,14 +309,13 @@ public final class Shards {
       rest().disturb();
     }
     runtime.onTick();
-    Round.run(
-        () -> {
-          for (Shard shard : open.values()) {
-            for (int i = 0; i < ticks; i++) {
-              shard.onTick();
-            }
-          }
-        });
+    Round.run(() -> {
+      for (Shard shard : open.values()) {
+        for (int i = 0; i < ticks; i++) {
+          shard.onTick();
+        }
+      }
+    });
     onTick.forEach(Runnable::run);
   }
 
@@ -349,21 +347,20 @@ public final class Shards {
    */
   public void reopen(int number, boolean received) {
     Shard shard = Invariant.checkPresent(open.get(number), "a shard that is reopened");
-    unlessStopping(
-        () -> {
-          shard.slot().stop();
-          shard.slot().close();
-          if (received) {
-            damage.onReplaced(number);
-          }
-          RunningReplica next = openOrNoteDamage(number);
-          if (next != null) {
-            shard.slot().replace(next);
-          }
-          if (received) {
-            metrics.shard(number).snapshotReceived();
-          }
-        });
+    unlessStopping(() -> {
+      shard.slot().stop();
+      shard.slot().close();
+      if (received) {
+        damage.onReplaced(number);
+      }
+      RunningReplica next = openOrNoteDamage(number);
+      if (next != null) {
+        shard.slot().replace(next);
+      }
+      if (received) {
+        metrics.shard(number).snapshotReceived();
+      }
+    });
   }
 
   /**

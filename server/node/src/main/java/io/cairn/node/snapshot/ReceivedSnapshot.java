@@ -188,13 +188,12 @@ public final class ReceivedSnapshot implements AutoCloseable {
       }
     }
     return contents.entrySet().stream()
-        .map(
-            file ->
-                ReceivedFile.newBuilder()
-                    .setName(file.getKey())
-                    .setBytes(file.getValue().bytes)
-                    .setCrc((int) file.getValue().crc.getValue())
-                    .build())
+        .map(file ->
+            ReceivedFile.newBuilder()
+                .setName(file.getKey())
+                .setBytes(file.getValue().bytes)
+                .setCrc((int) file.getValue().crc.getValue())
+                .build())
         .toList();
   }
 

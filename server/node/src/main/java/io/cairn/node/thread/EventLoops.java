@@ -35,12 +35,11 @@ public final class EventLoops implements AutoCloseable {
     for (EventExecutor loop : group) {
       Round.eachPassOf(loop, failStop);
       loop.terminationFuture()
-          .addListener(
-              ended -> {
-                if (!ended.isSuccess()) {
-                  failStop.fail(name + " failed", ended.cause());
-                }
-              });
+          .addListener(ended -> {
+            if (!ended.isSuccess()) {
+              failStop.fail(name + " failed", ended.cause());
+            }
+          });
     }
   }
 

@@ -44,13 +44,12 @@ public final class NodeThread extends ScheduledThreadPoolExecutor
     return new ThreadFactoryBuilder()
         .setNameFormat(name)
         .setDaemon(true)
-        .setThreadFactory(
-            work -> {
-              // A program's thread may start it, and must not lend it its class loader.
-              Thread thread = new Thread(work);
-              thread.setContextClassLoader(NodeThread.class.getClassLoader());
-              return thread;
-            })
+        .setThreadFactory(work -> {
+          // A program's thread may start it, and must not lend it its class loader.
+          Thread thread = new Thread(work);
+          thread.setContextClassLoader(NodeThread.class.getClassLoader());
+          return thread;
+        })
         .setUncaughtExceptionHandler(
             (thread, failed) -> failStop.fail(thread.getName() + " failed", failed))
         .build();

@@ -33,15 +33,14 @@ public final class Ticker {
    * and counts as one. Any thread.
    */
   public void wake() {
-    thread.execute(
-        () -> {
-          if (periods != 1) {
-            if (next != null) {
-              next.cancel(false);
-            }
-            sleep(1);
-          }
-        });
+    thread.execute(() -> {
+      if (periods != 1) {
+        if (next != null) {
+          next.cancel(false);
+        }
+        sleep(1);
+      }
+    });
   }
 
   private void sleep(int count) {

@@ -72,12 +72,11 @@ final class FailedHandshakes {
       SslHandler tls = context.pipeline().get(SslHandler.class);
       if (tls != null && context.channel().remoteAddress() instanceof InetSocketAddress caller) {
         tls.handshakeFuture()
-            .addListener(
-                handshake -> {
-                  if (!handshake.isSuccess()) {
-                    onFailure(caller.getHostString(), port, handshake.cause());
-                  }
-                });
+            .addListener(handshake -> {
+              if (!handshake.isSuccess()) {
+                onFailure(caller.getHostString(), port, handshake.cause());
+              }
+            });
       }
       context.pipeline().remove(this);
       context.fireChannelRead(bytes);

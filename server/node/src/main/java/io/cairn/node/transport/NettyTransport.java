@@ -86,11 +86,10 @@ public final class NettyTransport {
             .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
             .permitKeepAliveTime(5, TimeUnit.SECONDS)
             .permitKeepAliveWithoutCalls(true);
-    services.forEach(
-        service ->
-            builder.addService(
-                Malformed.refusedBy(
-                    access.guard(ServerInterceptors.intercept(service, partial, plain)))));
+    services.forEach(service ->
+        builder.addService(
+            Malformed.refusedBy(
+                access.guard(ServerInterceptors.intercept(service, partial, plain)))));
     server = builder.build().start();
   }
 

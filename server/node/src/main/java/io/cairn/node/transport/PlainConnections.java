@@ -105,11 +105,10 @@ final class PlainConnections implements ServerInterceptor {
   private static boolean isReplicaRead(Object request) {
     if (request instanceof PipelineRequest pipeline) {
       return pipeline.getOperationsList().stream()
-          .anyMatch(
-              it ->
-                  isReplicaRead(it.getGet())
-                      || isReplicaRead(it.getMultiGet())
-                      || isReplicaRead(it.getExists()));
+          .anyMatch(it ->
+              isReplicaRead(it.getGet())
+                  || isReplicaRead(it.getMultiGet())
+                  || isReplicaRead(it.getExists()));
     }
     Consistency level = Consistency.CONSISTENCY_STRONG;
     if (request instanceof GetRequest get) {

@@ -156,17 +156,16 @@ public final class DiskWatch {
     return held()
         .filter(shard -> shard.number() == change.shard())
         .findFirst()
-        .map(
-            shard ->
-                health.excuseOrNull(
-                    change,
-                    metadata,
-                    shard.status().followers().stream()
-                        .filter(ReplicaStatus.Follower::connected)
-                        .collect(
-                            Collectors.toMap(
-                                ReplicaStatus.Follower::nodeId,
-                                one -> one.lagTicks() * Shards.TICK_MILLIS))))
+        .map(shard ->
+            health.excuseOrNull(
+                change,
+                metadata,
+                shard.status().followers().stream()
+                    .filter(ReplicaStatus.Follower::connected)
+                    .collect(
+                        Collectors.toMap(
+                            ReplicaStatus.Follower::nodeId,
+                            one -> one.lagTicks() * Shards.TICK_MILLIS))))
         .orElse(null);
   }
 
@@ -221,14 +220,13 @@ public final class DiskWatch {
     Optional<String> waiting =
         slow.stream()
             .max(Comparator.comparing(Shard::syncingMillis))
-            .map(
-                shard ->
-                    "The log of shard "
-                        + shard.number()
-                        + " has been waiting for its disk for "
-                        + shard.syncingMillis()
-                        + " ms."
-                        + others(slow));
+            .map(shard ->
+                "The log of shard "
+                    + shard.number()
+                    + " has been waiting for its disk for "
+                    + shard.syncingMillis()
+                    + " ms."
+                    + others(slow));
     if (hangs() || (isSick() && !(isAlone && health.isOnProbation()))) {
       problems.add(sickness() + waiting.map(" "::concat).orElse(""));
     } else {

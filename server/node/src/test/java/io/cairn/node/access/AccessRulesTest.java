@@ -108,13 +108,11 @@ class AccessRulesTest {
         List.of(
             request.setDismissCut(true).build(),
             request.setStoredCut(LastCut.getDefaultInstance()).build())) {
-      Role.BUILT_IN.forEach(
-          (name, role) ->
-              assertThat(
-                      isAllowed(
-                          User.of(name, List.of(role)), ClusterGrpc.getBackupsMethod(), change))
-                  .as(name)
-                  .isEqualTo(name.equals("backup") || name.equals("admin")));
+      Role.BUILT_IN.forEach((name, role) ->
+          assertThat(
+                  isAllowed(User.of(name, List.of(role)), ClusterGrpc.getBackupsMethod(), change))
+              .as(name)
+              .isEqualTo(name.equals("backup") || name.equals("admin")));
     }
   }
 

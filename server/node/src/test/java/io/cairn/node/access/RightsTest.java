@@ -274,9 +274,8 @@ class RightsTest {
                   .setReverse(reverse)
                   .setAfter(ByteString.copyFromUtf8(reverse ? "z" : "a"))
                   .build())
-          .forEachRemaining(
-              part ->
-                  part.getEntriesList().forEach(entry -> keys.add(entry.getKey().toStringUtf8())));
+          .forEachRemaining(part ->
+              part.getEntriesList().forEach(entry -> keys.add(entry.getKey().toStringUtf8())));
     }
     assertThat(keys).allMatch(key -> key.startsWith("orders/"));
     assertThat(keys).filteredOn("orders/1"::equals).hasSize(3);
@@ -293,9 +292,8 @@ class RightsTest {
     assertThat(cleared.getKey().toStringUtf8()).isEqualTo("kept/");
     assertThat(cleared.getEnd().toStringUtf8()).isEqualTo("kept0");
     assertThat(log)
-        .anyMatch(
-            line ->
-                line.matches("root at \\S+ asked to clear all keys from \"invoices/carl.*: OK"));
+        .anyMatch(line ->
+            line.matches("root at \\S+ asked to clear all keys from \"invoices/carl.*: OK"));
   }
 
   @Test
@@ -338,21 +336,18 @@ class RightsTest {
     CairnClient orders = client("orders");
     for (int size : new int[] {4_000, 1 << 20}) { // on the pipelined stream, and as a single call
       await()
-          .until(
-              () -> {
-                int before = log.size();
-                List<CompletableFuture<Long>> puts = new ArrayList<>();
-                for (int bytes = 0; bytes < 1 << 20; bytes += size) {
-                  puts.add(orders.async().put(bytes("orders/slow"), new byte[size]));
-                }
-                puts.forEach(CompletableFuture::join);
-                return log.stream()
-                    .skip(before)
-                    .anyMatch(
-                        line ->
-                            line.matches(
-                                "Slow call: Put on shard 0 by orders at \\S+ took \\d+ ms: OK.*"));
-              });
+          .until(() -> {
+            int before = log.size();
+            List<CompletableFuture<Long>> puts = new ArrayList<>();
+            for (int bytes = 0; bytes < 1 << 20; bytes += size) {
+              puts.add(orders.async().put(bytes("orders/slow"), new byte[size]));
+            }
+            puts.forEach(CompletableFuture::join);
+            return log.stream()
+                .skip(before)
+                .anyMatch(line ->
+                    line.matches("Slow call: Put on shard 0 by orders at \\S+ took \\d+ ms: OK.*"));
+          });
     }
     orders.delete(bytes("orders/slow"));
   }
@@ -450,10 +445,9 @@ class RightsTest {
     temp.put(bytes("kept/1"), bytes("x"));
     assertThat(kept.nextChange().getKey().toStringUtf8()).isEqualTo("kept/1");
     await()
-        .untilAsserted(
-            () -> {
-              assertThat(node.problems()).noneMatch(problem -> problem.contains("access file"));
-              assertThat(TestNodes.inFlightBytes(node)).isZero();
-            });
+        .untilAsserted(() -> {
+          assertThat(node.problems()).noneMatch(problem -> problem.contains("access file"));
+          assertThat(TestNodes.inFlightBytes(node)).isZero();
+        });
   }
 }

@@ -32,14 +32,13 @@ class SampleTest {
   void aHotKeyAndARareLargeValueStandOutAmongAMillionKeys() {
     IntStream.range(0, 1_050_000)
         .parallel()
-        .forEach(
-            i -> {
-              if (i % 100_000 == 1) {
-                sample.offer(origin, bytes("large"), 1, 1_000_000);
-              } else {
-                sample.offer(origin, bytes(i % 20 == 0 ? "hot" : "key/" + i), 1, 100);
-              }
-            });
+        .forEach(i -> {
+          if (i % 100_000 == 1) {
+            sample.offer(origin, bytes("large"), 1, 1_000_000);
+          } else {
+            sample.offer(origin, bytes(i % 20 == 0 ? "hot" : "key/" + i), 1, 100);
+          }
+        });
 
     List<SampledCall> calls = sample.estimates();
     assertThat(calls).hasSizeLessThan(Sample.CAPACITY);

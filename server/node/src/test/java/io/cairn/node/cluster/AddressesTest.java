@@ -114,14 +114,13 @@ class AddressesTest {
 
   private static void awaitAllTakenIn(TestCluster cluster, int size) {
     await()
-        .until(
-            () -> {
-              for (int nodeId = 1; nodeId <= size; nodeId++) {
-                if (!TestNodes.clusterProblems(cluster.node(nodeId)).isEmpty()) {
-                  return false;
-                }
-              }
-              return true;
-            });
+        .until(() -> {
+          for (int nodeId = 1; nodeId <= size; nodeId++) {
+            if (!TestNodes.clusterProblems(cluster.node(nodeId)).isEmpty()) {
+              return false;
+            }
+          }
+          return true;
+        });
   }
 }

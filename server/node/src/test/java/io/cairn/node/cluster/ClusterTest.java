@@ -68,10 +68,9 @@ class ClusterTest {
       cluster.start(leader);
       cluster.awaitInSync(3);
       await()
-          .until(
-              () ->
-                  TestCalls.get(cluster.node(leader), "key99", Consistency.CONSISTENCY_EVENTUAL)
-                      .equals("other"));
+          .until(() ->
+              TestCalls.get(cluster.node(leader), "key99", Consistency.CONSISTENCY_EVENTUAL)
+                  .equals("other"));
     }
   }
 
@@ -101,14 +100,13 @@ class ClusterTest {
       cluster.stop(1);
       TestCalls.put(cluster, "key", "value");
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(scrape(cluster.node(3)))
-                      .containsPattern(
-                          "cairn_follower_lag_operations\\{follower=\"1\",shard=\"0\",?\\} [1-9]")
-                      .containsPattern(
-                          "cairn_follower_lag_operations\\{follower=\"2\",shard=\"0\",?\\} 0")
-                      .containsPattern("cairn_follower_lag_seconds\\{follower=\"1\""));
+          .untilAsserted(() ->
+              assertThat(scrape(cluster.node(3)))
+                  .containsPattern(
+                      "cairn_follower_lag_operations\\{follower=\"1\",shard=\"0\",?\\} [1-9]")
+                  .containsPattern(
+                      "cairn_follower_lag_operations\\{follower=\"2\",shard=\"0\",?\\} 0")
+                  .containsPattern("cairn_follower_lag_seconds\\{follower=\"1\""));
     }
   }
 
@@ -172,10 +170,9 @@ class ClusterTest {
 
       cluster.start(old);
       await()
-          .until(
-              () ->
-                  TestCalls.get(cluster.node(next), "lost", Consistency.CONSISTENCY_STRONG)
-                      .equals("found"));
+          .until(() ->
+              TestCalls.get(cluster.node(next), "lost", Consistency.CONSISTENCY_STRONG)
+                  .equals("found"));
       await().until(() -> cluster.cutOff(old).size() == 4);
       assertThat(cluster.cutOff(old).get(2)).contains("\"outcome\":\"PLACED\"");
       assertThat(cluster.cutOff(old).get(3)).contains("\"outcome\":\"SUPERSEDED\"");
@@ -297,25 +294,24 @@ class ClusterTest {
     try (TestCluster cluster = TestCluster.started(directory, 3, Map.of())) {
       AtomicInteger lost = new AtomicInteger(NodeMetadata.NONE);
       await()
-          .until(
-              () -> {
-                // The quorum may choose another controller by itself, so the test reports the
-                // present one.
-                int controller = cluster.node(1).cluster().quorum().controllerOrNone();
-                int candidate = lost.get() == 1 ? 2 : 1;
-                if (lost.get() != NodeMetadata.NONE && controller == candidate) {
-                  return true;
+          .until(() -> {
+            // The quorum may choose another controller by itself, so the test reports the
+            // present one.
+            int controller = cluster.node(1).cluster().quorum().controllerOrNone();
+            int candidate = lost.get() == 1 ? 2 : 1;
+            if (lost.get() != NodeMetadata.NONE && controller == candidate) {
+              return true;
+            }
+            if (controller != NodeMetadata.NONE) {
+              lost.set(controller);
+              for (int id = 1; id <= 3; id++) {
+                if (id != controller) {
+                  router(cluster.node(id)).onUnreachable(controller);
                 }
-                if (controller != NodeMetadata.NONE) {
-                  lost.set(controller);
-                  for (int id = 1; id <= 3; id++) {
-                    if (id != controller) {
-                      router(cluster.node(id)).onUnreachable(controller);
-                    }
-                  }
-                }
-                return false;
-              });
+              }
+            }
+            return false;
+          });
       TestCalls.put(cluster, "key", "value");
     }
   }

@@ -100,18 +100,17 @@ class DifferentSettingsTest {
     await()
         .atMost(PATIENCE.multipliedBy(2))
         .ignoreExceptionsMatching(TestCalls::isTransient)
-        .until(
-            () -> {
-              if (cluster.leader() != nodeId) {
-                cluster
-                    .node(nodeId)
-                    .cluster()
-                    .quorum()
-                    .propose(new IsrChange.Transfer(0, cluster.epoch(), nodeId))
-                    .join();
-                return false;
-              }
-              return TestCalls.putOnce(cluster.node(nodeId), key, value) != null;
-            });
+        .until(() -> {
+          if (cluster.leader() != nodeId) {
+            cluster
+                .node(nodeId)
+                .cluster()
+                .quorum()
+                .propose(new IsrChange.Transfer(0, cluster.epoch(), nodeId))
+                .join();
+            return false;
+          }
+          return TestCalls.putOnce(cluster.node(nodeId), key, value) != null;
+        });
   }
 }

@@ -118,11 +118,10 @@ class DivisionTest {
         store.keys().forEach(key -> expected.put(key, String.valueOf(store.get(key))));
         await().untilAsserted(() -> assertThat(copy).isEqualTo(expected));
         // Each key's values count upwards, so a gap or a repetition in the feed would be seen.
-        seen.forEach(
-            (key, values) ->
-                assertThat(values)
-                    .as(key)
-                    .isEqualTo(upTo(Long.parseLong(expected.getOrDefault(key, "0")))));
+        seen.forEach((key, values) ->
+            assertThat(values)
+                .as(key)
+                .isEqualTo(upTo(Long.parseLong(expected.getOrDefault(key, "0")))));
         Set<String> ofPrefix =
             expected.keySet().stream()
                 .filter(key -> key.startsWith("k1"))

@@ -198,12 +198,11 @@ class FeedAcrossShardsTest {
 
   private static void assertTrimmed(CairnClient client, WatchOptions from) {
     assertThatExceptionOfType(CairnException.class)
-        .isThrownBy(
-            () -> {
-              try (Changes changes = client.watch(from)) {
-                nextChanges(changes);
-              }
-            })
+        .isThrownBy(() -> {
+          try (Changes changes = client.watch(from)) {
+            nextChanges(changes);
+          }
+        })
         .satisfies(failed -> assertThat(failed.reason()).isEqualTo(Failure.FEED_TRIMMED));
   }
 

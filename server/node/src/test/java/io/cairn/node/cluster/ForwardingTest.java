@@ -236,14 +236,13 @@ class ForwardingTest {
   void aSlowCallOfSeveralShardsIsNotBlamedOnTheNodeThatForwardsIt() {
     String series = "cairn_slow_seconds_total{peer=\"%s\",stage=\"forward\"}";
     await()
-        .until(
-            () -> {
-              double before = TestNodes.metric(cluster.node(EMPTY), series.formatted(""));
-              kv(EMPTY).clear(ClearRequest.newBuilder().setRange(range("A", "zz")).build());
-              assertThat(TestNodes.http(cluster.node(EMPTY), "/metrics").body())
-                  .doesNotContain(series.formatted(EMPTY));
-              return TestNodes.metric(cluster.node(EMPTY), series.formatted("")) > before;
-            });
+        .until(() -> {
+          double before = TestNodes.metric(cluster.node(EMPTY), series.formatted(""));
+          kv(EMPTY).clear(ClearRequest.newBuilder().setRange(range("A", "zz")).build());
+          assertThat(TestNodes.http(cluster.node(EMPTY), "/metrics").body())
+              .doesNotContain(series.formatted(EMPTY));
+          return TestNodes.metric(cluster.node(EMPTY), series.formatted("")) > before;
+        });
   }
 
   @Test
@@ -290,17 +289,15 @@ class ForwardingTest {
         kv(EMPTY)
             .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(Forwarding.headers(false)));
     await()
-        .untilAsserted(
-            () -> {
-              Metadata trailers =
-                  catchThrowableOfType(
-                          StatusRuntimeException.class, () -> off.put(put("h", "v").build()))
-                      .getTrailers();
-              assertThat(trailer(trailers, "cairn-reason")).isEqualTo("NOT_LEADER");
-              assertThat(trailer(trailers, "cairn-outcome")).isEqualTo("NOT_APPLIED");
-              assertThat(trailer(trailers, "cairn-leader"))
-                  .isEqualTo(cluster.endpoints(leaderOf(1)));
-            });
+        .untilAsserted(() -> {
+          Metadata trailers =
+              catchThrowableOfType(
+                      StatusRuntimeException.class, () -> off.put(put("h", "v").build()))
+                  .getTrailers();
+          assertThat(trailer(trailers, "cairn-reason")).isEqualTo("NOT_LEADER");
+          assertThat(trailer(trailers, "cairn-outcome")).isEqualTo("NOT_APPLIED");
+          assertThat(trailer(trailers, "cairn-leader")).isEqualTo(cluster.endpoints(leaderOf(1)));
+        });
     ScanRequest partial = ScanRequest.newBuilder().setPartial(true).build();
     assertThat(failureOf(() -> keys(kv(EMPTY).scan(partial))).failure())
         .isEqualTo(Failure.NOT_LEADER);
@@ -405,12 +402,11 @@ class ForwardingTest {
     TxnRequest.Builder unchanged = TxnRequest.newBuilder().addUnchanged(range("d", "i"));
     kv(EMPTY)
         .scan(ScanRequest.newBuilder().setRange(range("d", "i")).build())
-        .forEachRemaining(
-            chunk -> {
-              if (chunk.hasRead()) {
-                unchanged.addRead(chunk.getRead());
-              }
-            });
+        .forEachRemaining(chunk -> {
+          if (chunk.hasRead()) {
+            unchanged.addRead(chunk.getRead());
+          }
+        });
     assertThat(kv(EMPTY).txn(unchanged.build()).getNotMet()).isFalse();
     kv(1).put(put("h", "v").build());
     assertThat(kv(EMPTY).txn(unchanged.build()).getNotMet()).isTrue();
@@ -434,14 +430,13 @@ class ForwardingTest {
         AtomicLong count = new AtomicLong();
         counted.put(key, count);
         counters.add(
-            threads.submit(
-                () -> {
-                  while (!enough.get()) {
-                    int node = count.get() % 2 == 0 ? 1 : EMPTY;
-                    assertThat(kv(node).increment(increment(key)).getValue())
-                        .isEqualTo(count.incrementAndGet());
-                  }
-                }));
+            threads.submit(() -> {
+              while (!enough.get()) {
+                int node = count.get() % 2 == 0 ? 1 : EMPTY;
+                assertThat(kv(node).increment(increment(key)).getValue())
+                    .isEqualTo(count.incrementAndGet());
+              }
+            }));
       }
       for (Runnable step :
           List.<Runnable>of(
@@ -453,10 +448,9 @@ class ForwardingTest {
         step.run();
         long total = counted.values().stream().mapToLong(AtomicLong::get).sum();
         await()
-            .until(
-                () ->
-                    counters.stream().anyMatch(Future::isDone)
-                        || counted.values().stream().mapToLong(AtomicLong::get).sum() > total + 20);
+            .until(() ->
+                counters.stream().anyMatch(Future::isDone)
+                    || counted.values().stream().mapToLong(AtomicLong::get).sum() > total + 20);
       }
     } finally {
       enough.set(true);
@@ -485,17 +479,13 @@ class ForwardingTest {
     cluster.stop(3);
     cluster.propose(new ChangeSetting(ClusterSetting.MIN_INSYNC_REPLICAS, 3));
     await()
-        .untilAsserted(
-            () -> {
-              FailureStatus status =
-                  failureOf(
-                      () ->
-                          kv(EMPTY)
-                              .withDeadlineAfter(1, TimeUnit.SECONDS)
-                              .put(put("a", "v").build()));
-              assertThat(status.failure()).isEqualTo(Failure.NOT_ENOUGH_REPLICAS);
-              assertThat(status.writeOutcome()).isEqualTo(WriteOutcome.WRITE_OUTCOME_NOT_APPLIED);
-            });
+        .untilAsserted(() -> {
+          FailureStatus status =
+              failureOf(() ->
+                  kv(EMPTY).withDeadlineAfter(1, TimeUnit.SECONDS).put(put("a", "v").build()));
+          assertThat(status.failure()).isEqualTo(Failure.NOT_ENOUGH_REPLICAS);
+          assertThat(status.writeOutcome()).isEqualTo(WriteOutcome.WRITE_OUTCOME_NOT_APPLIED);
+        });
   }
 
   private KvGrpc.KvBlockingStub kv(int node) {
@@ -557,13 +547,12 @@ class ForwardingTest {
     await()
         .pollDelay(Duration.ZERO)
         .ignoreExceptionsInstanceOf(CairnException.class)
-        .until(
-            () -> {
-              if (!isDone.getAsBoolean()) {
-                operator.change(change.build());
-              }
-              return isDone.getAsBoolean();
-            });
+        .until(() -> {
+          if (!isDone.getAsBoolean()) {
+            operator.change(change.build());
+          }
+          return isDone.getAsBoolean();
+        });
   }
 
   private static String trailer(Metadata trailers, String name) {

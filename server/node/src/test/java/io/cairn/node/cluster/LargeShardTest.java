@@ -191,13 +191,12 @@ class LargeShardTest {
     writeUntil(() -> cluster.metadata().shards().size() > 1);
 
     cluster.startNew(4);
-    writeUntil(
-        () ->
-            cluster.metadata().shards().size() >= 4
-                && cluster.metadata().shards().values().stream()
-                        .filter(shard -> shard.memberOrNull(4) != null)
-                        .count()
-                    >= 2);
+    writeUntil(() ->
+        cluster.metadata().shards().size() >= 4
+            && cluster.metadata().shards().values().stream()
+                    .filter(shard -> shard.memberOrNull(4) != null)
+                    .count()
+                >= 2);
     try (CloseableIterator<byte[]> keys = client.keys(ScanOptions.in(KeyRange.all()))) {
       assertThat(Iterators.size(keys)).isEqualTo(DATA_MIB * KEYS_PER_MIB + 2 * writes);
     }
@@ -253,12 +252,11 @@ class LargeShardTest {
     long end = shard(node).log().endOffset();
     cluster.stop(node);
     await()
-        .until(
-            () -> {
-              load(2);
-              return IntStream.rangeClosed(1, 3)
-                  .allMatch(other -> other == node || shard(other).log().startOffset() > end + 1);
-            });
+        .until(() -> {
+          load(2);
+          return IntStream.rangeClosed(1, 3)
+              .allMatch(other -> other == node || shard(other).log().startOffset() > end + 1);
+        });
     return node;
   }
 
@@ -277,11 +275,10 @@ class LargeShardTest {
     await()
         .during(Duration.ofSeconds(3))
         .atMost(Duration.ofMinutes(2))
-        .until(
-            () -> {
-              long used = SmallDisks.usedBytes(disk) >> 20;
-              return before.getAndSet(used) == used;
-            });
+        .until(() -> {
+          long used = SmallDisks.usedBytes(disk) >> 20;
+          return before.getAndSet(used) == used;
+        });
   }
 
   private void writeUntil(Callable<Boolean> condition) {

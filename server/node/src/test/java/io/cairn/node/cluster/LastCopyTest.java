@@ -80,9 +80,8 @@ class LastCopyTest {
     Path older = copyNode1AndWriteOn(() -> {});
     long end = cluster.shard(cluster.node(2)).status().logEndOffset();
     await()
-        .until(
-            () ->
-                new CommitMarks(cluster.dataDirectory(2), List.of(0), 1).of(0).endOffset() >= end);
+        .until(() ->
+            new CommitMarks(cluster.dataDirectory(2), List.of(0), 1).of(0).endOffset() >= end);
     Path crashed = cluster.copy(2);
     cluster.stopAll();
     putBack(crashed, 2);
@@ -185,15 +184,13 @@ class LastCopyTest {
   /** Writes until these logs begin in the present epoch. */
   private void trimLogsOf(Integer... nodes) {
     await()
-        .until(
-            () -> {
-              for (int i = 0; i < 10; i++) {
-                TestCalls.put(cluster, "filler", "x".repeat(60 << 10));
-              }
-              return Stream.of(nodes)
-                  .allMatch(
-                      node -> cluster.shard(cluster.node(node)).log().epochHistory().size() == 1);
-            });
+        .until(() -> {
+          for (int i = 0; i < 10; i++) {
+            TestCalls.put(cluster, "filler", "x".repeat(60 << 10));
+          }
+          return Stream.of(nodes)
+              .allMatch(node -> cluster.shard(cluster.node(node)).log().epochHistory().size() == 1);
+        });
   }
 
   /** The others then continue in a newer epoch. */
@@ -208,11 +205,10 @@ class LastCopyTest {
   private void makeLeader(int node) {
     await()
         .ignoreExceptionsInstanceOf(AssertionError.class)
-        .until(
-            () -> {
-              cluster.transfer(0, node);
-              return cluster.leader() == node;
-            });
+        .until(() -> {
+          cluster.transfer(0, node);
+          return cluster.leader() == node;
+        });
   }
 
   /**
@@ -270,10 +266,9 @@ class LastCopyTest {
     Path quorum = cluster.dataDirectory(2).resolve("metadata-quorum");
     cluster.start(2);
     await()
-        .untilAsserted(
-            () ->
-                assertThat(String.valueOf(cluster.node(2).failureOrNull()))
-                    .contains("old copy of its disk", "metadata-quorum"));
+        .untilAsserted(() ->
+            assertThat(String.valueOf(cluster.node(2).failureOrNull()))
+                .contains("old copy of its disk", "metadata-quorum"));
     cluster.stop(2);
     Files.move(quorum, directory.resolve("forked-quorum"));
     cluster.start(2);
@@ -303,12 +298,11 @@ class LastCopyTest {
   private Path awaitSetAside() throws IOException {
     Path folder = shards(2).resolve("0.set-aside-1");
     await()
-        .untilAsserted(
-            () ->
-                assertThat(cluster.node(2).problems())
-                    .singleElement()
-                    .asString()
-                    .contains("cairn backup salvage", "--data-dir " + folder));
+        .untilAsserted(() ->
+            assertThat(cluster.node(2).problems())
+                .singleElement()
+                .asString()
+                .contains("cairn backup salvage", "--data-dir " + folder));
     assertThat(TestFolders.files(folder, ".*\\.cq4"))
         .anySatisfy(file -> assertThat(file).content(ISO_8859_1).contains(LATE));
     return folder;

@@ -103,12 +103,11 @@ class MergeTest {
           end.set(true);
           int last = busy.get();
           await()
-              .untilAsserted(
-                  () -> {
-                    assertThat(seen).contains("a=" + last);
-                    assertThat(seen.stream().filter(each -> each.startsWith("x")).toList())
-                        .containsExactlyInAnyOrder("x=1", "x=1", "x=", "x=", "x=2", "x=2");
-                  });
+              .untilAsserted(() -> {
+                assertThat(seen).contains("a=" + last);
+                assertThat(seen.stream().filter(each -> each.startsWith("x")).toList())
+                    .containsExactlyInAnyOrder("x=1", "x=1", "x=", "x=", "x=2", "x=2");
+              });
           assertThat(seen.stream().filter(each -> each.startsWith("a"))).hasSize(last);
           assertThat(all.ended()).isNotDone();
           assertThat(right.ended()).isNotDone();
@@ -164,17 +163,16 @@ class MergeTest {
         lengthenFirstLog(client);
         AtomicBoolean first = new AtomicBoolean(true);
         int keys =
-            client.transact(
-                transaction -> {
-                  int found = transaction.scan(KeyRange.between(bytes("b"), bytes("z"))).size();
-                  if (first.getAndSet(false)) {
-                    client.put(bytes("x"), bytes("1"));
-                    mergeSoon(cluster);
-                    awaitShards(cluster, 0);
-                  }
-                  transaction.put(bytes("a"), bytes("counted"));
-                  return found;
-                });
+            client.transact(transaction -> {
+              int found = transaction.scan(KeyRange.between(bytes("b"), bytes("z"))).size();
+              if (first.getAndSet(false)) {
+                client.put(bytes("x"), bytes("1"));
+                mergeSoon(cluster);
+                awaitShards(cluster, 0);
+              }
+              transaction.put(bytes("a"), bytes("counted"));
+              return found;
+            });
         assertThat(keys).isEqualTo(1);
       }
     }
@@ -285,9 +283,8 @@ class MergeTest {
     List<ChangeBatch> batches = new CopyOnWriteArrayList<>();
     try (Watch watch = client.watch(options, batches::add)) {
       await()
-          .until(
-              () ->
-                  watch.ended().isDone() || batches.stream().anyMatch(batch -> !batch.isCopying()));
+          .until(() ->
+              watch.ended().isDone() || batches.stream().anyMatch(batch -> !batch.isCopying()));
       assertThat(watch.ended()).isNotDone();
     }
     return batches;

@@ -50,10 +50,8 @@ class NoteExchangeTest {
       cluster.startAll();
       cluster.awaitInSync(3);
       await()
-          .until(
-              () ->
-                  cluster.node(3).cluster().backupNotes().status().getUnfinishedRestoresCount()
-                      == 1);
+          .until(() ->
+              cluster.node(3).cluster().backupNotes().status().getUnfinishedRestoresCount() == 1);
 
       cluster.stop(3);
       askUntilAnswered(
@@ -132,10 +130,9 @@ class NoteExchangeTest {
 
   private static BackupStatus askUntilAnswered(CairnNode node, BackupsRequest request) {
     return await()
-        .ignoreExceptionsMatching(
-            thrown ->
-                TestCalls.isTransient(thrown)
-                    || TestCalls.failedWith(thrown, Set.of(Failure.METADATA_UNAVAILABLE)))
+        .ignoreExceptionsMatching(thrown ->
+            TestCalls.isTransient(thrown)
+                || TestCalls.failedWith(thrown, Set.of(Failure.METADATA_UNAVAILABLE)))
         .until(() -> ask(node, request), any -> true);
   }
 

@@ -134,11 +134,10 @@ class OneMomentOverShardsTest {
   private static List<String> balances(KvGrpc.KvBlockingStub kv) {
     List<String> balances = new ArrayList<>();
     kv.scan(ScanRequest.newBuilder().setConsistency(Consistency.CONSISTENCY_ONE_MOMENT).build())
-        .forEachRemaining(
-            chunk ->
-                chunk
-                    .getEntriesList()
-                    .forEach(entry -> balances.add(entry.getValue().getData().toStringUtf8())));
+        .forEachRemaining(chunk ->
+            chunk
+                .getEntriesList()
+                .forEach(entry -> balances.add(entry.getValue().getData().toStringUtf8())));
     return balances;
   }
 
@@ -166,10 +165,9 @@ class OneMomentOverShardsTest {
 
   private void awaitProgress() {
     loops.values().forEach(done -> done.set(0));
-    loops.forEach(
-        (loop, done) -> {
-          await().until(() -> done.get() >= 5 || loop.isDone());
-          assertThat(loop).isNotDone();
-        });
+    loops.forEach((loop, done) -> {
+      await().until(() -> done.get() >= 5 || loop.isDone());
+      assertThat(loop).isNotDone();
+    });
   }
 }

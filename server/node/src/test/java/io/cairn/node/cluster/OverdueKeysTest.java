@@ -86,16 +86,15 @@ class OverdueKeysTest {
         plant(cluster.node(id).shards().get(0), offset);
       }
       CompletableFuture<Void> changes =
-          CompletableFuture.runAsync(
-              () -> {
-                for (int i = 0; i < 6; i++) {
-                  int next = (leader + i) % 3 + 1;
-                  cluster.transfer(0, next);
-                  Shard shard = cluster.node(next).shards().get(0);
-                  await().until(() -> shard.status().role() == ReplicaStatus.Role.LEADER);
-                }
-                cluster.split(0, "STRONG");
-              });
+          CompletableFuture.runAsync(() -> {
+            for (int i = 0; i < 6; i++) {
+              int next = (leader + i) % 3 + 1;
+              cluster.transfer(0, next);
+              Shard shard = cluster.node(next).shards().get(0);
+              await().until(() -> shard.status().role() == ReplicaStatus.Role.LEADER);
+            }
+            cluster.split(0, "STRONG");
+          });
       for (int i = 1; !changes.isDone(); i = (i + 1) % KEYS) {
         assertThat(client.exists(key("STRONG", i), ConsistencyLevel.STRONG))
             .as("key %d", i)
@@ -162,9 +161,8 @@ class OverdueKeysTest {
   /** Each hundredth key expires in the far future, and the others have expired long ago. */
   private static void plant(Shard shard, long offset) {
     await()
-        .until(
-            () ->
-                shard.status().appliedOffset() == offset && shard.status().overdue().millis() > 0);
+        .until(() ->
+            shard.status().appliedOffset() == offset && shard.status().overdue().millis() > 0);
     try (StoreBatch batch = shard.store().newBatch()) {
       for (ConsistencyLevel level : ConsistencyLevel.values()) {
         for (int i = 0; i < KEYS; i++) {

@@ -66,14 +66,13 @@ class PlacementTest {
     for (int nodeId : nodes) {
       await()
           .atMost(PATIENCE)
-          .untilAsserted(
-              () ->
-                  assertThat(folders(cluster, nodeId))
-                      .as("node %s", nodeId)
-                      .isEqualTo(
-                          heldBy(cluster, nodeId).stream()
-                              .map(String::valueOf)
-                              .collect(Collectors.toCollection(TreeSet::new))));
+          .untilAsserted(() ->
+              assertThat(folders(cluster, nodeId))
+                  .as("node %s", nodeId)
+                  .isEqualTo(
+                      heldBy(cluster, nodeId).stream()
+                          .map(String::valueOf)
+                          .collect(Collectors.toCollection(TreeSet::new))));
     }
   }
 

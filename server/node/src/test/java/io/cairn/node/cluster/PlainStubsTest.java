@@ -118,11 +118,10 @@ class PlainStubsTest {
           CairnClient.builder().endpoints(javaProxy.address()).onlyEndpoints(true).build()) {
         await()
             .pollInterval(Duration.ofMillis(2))
-            .until(
-                () ->
-                    isAnswered(kv)
-                        && java.get(new byte[] {'a'}, ConsistencyLevel.EVENTUAL) != null
-                        && plain.proxy.connections() > 2);
+            .until(() ->
+                isAnswered(kv)
+                    && java.get(new byte[] {'a'}, ConsistencyLevel.EVENTUAL) != null
+                    && plain.proxy.connections() > 2);
         assertThat(javaProxy.connections()).as("the Java client's trials").isGreaterThan(1);
       }
       assertThat(plainWatch.get().failure()).isEqualTo(Failure.NOT_SERVING);

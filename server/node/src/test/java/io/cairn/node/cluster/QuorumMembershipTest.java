@@ -111,11 +111,9 @@ class QuorumMembershipTest {
       cluster.start(2);
       cluster.start(3);
       await()
-          .until(
-              () ->
-                  cluster.metadata().nodes().size() == 3
-                      && cluster.metadata().nodes().values().stream()
-                          .allMatch(NodeMetadata::alive));
+          .until(() ->
+              cluster.metadata().nodes().size() == 3
+                  && cluster.metadata().nodes().values().stream().allMatch(NodeMetadata::alive));
       cluster.stop(1);
       await()
           .until(

@@ -41,13 +41,12 @@ class ReleasedClustersTest {
               .toList();
       await()
           .failFast(() -> nodes.forEach(node -> assertThat(node.failureOrNull()).isNull()))
-          .untilAsserted(
-              () -> {
-                for (CairnNode node : nodes) {
-                  assertThat(node.cluster().waitedForBecause(false)).isEmpty();
-                  assertThat(node.cluster().quorum().current()).isEqualTo(cluster.metadata());
-                }
-              });
+          .untilAsserted(() -> {
+            for (CairnNode node : nodes) {
+              assertThat(node.cluster().waitedForBecause(false)).isEmpty();
+              assertThat(node.cluster().quorum().current()).isEqualTo(cluster.metadata());
+            }
+          });
       cluster.awaitInSync(3);
       assertThat(cluster.metadata().forgotten()).containsExactly(3);
       assertThat(cluster.metadata().shards().keySet()).isEqualTo(last.shards().keySet());

@@ -84,11 +84,10 @@ class RepairTest {
     assertThat(shard(repaired).log().startOffset()).isPositive();
     await()
         .ignoreExceptionsInstanceOf(AssertionError.class)
-        .until(
-            () -> {
-              cluster.propose(new IsrChange.Transfer(0, cluster.epoch(), repaired));
-              return cluster.leader() == repaired;
-            });
+        .until(() -> {
+          cluster.propose(new IsrChange.Transfer(0, cluster.epoch(), repaired));
+          return cluster.leader() == repaired;
+        });
   }
 
   private void aNodeStartsWithADamagedLog() throws IOException {
@@ -120,33 +119,30 @@ class RepairTest {
     try (CairnClient client = cluster.patientClient()) {
       await()
           .ignoreExceptionsInstanceOf(CairnException.class)
-          .untilAsserted(
-              () -> {
-                assertThatThrownBy(() -> client.multiGet(all))
-                    .hasMessageContaining("cannot read its data");
-                for (int node = 1; node <= 3; node++) {
-                  assertThat(cluster.node(node).problems())
-                      .anyMatch(
-                          each -> each.matches("Shard 1 is damaged.*It serves what it can.*"));
-                }
-                client.put(bytes("z"), bytes("still written"));
-                assertThat(client.get(otherKey(KEYS - 1))).isNotNull();
-              });
+          .untilAsserted(() -> {
+            assertThatThrownBy(() -> client.multiGet(all))
+                .hasMessageContaining("cannot read its data");
+            for (int node = 1; node <= 3; node++) {
+              assertThat(cluster.node(node).problems())
+                  .anyMatch(each -> each.matches("Shard 1 is damaged.*It serves what it can.*"));
+            }
+            client.put(bytes("z"), bytes("still written"));
+            assertThat(client.get(otherKey(KEYS - 1))).isNotNull();
+          });
       assertThat(count(client)).isEqualTo(KEYS);
     }
   }
 
   private void awaitRepairs(int node) {
     await()
-        .untilAsserted(
-            () -> {
-              for (int each = 1; each <= 3; each++) {
-                assertThat(cluster.node(each).problems()).isEmpty();
-                assertThat(shard(each).status().isr()).hasSize(3);
-                assertThatCode(shard(each).store()::verifyChecksums).doesNotThrowAnyException();
-                assertThat(shard(each).store().get(key(KEYS / 2))).isNotNull();
-              }
-            });
+        .untilAsserted(() -> {
+          for (int each = 1; each <= 3; each++) {
+            assertThat(cluster.node(each).problems()).isEmpty();
+            assertThat(shard(each).status().isr()).hasSize(3);
+            assertThatCode(shard(each).store()::verifyChecksums).doesNotThrowAnyException();
+            assertThat(shard(each).store().get(key(KEYS / 2))).isNotNull();
+          }
+        });
     assertAllIsRead(node);
   }
 

@@ -135,10 +135,9 @@ class SecuredClusterTest {
     await()
         .atMost(PATIENCE)
         .ignoreException(OutcomeUnknownException.class) // a change is never sent again by itself
-        .until(
-            () ->
-                cluster.metadata().shards().size() == 3
-                    || alice.change(ChangeRequest.newBuilder().setSplitShard(split).build()) > 0);
+        .until(() ->
+            cluster.metadata().shards().size() == 3
+                || alice.change(ChangeRequest.newBuilder().setSplitShard(split).build()) > 0);
     await().atMost(PATIENCE).until(() -> cluster.metadata().shards().size() == 3);
     isCounting.set(false);
     assertThat(counted.get()).isPositive().isEqualTo(billing.increment(bytes("orders/count"), 0));
@@ -210,22 +209,18 @@ class SecuredClusterTest {
   private void awaitAll(Predicate<SecurityStatus> done) {
     await()
         .atMost(PATIENCE)
-        .until(
-            () ->
-                NODES.stream()
-                    .map(id -> TestNodes.securityStatus(cluster.node(id)))
-                    .allMatch(done));
+        .until(() ->
+            NODES.stream().map(id -> TestNodes.securityStatus(cluster.node(id))).allMatch(done));
   }
 
   /** Waits as an operator does between two restarts. */
   private void awaitWell() {
     await()
         .atMost(PATIENCE)
-        .until(
-            () ->
-                NODES.stream()
-                    .map(id -> cluster.node(id).findProblems())
-                    .allMatch(found -> found.own().isEmpty() && found.unreachable().isEmpty()));
+        .until(() ->
+            NODES.stream()
+                .map(id -> cluster.node(id).findProblems())
+                .allMatch(found -> found.own().isEmpty() && found.unreachable().isEmpty()));
     cluster.awaitInSync(3);
   }
 

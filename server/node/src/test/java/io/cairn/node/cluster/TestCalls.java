@@ -72,12 +72,10 @@ public final class TestCalls {
     await()
         .pollDelay(Duration.ZERO)
         .ignoreExceptionsMatching(TestCalls::isTransient)
-        .until(
-            () -> {
-              int leader = cluster.leader();
-              return leader != NodeMetadata.NONE
-                  && putOnce(cluster.node(leader), key, value) != null;
-            });
+        .until(() -> {
+          int leader = cluster.leader();
+          return leader != NodeMetadata.NONE && putOnce(cluster.node(leader), key, value) != null;
+        });
   }
 
   /** Puts in a single attempt. */

@@ -366,24 +366,21 @@ public final class TestCluster implements AutoCloseable {
   /** Waits until every shard has a leader and this number of in-sync replicas. */
   public void awaitInSync(int replicas) {
     await()
-        .until(
-            () -> {
-              ClusterMetadata metadata = metadata();
-              return !metadata.shards().isEmpty()
-                  && metadata.shards().values().stream()
-                      .allMatch(
-                          shard ->
-                              shard.hasLeader() && metadata.nodesInSync(shard).size() == replicas);
-            });
+        .until(() -> {
+          ClusterMetadata metadata = metadata();
+          return !metadata.shards().isEmpty()
+              && metadata.shards().values().stream()
+                  .allMatch(
+                      shard -> shard.hasLeader() && metadata.nodesInSync(shard).size() == replicas);
+        });
   }
 
   void awaitAlive(int nodeId, boolean alive) {
     await()
-        .until(
-            () -> {
-              NodeMetadata node = metadata().nodes().get(nodeId);
-              return node != null && node.alive() == alive;
-            });
+        .until(() -> {
+          NodeMetadata node = metadata().nodes().get(nodeId);
+          return node != null && node.alive() == alive;
+        });
   }
 
   /** Makes the node the controller. Tries again, because it may lose an election. */
@@ -391,11 +388,10 @@ public final class TestCluster implements AutoCloseable {
     MetadataQuorum quorum = node(nodeId).cluster().quorum();
     await()
         .pollInterval(Duration.ofSeconds(1))
-        .until(
-            () -> {
-              quorum.campaign();
-              return quorum.isController();
-            });
+        .until(() -> {
+          quorum.campaign();
+          return quorum.isController();
+        });
   }
 
   /** Splits a shard at the key, and waits until the metadata has the new shard. */

@@ -75,10 +75,9 @@ class TransactionsAcrossSplitsTest {
   private <T> T call(Function<KvBlockingStub, T> call) {
     return await()
         .pollDelay(Duration.ZERO)
-        .ignoreExceptionsMatching(
-            failed ->
-                failed instanceof StatusRuntimeException refused
-                    && refused.getStatus().getCode() == io.grpc.Status.Code.UNAVAILABLE)
+        .ignoreExceptionsMatching(failed ->
+            failed instanceof StatusRuntimeException refused
+                && refused.getStatus().getCode() == io.grpc.Status.Code.UNAVAILABLE)
         .until(() -> TestCalls.withStub(cluster.node(1), call), Objects::nonNull);
   }
 
@@ -143,12 +142,11 @@ class TransactionsAcrossSplitsTest {
       for (int shard = 0; shard < 2; shard++) {
         int number = shard;
         assertThat(answer.getSeenList())
-            .anySatisfy(
-                seen -> {
-                  assertThat(seen.getShard()).isEqualTo(number);
-                  assertThat(seen.getStart()).isEqualTo(wire(number == 0 ? "a" : "z"));
-                  assertThat(seen.getOffset()).isGreaterThan(versions.get(number));
-                });
+            .anySatisfy(seen -> {
+              assertThat(seen.getShard()).isEqualTo(number);
+              assertThat(seen.getStart()).isEqualTo(wire(number == 0 ? "a" : "z"));
+              assertThat(seen.getOffset()).isGreaterThan(versions.get(number));
+            });
       }
     }
   }
@@ -157,31 +155,29 @@ class TransactionsAcrossSplitsTest {
   void aWriteBetweenAScanAndASplitIsNoticed() {
     AtomicInteger runs = new AtomicInteger();
     int found =
-        client.transact(
-            tx -> {
-              int keys = tx.scan(KeyRange.prefix(bytes("x/"))).size();
-              if (runs.incrementAndGet() == 1) {
-                client.put(bytes("x/1"), bytes(""));
-                split(0, "m");
-              }
-              tx.scan(KeyRange.prefix(bytes("y/")));
-              tx.put(bytes("y/1"), bytes(""));
-              return keys;
-            });
+        client.transact(tx -> {
+          int keys = tx.scan(KeyRange.prefix(bytes("x/"))).size();
+          if (runs.incrementAndGet() == 1) {
+            client.put(bytes("x/1"), bytes(""));
+            split(0, "m");
+          }
+          tx.scan(KeyRange.prefix(bytes("y/")));
+          tx.put(bytes("y/1"), bytes(""));
+          return keys;
+        });
     assertThat(found).isEqualTo(1);
   }
 
   @Test
   void aWriteBeforeTheScanOfItsRangeIsNoConflict() {
     AtomicInteger runs = new AtomicInteger();
-    client.transact(
-        tx -> {
-          tx.scan(KeyRange.prefix(bytes("x/")));
-          if (runs.incrementAndGet() == 1) {
-            client.put(bytes("y/1"), bytes(""));
-          }
-          return tx.scan(KeyRange.prefix(bytes("y/")));
-        });
+    client.transact(tx -> {
+      tx.scan(KeyRange.prefix(bytes("x/")));
+      if (runs.incrementAndGet() == 1) {
+        client.put(bytes("y/1"), bytes(""));
+      }
+      return tx.scan(KeyRange.prefix(bytes("y/")));
+    });
     assertThat(runs).hasValue(1);
   }
 
@@ -190,12 +186,11 @@ class TransactionsAcrossSplitsTest {
   }
 
   private ScanResponse firstMessage(ScanRequest.Builder scan) {
-    return call(
-        kv -> {
-          List<ScanResponse> all = new ArrayList<>();
-          kv.scan(scan.build()).forEachRemaining(all::add);
-          return all.get(0);
-        });
+    return call(kv -> {
+      List<ScanResponse> all = new ArrayList<>();
+      kv.scan(scan.build()).forEachRemaining(all::add);
+      return all.get(0);
+    });
   }
 
   /** Returns the request that checks a scan which was resumed after "x/5". */

@@ -79,16 +79,15 @@ class TransactionsOverShardsTest {
   private static void transfer(DistributedKVStore store) {
     int from = ThreadLocalRandom.current().nextInt(ACCOUNTS);
     int to = (from + 1 + ThreadLocalRandom.current().nextInt(ACCOUNTS - 1)) % ACCOUNTS;
-    store.transact(
-        tx -> {
-          int left = Integer.parseInt(tx.get(account(from)));
-          int other = Integer.parseInt(tx.get(account(to)));
-          if (left > 0) {
-            tx.put(account(from), Integer.toString(left - 1));
-            tx.put(account(to), Integer.toString(other + 1));
-          }
-          return left;
-        });
+    store.transact(tx -> {
+      int left = Integer.parseInt(tx.get(account(from)));
+      int other = Integer.parseInt(tx.get(account(to)));
+      if (left > 0) {
+        tx.put(account(from), Integer.toString(left - 1));
+        tx.put(account(to), Integer.toString(other + 1));
+      }
+      return left;
+    });
   }
 
   @Test
@@ -218,13 +217,12 @@ class TransactionsOverShardsTest {
 
   /** Returns the number of seats that the scan found. */
   private static int moveSeat(DistributedKVStore store) {
-    return store.transact(
-        tx -> {
-          Set<String> seats = tx.scan("seat/").keySet();
-          seats.forEach(tx::delete);
-          tx.put("seat/" + ThreadLocalRandom.current().nextInt(1_000_000), "");
-          return seats.size();
-        });
+    return store.transact(tx -> {
+      Set<String> seats = tx.scan("seat/").keySet();
+      seats.forEach(tx::delete);
+      tx.put("seat/" + ThreadLocalRandom.current().nextInt(1_000_000), "");
+      return seats.size();
+    });
   }
 
   @Test

@@ -72,11 +72,10 @@ class UnreadAnswersTest {
       }
       await()
           .pollInterval(Duration.ofMillis(10))
-          .until(
-              () -> {
-                assertThat(TestNodes.inFlightBytes(follower)).isLessThanOrEqualTo(3 * LIMIT_BYTES);
-                return answered.size() == CALLS;
-              });
+          .until(() -> {
+            assertThat(TestNodes.inFlightBytes(follower)).isLessThanOrEqualTo(3 * LIMIT_BYTES);
+            return answered.size() == CALLS;
+          });
       channel.shutdownNow();
       await().until(() -> TestNodes.inFlightBytes(follower) == 0);
     }

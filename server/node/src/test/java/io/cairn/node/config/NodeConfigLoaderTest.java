@@ -25,10 +25,8 @@ class NodeConfigLoaderTest {
 
   @Test
   void usersNeedAConnectionThatKeepsTheirTokensSecret() {
-    assertThatThrownBy(
-            () ->
-                NodeConfigLoader.load(
-                    Map.of("access.file", "a", "insecure", "true"), Map.of(), null))
+    assertThatThrownBy(() ->
+            NodeConfigLoader.load(Map.of("access.file", "a", "insecure", "true"), Map.of(), null))
         .hasMessageContaining("access.file cannot be used with insecure");
     Map<String, String> cluster =
         Map.of(
@@ -79,9 +77,8 @@ class NodeConfigLoaderTest {
                 NodeConfigLoader.load(Map.of(), Map.of(), yaml("shards: 0\n")),
                 NodeConfigLoader.load(Map.of(), Map.of("CAIRN_SHARDS", "1"), null),
                 NodeConfigLoader.load(Map.of("shards", "4"), Map.of(), null)))
-        .allSatisfy(
-            loaded ->
-                assertThat(loaded.warnings()).singleElement().asString().contains("split-keys"));
+        .allSatisfy(loaded ->
+            assertThat(loaded.warnings()).singleElement().asString().contains("split-keys"));
     assertThat(NodeConfigLoader.load(Map.of(), Map.of(), null).warnings()).isEmpty();
   }
 

@@ -219,11 +219,10 @@ class PeerLinkTest {
       for (Heartbeat next : List.of(first, first, second)) {
         int before = other.heard.size();
         await()
-            .until(
-                () -> {
-                  link.sendHeartbeat(PeerMessage.newBuilder().setHeartbeat(next).build());
-                  return other.heard.size() > before;
-                });
+            .until(() -> {
+              link.sendHeartbeat(PeerMessage.newBuilder().setHeartbeat(next).build());
+              return other.heard.size() > before;
+            });
       }
 
       assertThat(other.heard).startsWith(first, knows ? mark : first).contains(second);

@@ -185,13 +185,12 @@ class QuorumFoundingTest {
       founding.start();
       await()
           .atMost(LIMIT)
-          .until(
-              () -> {
-                if (metadata.isController()) {
-                  second.campaign(); // of two members, one that has won does not hand over
-                }
-                return second.isController();
-              });
+          .until(() -> {
+            if (metadata.isController()) {
+              second.campaign(); // of two members, one that has won does not hand over
+            }
+            return second.isController();
+          });
       second.changeMembers(List.of(stays)).join();
 
       FoundingRecord joined = new FoundingRecord(true, Map.of());

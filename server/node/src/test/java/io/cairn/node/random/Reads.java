@@ -77,11 +77,10 @@ final class Reads {
         }
       } else {
         try (CloseableIterator<KeyValue> scan = run.client.scan(options)) {
-          scan.forEachRemaining(
-              entry -> {
-                keys.add(text(entry.key()));
-                run.model.require(text(entry.key()), entry.value());
-              });
+          scan.forEachRemaining(entry -> {
+            keys.add(text(entry.key()));
+            run.model.require(text(entry.key()), entry.value());
+          });
         }
       }
       assertThat(keys).isEqualTo(expected(run.model));

@@ -104,14 +104,13 @@ final class Reshaper {
         .pollInSameThread()
         .pollDelay(Duration.ZERO)
         .pollInterval(Duration.ofMillis(10))
-        .until(
-            () -> {
-              if (isSettled()) {
-                return true;
-              }
-              meanwhile.run();
-              return false;
-            });
+        .until(() -> {
+          if (isSettled()) {
+            return true;
+          }
+          meanwhile.run();
+          return false;
+        });
   }
 
   /** Waits until every replica knows its leader, and that all writes so far are committed. */
@@ -132,22 +131,20 @@ final class Reshaper {
     long end = replicas.stream().mapToLong(held -> held.status().logEndOffset()).max().orElse(0);
     return replicas.size() == shard.replicas().size()
         && replicas.stream()
-            .allMatch(
-                held ->
-                    held.status().epoch() == shard.epoch()
-                        && held.status().highWatermark() == end
-                        && held.transactions().lockNothing());
+            .allMatch(held ->
+                held.status().epoch() == shard.epoch()
+                    && held.status().highWatermark() == end
+                    && held.transactions().lockNothing());
   }
 
   private boolean isSettled() {
     return cluster.metadata().shards().values().stream()
-        .allMatch(
-            shard ->
-                shard.hasLeader()
-                    && shard.pending() == null
-                    && shard.isr().size() == shard.replicas().size()
-                    && shard.keys().splitAt() == null
-                    && shard.keys().mergePlan() == null);
+        .allMatch(shard ->
+            shard.hasLeader()
+                && shard.pending() == null
+                && shard.isr().size() == shard.replicas().size()
+                && shard.keys().splitAt() == null
+                && shard.keys().mergePlan() == null);
   }
 
   @Override

@@ -116,14 +116,13 @@ public record Recording(Path folder) {
   public static Map<String, Row> rows(CairnClient client) {
     Map<String, Row> rows = new TreeMap<>();
     try (CloseableIterator<KeyValue> all = client.scan(ScanOptions.all())) {
-      all.forEachRemaining(
-          entry ->
-              rows.put(
-                  new String(entry.key(), UTF_8),
-                  new Row(
-                      entry.value().text(),
-                      entry.value().version(),
-                      Instant.ofEpochMilli(entry.value().modifiedMillis()))));
+      all.forEachRemaining(entry ->
+          rows.put(
+              new String(entry.key(), UTF_8),
+              new Row(
+                  entry.value().text(),
+                  entry.value().version(),
+                  Instant.ofEpochMilli(entry.value().modifiedMillis()))));
     }
     return rows;
   }

@@ -105,11 +105,10 @@ class ReleasedDirectoriesTest {
 
       node.cluster().quorum().propose(new FeatureLevel.Raise(2, true)).get();
       await()
-          .until(
-              () -> {
-                writeToSeveralShards(client);
-                return Files.exists(journal.resolve("queue"));
-              });
+          .until(() -> {
+            writeToSeveralShards(client);
+            return Files.exists(journal.resolve("queue"));
+          });
       assertThat(node.identity().level()).isEqualTo(2);
     }
   }

@@ -85,14 +85,13 @@ class PendingCallTest {
     open(stores.open());
 
     await()
-        .until(
-            () -> {
-              shard.holdWrites(shard.status().epoch());
-              Put put = new Put(1);
-              return await()
-                      .until(() -> put.longest(0, MINUTE_NANOS), stage -> stage != Stage.ADMISSION)
-                  == Stage.WRITE_PAUSE;
-            });
+        .until(() -> {
+          shard.holdWrites(shard.status().epoch());
+          Put put = new Put(1);
+          return await()
+                  .until(() -> put.longest(0, MINUTE_NANOS), stage -> stage != Stage.ADMISSION)
+              == Stage.WRITE_PAUSE;
+        });
   }
 
   @Test
@@ -100,11 +99,10 @@ class PendingCallTest {
     open(TestEngines.withBacklog(stores.open(), 200));
 
     await()
-        .until(
-            () -> {
-              Put put = new Put(100_000);
-              put.result.join();
-              return put.longest(0, 0) == Stage.BACKPRESSURE;
-            });
+        .until(() -> {
+          Put put = new Put(100_000);
+          put.result.join();
+          return put.longest(0, 0) == Stage.BACKPRESSURE;
+        });
   }
 }

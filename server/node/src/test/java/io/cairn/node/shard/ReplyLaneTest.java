@@ -139,15 +139,14 @@ class ReplyLaneTest {
       stalled
           .slot()
           .held()
-          .whenTaken(
-              () -> {
-                // The lane or the log thread may have the turn, and both shards need those.
-                boolean isShared = !Thread.currentThread().getName().startsWith("cairn-replica");
-                stalls.complete(!isShared && replica.answersPromptly() == seemsPrompt);
-                if (stalls.join()) {
-                  stallEnds.acquireUninterruptibly();
-                }
-              });
+          .whenTaken(() -> {
+            // The lane or the log thread may have the turn, and both shards need those.
+            boolean isShared = !Thread.currentThread().getName().startsWith("cairn-replica");
+            stalls.complete(!isShared && replica.answersPromptly() == seemsPrompt);
+            if (stalls.join()) {
+              stallEnds.acquireUninterruptibly();
+            }
+          });
       hasStalled = stalls;
     } while (!hasStalled.get());
     for (int i = 0; i < 2; i++) {

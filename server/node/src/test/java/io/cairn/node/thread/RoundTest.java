@@ -28,11 +28,10 @@ class RoundTest {
 
   @Test
   void eachThreadIsWokenOnceAfterAllStepsAndAtOnceOutsideARound() {
-    Round.run(
-        () -> {
-          Round.run(this::step);
-          step();
-        });
+    Round.run(() -> {
+      Round.run(this::step);
+      step();
+    });
     step();
 
     assertThat(events).containsExactly("step", "step", "log", "link", "log", "link", "step");
@@ -57,12 +56,11 @@ class RoundTest {
     try (EventLoops loops = new EventLoops("cairn-test", 1, new FailStop(failure -> {}))) {
       loops
           .group()
-          .execute(
-              () -> {
-                step();
-                loops.group().execute(this::step);
-                Round.atEnd(() -> seen.complete(List.copyOf(events)));
-              });
+          .execute(() -> {
+            step();
+            loops.group().execute(this::step);
+            Round.atEnd(() -> seen.complete(List.copyOf(events)));
+          });
 
       assertThat(seen.get()).containsExactly("step", "step", "log", "link");
     }

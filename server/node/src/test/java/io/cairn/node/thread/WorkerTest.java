@@ -91,11 +91,10 @@ class WorkerTest {
     WeakReference<Recorder> ended = new WeakReference<>(ended());
     await()
         .atMost(LIMIT)
-        .until(
-            () -> {
-              System.gc();
-              return ended.get() == null;
-            });
+        .until(() -> {
+          System.gc();
+          return ended.get() == null;
+        });
   }
 
   private Recorder ended() {
@@ -163,18 +162,17 @@ class WorkerTest {
     for (int p = 0; p < producers; p++) {
       int producer = p;
       Thread thread =
-          new Thread(
-              () -> {
-                ready.countDown();
-                for (int i = 0; i < each; i++) {
-                  worker.put(producer * each + i);
-                  if (producer % 2 == 0) {
-                    worker.workOrWake();
-                  } else {
-                    worker.wake();
-                  }
-                }
-              });
+          new Thread(() -> {
+            ready.countDown();
+            for (int i = 0; i < each; i++) {
+              worker.put(producer * each + i);
+              if (producer % 2 == 0) {
+                worker.workOrWake();
+              } else {
+                worker.wake();
+              }
+            }
+          });
       threads.add(thread);
       thread.start();
     }

@@ -137,13 +137,12 @@ class ClientFilesTest {
   /** Tries again, because a reset of the connection can overtake the node's reason. */
   private void assertFails(CairnClientBuilder builder, String atClient, String atNode) {
     await()
-        .untilAsserted(
-            () -> {
-              try (CairnClient client = builder.maxAttempts(1).build()) {
-                assertThatThrownBy(() -> client.exists(KEY)).hasMessageContaining(atClient);
-              }
-              assertThat(log.list).anyMatch(line -> line.getFormattedMessage().contains(atNode));
-            });
+        .untilAsserted(() -> {
+          try (CairnClient client = builder.maxAttempts(1).build()) {
+            assertThatThrownBy(() -> client.exists(KEY)).hasMessageContaining(atClient);
+          }
+          assertThat(log.list).anyMatch(line -> line.getFormattedMessage().contains(atNode));
+        });
   }
 
   private CairnClientBuilder showing(CairnNode node, TestCertificate own) throws Exception {

@@ -264,18 +264,15 @@ class FullDiskProperties {
           .pollInterval(Duration.ofMillis(20))
           .pollInSameThread()
           .atMost(Duration.ofSeconds(60))
-          .untilAsserted(
-              () -> {
-                nanos += SECONDS.toNanos(1);
-                reclaimer.takeTurns(List.of(store), freeBytes(), freeBytes() < RESERVE_BYTES);
-                for (long millis = 0; millis < 1_000; millis += SlowCursors.CHECK_MILLIS) {
-                  read.removeIf(reader -> !readsOn(reader));
-                  cursors.check(List.of(store), freeBytes());
-                }
-                assertThat(freeBytes())
-                    .as("the free space")
-                    .isGreaterThanOrEqualTo(wantedFreeBytes);
-              });
+          .untilAsserted(() -> {
+            nanos += SECONDS.toNanos(1);
+            reclaimer.takeTurns(List.of(store), freeBytes(), freeBytes() < RESERVE_BYTES);
+            for (long millis = 0; millis < 1_000; millis += SlowCursors.CHECK_MILLIS) {
+              read.removeIf(reader -> !readsOn(reader));
+              cursors.check(List.of(store), freeBytes());
+            }
+            assertThat(freeBytes()).as("the free space").isGreaterThanOrEqualTo(wantedFreeBytes);
+          });
     }
 
     /** The reader never gets to its end, so it keeps its snapshot until that is revoked. */
@@ -303,11 +300,10 @@ class FullDiskProperties {
       await()
           .pollDelay(Duration.ZERO)
           .ignoreException(StoreException.class)
-          .untilAsserted(
-              () -> {
-                put(List.of("last"));
-                store.flush();
-              });
+          .untilAsserted(() -> {
+            put(List.of("last"));
+            store.flush();
+          });
     }
 
     private static Map<String, Long> versions(StoreCursor cursor) {
@@ -322,16 +318,15 @@ class FullDiskProperties {
 
     private void put(List<String> keys) {
       long version = store.appliedOffset();
-      apply(
-          batch -> {
-            for (String key : keys) {
-              byte[] entry = new byte[key.length() + valueBytes];
-              random.nextBytes(entry);
-              System.arraycopy(key.getBytes(UTF_8), 0, entry, 0, key.length());
-              batch.put(entry, 0, key.length(), key.length(), valueBytes, version, 0, 0);
-              model.put(key, version);
-            }
-          });
+      apply(batch -> {
+        for (String key : keys) {
+          byte[] entry = new byte[key.length() + valueBytes];
+          random.nextBytes(entry);
+          System.arraycopy(key.getBytes(UTF_8), 0, entry, 0, key.length());
+          batch.put(entry, 0, key.length(), key.length(), valueBytes, version, 0, 0);
+          model.put(key, version);
+        }
+      });
     }
 
     private void delete(List<String> keys) {

@@ -24,10 +24,9 @@ public enum Alarm {
   /** Returns the sentences of a status that raise any alarm but those that were caused. */
   public static List<String> falseOnes(StatusResponse status, Set<Alarm> caused) {
     return Stream.concat(status.getProblemsList().stream(), status.getRepairsList().stream())
-        .filter(
-            sentence ->
-                Stream.of(values())
-                    .anyMatch(one -> !caused.contains(one) && one.words.matcher(sentence).find()))
+        .filter(sentence ->
+            Stream.of(values())
+                .anyMatch(one -> !caused.contains(one) && one.words.matcher(sentence).find()))
         .toList();
   }
 }

@@ -44,11 +44,10 @@ public final class Namespaces {
    * uncaught exception in any thread ends it with exit code 2.
    */
   public static void bindToCaller() throws IOException {
-    Thread.setDefaultUncaughtExceptionHandler(
-        (thread, failure) -> {
-          failure.printStackTrace();
-          Runtime.getRuntime().halt(2);
-        });
+    Thread.setDefaultUncaughtExceptionHandler((thread, failure) -> {
+      failure.printStackTrace();
+      Runtime.getRuntime().halt(2);
+    });
     if (System.getProperty(OUTER_MOUNTS, mounts()).equals(mounts())) {
       throw new IllegalStateException(
           "The run would change this machine's network. Start it through Namespaces.");

@@ -91,12 +91,11 @@ public final class Roles {
         + failed(view)
         + ", leader@epoch and ISR: "
         + view.getShardsList().stream()
-            .map(
-                shard ->
-                    shard.getLeader()
-                        + "@"
-                        + shard.getEpoch()
-                        + new TreeSet<>(shard.getInSyncReplicasList()))
+            .map(shard ->
+                shard.getLeader()
+                    + "@"
+                    + shard.getEpoch()
+                    + new TreeSet<>(shard.getInSyncReplicasList()))
             .collect(Collectors.joining(" "));
   }
 
@@ -249,10 +248,9 @@ public final class Roles {
         && view.getShardsList().stream().allMatch(this::isInSync)
         && cluster.members().stream()
             .map(Member::describe)
-            .allMatch(
-                own ->
-                    own.getVersion() == view.getVersion()
-                        && own.getController() == view.getController())
+            .allMatch(own ->
+                own.getVersion() == view.getVersion()
+                    && own.getController() == view.getController())
         && cluster.members().stream().allMatch(member -> member.probe("/readyz?strict") == 200);
   }
 

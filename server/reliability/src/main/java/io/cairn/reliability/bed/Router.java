@@ -105,11 +105,10 @@ public final class Router {
         };
     CompletableFuture<Void> ended =
         CompletableFuture.runAsync(flaps, work -> new Thread(work, "flaps").start());
-    undo.push(
-        () -> {
-          isHealed.set(true);
-          ended.join();
-        });
+    undo.push(() -> {
+      isHealed.set(true);
+      ended.join();
+    });
   }
 
   /** Drops the packets of the host's open connections, as a firewall does that lost its state. */
@@ -118,9 +117,8 @@ public final class Router {
         CONNECTION
             .matcher(Hosts.run(host, "ss -tnH state established"))
             .results()
-            .map(
-                ends ->
-                    String.join(" . ", ends.group(1), ends.group(2), ends.group(3), ends.group(4)))
+            .map(ends ->
+                String.join(" . ", ends.group(1), ends.group(2), ends.group(3), ends.group(4)))
             .collect(Collectors.joining(",", "{", "}"));
     add("ip saddr . tcp sport . ip daddr . tcp dport " + open + " drop");
     add("ip daddr . tcp dport . ip saddr . tcp sport " + open + " drop");
@@ -170,12 +168,11 @@ public final class Router {
     if (process.inputReader().readLine() == null) {
       throw new IOException("Packets cannot be delayed without a tun device.");
     }
-    undo.push(
-        () -> {
-          run("ip route flush table " + table, "ip rule flush table " + table);
-          Waits.pauseMillis(roundTripMillis / 2); // the held packets still arrive
-          process.destroy();
-        });
+    undo.push(() -> {
+      run("ip route flush table " + table, "ip rule flush table " + table);
+      Waits.pauseMillis(roundTripMillis / 2); // the held packets still arrive
+      process.destroy();
+    });
     List<String> lines = new ArrayList<>();
     for (int sender : from) {
       for (int receiver : to) {

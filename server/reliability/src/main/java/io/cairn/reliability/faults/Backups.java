@@ -162,11 +162,10 @@ final class Backups {
     } catch (IOException warned) { // a merged shard may not be deleted yet; the restore decides
       trial.tell(String.valueOf(warned.getMessage()));
     }
-    withCopy(
-        copy -> {
-          copy.restore(backups, Instant.now(), Keys.BOOKINGS, Keys.IDLE);
-          check("the salvage", copy.client(), Long.MAX_VALUE, Long.MAX_VALUE);
-        });
+    withCopy(copy -> {
+      copy.restore(backups, Instant.now(), Keys.BOOKINGS, Keys.IDLE);
+      check("the salvage", copy.client(), Long.MAX_VALUE, Long.MAX_VALUE);
+    });
   }
 
   private interface Checks {

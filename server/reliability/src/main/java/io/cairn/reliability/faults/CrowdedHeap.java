@@ -172,22 +172,21 @@ final class CrowdedHeap {
   private Thread send(String kind, int underWay, IntFunction<ListenableFuture<?>> calls) {
     Semaphore free = new Semaphore(underWay);
     Thread sender =
-        new Thread(
-            () -> {
-              for (int number = 0; !isOver; number++) {
-                free.acquireUninterruptibly();
-                ListenableFuture<?> call = calls.apply(number);
-                call.addListener(
-                    () -> {
-                      outcomes
-                          .computeIfAbsent(
-                              kind + " " + statusOf(call).getCode(), unused -> new LongAdder())
-                          .increment();
-                      free.release();
-                    },
-                    Runnable::run);
-              }
-            });
+        new Thread(() -> {
+          for (int number = 0; !isOver; number++) {
+            free.acquireUninterruptibly();
+            ListenableFuture<?> call = calls.apply(number);
+            call.addListener(
+                () -> {
+                  outcomes
+                      .computeIfAbsent(
+                          kind + " " + statusOf(call).getCode(), unused -> new LongAdder())
+                      .increment();
+                  free.release();
+                },
+                Runnable::run);
+          }
+        });
     sender.start();
     return sender;
   }

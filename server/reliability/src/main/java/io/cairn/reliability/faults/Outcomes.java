@@ -22,11 +22,9 @@ record Outcomes(double deadlineSeconds, List<Outcome> all) {
       Outcome hung =
           new Outcome(Status.DEADLINE_EXCEEDED.withDescription("it hangs"), HANG_SECONDS);
       return call.get()
-          .handle(
-              (answer, failure) ->
-                  new Outcome(
-                      failure == null ? Status.OK : Status.fromThrowable(failure),
-                      sent.ageSeconds()))
+          .handle((answer, failure) ->
+              new Outcome(
+                  failure == null ? Status.OK : Status.fromThrowable(failure), sent.ageSeconds()))
           .completeOnTimeout(hung, HANG_SECONDS, TimeUnit.SECONDS);
     }
 

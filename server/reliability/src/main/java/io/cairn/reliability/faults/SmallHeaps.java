@@ -134,10 +134,9 @@ final class SmallHeaps {
     Ledger.Sender sender =
         (key, value) -> eventual.send(key, value).thenApply(version -> Ledger.ANY_VERSION);
     List<CompletableFuture<Outcomes.Outcome>> answers =
-        Stream.generate(
-                () ->
-                    Outcomes.Outcome.of(
-                        () -> trial.bulk().write(keys.next(), VALUE_BYTES, true, sender)))
+        Stream.generate(() ->
+                Outcomes.Outcome.of(
+                    () -> trial.bulk().write(keys.next(), VALUE_BYTES, true, sender)))
             .limit(UNDER_WAY)
             .toList();
     Set<Status.Code> codes =

@@ -77,9 +77,8 @@ public final class Table {
                 .measured(),
             Row.of("crowded-heap", CrowdedHeap::run, PROCESSES, LEADERS, CALLS)
                 .needing(
-                    LARGE_VALUES.and(
-                        installation ->
-                            installation.nodes() == 3 && installation.actualHeapMib() == 128))
+                    LARGE_VALUES.and(installation ->
+                        installation.nodes() == 3 && installation.actualHeapMib() == 128))
                 .measured()));
   }
 
@@ -165,9 +164,8 @@ public final class Table {
     // The router keeps an installation's delays and closed ports by address.
     rows.add(
         link("reused-address", atOther(ClientPaths::reusedAddress), PROCESSES)
-            .needing(
-                installation ->
-                    installation.roundTripMillis() == 0 && installation.probe().isEmpty()));
+            .needing(installation ->
+                installation.roundTripMillis() == 0 && installation.probe().isEmpty()));
     rows.add(link("full-load", HealthyLinks::fullLoad, CALLS)); // last, because it may split shards
     return rows;
   }
@@ -233,12 +231,11 @@ public final class Table {
 
   private static String text(Map<String, List<Row>> groups) {
     return groups.entrySet().stream()
-        .map(
-            group ->
-                "  "
-                    + group.getKey()
-                    + ": "
-                    + group.getValue().stream().map(Row::name).collect(Collectors.joining(", ")))
+        .map(group ->
+            "  "
+                + group.getKey()
+                + ": "
+                + group.getValue().stream().map(Row::name).collect(Collectors.joining(", ")))
         .collect(Collectors.joining("\n"));
   }
 }

@@ -81,44 +81,41 @@ final class Trends {
    * samples again, that rise lies in the first half, and a leak counts double.
    */
   List<String> settleAllButDoubts() {
-    all.forEach(
-        (name, series) -> {
-          if (!series.grows() || series.isTooHigh() || series.isMissing()) {
-            settled.add(name);
-          }
-        });
+    all.forEach((name, series) -> {
+      if (!series.grows() || series.isTooHigh() || series.isMissing()) {
+        settled.add(name);
+      }
+    });
     return all.keySet().stream().filter(name -> !settled.contains(name)).toList();
   }
 
   /** Returns a sentence for each figure that grows or stays too high. */
   List<String> findings() {
     List<String> findings = new ArrayList<>();
-    all.forEach(
-        (name, series) -> {
-          if (series.grows()) {
-            findings.add(name + " keeps growing");
-          } else if (series.isTooHigh()) {
-            findings.add(name + " stays above " + series.ceiling);
-          }
-        });
+    all.forEach((name, series) -> {
+      if (series.grows()) {
+        findings.add(name + " keeps growing");
+      } else if (series.isTooHigh()) {
+        findings.add(name + " stays above " + series.ceiling);
+      }
+    });
     return findings;
   }
 
   /** Returns the median of each quarter, and the largest sample. */
   String table() {
     StringBuilder table = new StringBuilder();
-    all.forEach(
-        (name, series) ->
-            table.append(
-                String.format(
-                    Locale.ROOT,
-                    "%-38s %9.1f %9.1f %9.1f %9.1f, at most %.1f%n",
-                    name,
-                    series.median(1),
-                    series.median(2),
-                    series.median(3),
-                    series.median(4),
-                    Collections.max(series.samples))));
+    all.forEach((name, series) ->
+        table.append(
+            String.format(
+                Locale.ROOT,
+                "%-38s %9.1f %9.1f %9.1f %9.1f, at most %.1f%n",
+                name,
+                series.median(1),
+                series.median(2),
+                series.median(3),
+                series.median(4),
+                Collections.max(series.samples))));
     return table.toString();
   }
 }

@@ -243,14 +243,13 @@ public final class Trial {
 
   /** Compares the mean times after the target's time with those of {@link #measureBaseline}. */
   void expectSpeed() {
-    baselineMillis.forEach(
-        (kind, before) -> {
-          double millis = site.pulse().meanMillisSince(kind, start.plus(TARGET_SECONDS));
-          figure(kind + " " + number(millis) + " ms against " + number(before));
-          expect(
-              !options.isTimed() || millis <= 1.5 * before,
-              "a " + kind + " takes more than 1.5 times as long");
-        });
+    baselineMillis.forEach((kind, before) -> {
+      double millis = site.pulse().meanMillisSince(kind, start.plus(TARGET_SECONDS));
+      figure(kind + " " + number(millis) + " ms against " + number(before));
+      expect(
+          !options.isTimed() || millis <= 1.5 * before,
+          "a " + kind + " takes more than 1.5 times as long");
+    });
   }
 
   void expectNobodyAside() {
@@ -268,9 +267,8 @@ public final class Trial {
       ASIDE
           .matcher(member.node().log().substring(round.logStart(member.id())))
           .results()
-          .forEach(
-              line ->
-                  ids.add(line.group(1) == null ? member.id() : Integer.parseInt(line.group(1))));
+          .forEach(line ->
+              ids.add(line.group(1) == null ? member.id() : Integer.parseInt(line.group(1))));
     }
     return ids;
   }

@@ -97,12 +97,11 @@ public final class DailyLoad {
 
   private CompletableFuture<?> timed(CompletableFuture<?> call) {
     long began = System.nanoTime();
-    return call.thenRun(
-        () -> {
-          synchronized (this) {
-            latencies.record(System.nanoTime() - began);
-          }
-        });
+    return call.thenRun(() -> {
+      synchronized (this) {
+        latencies.record(System.nanoTime() - began);
+      }
+    });
   }
 
   /**
@@ -123,12 +122,11 @@ public final class DailyLoad {
                 .map(key -> client.put(key, Documents.value(20), WriteOption.expireAfter(life)))
                 .toArray(CompletableFuture<?>[]::new))
         .thenComposeAsync(unused -> client.exists(keys.get(TOKENS_AT_ONCE - 1)), later)
-        .thenAccept(
-            exists -> {
-              if (exists && faultsBefore % 2 == 0 && faults.get() == faultsBefore) {
-                throw new IllegalStateException("an expired token is shown at " + Instant.now());
-              }
-            });
+        .thenAccept(exists -> {
+          if (exists && faultsBefore % 2 == 0 && faults.get() == faultsBefore) {
+            throw new IllegalStateException("an expired token is shown at " + Instant.now());
+          }
+        });
   }
 
   private CompletableFuture<?> passJob(long number) {
@@ -161,13 +159,12 @@ public final class DailyLoad {
   public List<String> failures() {
     return timelines.entrySet().stream()
         .filter(entry -> entry.getValue().failed() > 0)
-        .map(
-            entry ->
-                entry.getValue().failed()
-                    + " "
-                    + entry.getKey()
-                    + " failed: "
-                    + entry.getValue().firstFailureOrNull())
+        .map(entry ->
+            entry.getValue().failed()
+                + " "
+                + entry.getKey()
+                + " failed: "
+                + entry.getValue().firstFailureOrNull())
         .toList();
   }
 

@@ -156,17 +156,16 @@ public final class Ledger {
     states.compute(key, (same, old) -> (old == null ? State.UNWRITTEN : old).doubting(write, true));
     return sender
         .send(key.getBytes(UTF_8), write.value(key))
-        .whenComplete(
-            (version, failure) -> {
-              if (failure == null && isDurable) {
-                confirmed.increment();
-                lastConfirmedStart.accumulate(write.time.seconds());
-                states.computeIfPresent(key, (same, old) -> old.confirming(write.endedAs(version)));
-              } else {
-                states.computeIfPresent(
-                    key, (same, old) -> old.doubting(write.endedAs(ANY_VERSION), false));
-              }
-            });
+        .whenComplete((version, failure) -> {
+          if (failure == null && isDurable) {
+            confirmed.increment();
+            lastConfirmedStart.accumulate(write.time.seconds());
+            states.computeIfPresent(key, (same, old) -> old.confirming(write.endedAs(version)));
+          } else {
+            states.computeIfPresent(
+                key, (same, old) -> old.doubting(write.endedAs(ANY_VERSION), false));
+          }
+        });
   }
 
   /** Puts a new key with this prefix. */
@@ -215,13 +214,12 @@ public final class Ledger {
       room.acquireUninterruptibly();
       var unused =
           put(client, keyPrefixes.get(started % keyPrefixes.size()), bytes)
-              .whenComplete(
-                  (done, failure) -> {
-                    if (failure != null) {
-                      failures.add(String.valueOf(failure.getMessage()));
-                    }
-                    room.release();
-                  });
+              .whenComplete((done, failure) -> {
+                if (failure != null) {
+                  failures.add(String.valueOf(failure.getMessage()));
+                }
+                room.release();
+              });
     }
     room.acquireUninterruptibly(inFlight);
     return new Batch((long) started - failures.size(), List.copyOf(failures), start.ageSeconds());
@@ -251,10 +249,9 @@ public final class Ledger {
     List<String> wrong = new ArrayList<>(check(states.keySet(), visitor -> scan(client, visitor)));
     List<String> sample =
         states.entrySet().stream()
-            .filter(
-                entry ->
-                    entry.getValue().confirmed.bytes <= LARGEST_POINT_READ
-                        && entry.getValue().doubtful.isEmpty())
+            .filter(entry ->
+                entry.getValue().confirmed.bytes <= LARGEST_POINT_READ
+                    && entry.getValue().doubtful.isEmpty())
             .map(Map.Entry::getKey)
             .limit(POINT_READS)
             .toList();
@@ -272,10 +269,9 @@ public final class Ledger {
   private void scan(CairnClient client, Visitor visitor) {
     for (String prefix : prefixes) {
       try (CloseableIterator<KeyValue> rows = client.scan(ScanOptions.in(range(prefix)))) {
-        rows.forEachRemaining(
-            row ->
-                visitor.accept(
-                    new String(row.key(), UTF_8), row.value().value(), row.value().version()));
+        rows.forEachRemaining(row ->
+            visitor.accept(
+                new String(row.key(), UTF_8), row.value().value(), row.value().version()));
       }
     }
   }
@@ -301,15 +297,14 @@ public final class Ledger {
     Map<String, State> unseen = new HashMap<>();
     keys.forEach(key -> unseen.put(key, states.getOrDefault(key, State.UNWRITTEN)));
     List<String> wrong = new ArrayList<>();
-    reader.accept(
-        (key, value, version) -> {
-          State state = unseen.remove(key);
-          if (state != null) {
-            judge(key, state, value, version).ifPresent(wrong::add);
-          } else if (key.contains(name) && !states.containsKey(key)) {
-            wrong.add(key + " was never written");
-          }
-        });
+    reader.accept((key, value, version) -> {
+      State state = unseen.remove(key);
+      if (state != null) {
+        judge(key, state, value, version).ifPresent(wrong::add);
+      } else if (key.contains(name) && !states.containsKey(key)) {
+        wrong.add(key + " was never written");
+      }
+    });
     unseen.forEach((key, state) -> judge(key, state, null, ANY_VERSION).ifPresent(wrong::add));
     return wrong.stream().limit(MOST_COMPLAINTS).toList();
   }

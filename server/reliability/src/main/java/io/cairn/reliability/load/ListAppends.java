@@ -85,17 +85,16 @@ final class ListAppends {
     long invoked = System.nanoTime();
     long returned = Long.MAX_VALUE;
     try {
-      client.transact(
-          tx -> {
-            seen.clear(); // it runs again after a conflict
-            for (String list : read) {
-              seen.put(list, numbers(tx.get(list.getBytes(UTF_8))));
-            }
-            for (String list : appended) {
-              tx.put(list.getBytes(UTF_8), text(seen.get(list), number));
-            }
-            return seen;
-          });
+      client.transact(tx -> {
+        seen.clear(); // it runs again after a conflict
+        for (String list : read) {
+          seen.put(list, numbers(tx.get(list.getBytes(UTF_8))));
+        }
+        for (String list : appended) {
+          tx.put(list.getBytes(UTF_8), text(seen.get(list), number));
+        }
+        return seen;
+      });
       returned = System.nanoTime();
     } catch (CairnException fault) {
       // The outcome is unknown. The final lists show whether it committed.
@@ -129,12 +128,11 @@ final class ListAppends {
   List<String> check(CairnClient client) throws InterruptedException {
     stop();
     SortedMap<String, List<Integer>> last = new TreeMap<>();
-    client.transact(
-        tx -> {
-          lists.forEach(list -> last.put(list, numbers(tx.get(list.getBytes(UTF_8)))));
-          lists.forEach(list -> tx.delete(list.getBytes(UTF_8)));
-          return last;
-        });
+    client.transact(tx -> {
+      lists.forEach(list -> last.put(list, numbers(tx.get(list.getBytes(UTF_8)))));
+      lists.forEach(list -> tx.delete(list.getBytes(UTF_8)));
+      return last;
+    });
     String violation = violationOrNull(history, last);
     return violation == null ? List.of() : List.of(violation);
   }

@@ -145,17 +145,15 @@ final class RoundCheck {
                               .setEnd(ByteString.copyFromUtf8(end)))
                       .setConsistency(io.cairn.v1.Consistency.CONSISTENCY_EVENTUAL)
                       .build());
-      chunks.forEachRemaining(
-          chunk ->
-              chunk
-                  .getEntriesList()
-                  .forEach(
-                      entry ->
-                          content.put(
-                              entry.getKey().toStringUtf8(),
-                              new Entry(
-                                  entry.getValue().getData().toStringUtf8(),
-                                  entry.getValue().getVersion()))));
+      chunks.forEachRemaining(chunk ->
+          chunk
+              .getEntriesList()
+              .forEach(entry ->
+                  content.put(
+                      entry.getKey().toStringUtf8(),
+                      new Entry(
+                          entry.getValue().getData().toStringUtf8(),
+                          entry.getValue().getVersion()))));
     } catch (StatusRuntimeException failed) {
       content.put("(no answer)", new Entry(failed.toString(), member.id()));
     }
@@ -265,14 +263,13 @@ final class RoundCheck {
         newest.merge(key, operation, (a, b) -> version(a) > version(b) ? a : b);
       }
     }
-    newest.forEach(
-        (key, write) -> {
-          List<OperationRecord> mayExplain = new ArrayList<>(removals.getOrDefault(key, List.of()));
-          clears.stream().filter(clear -> covers(clear, key)).forEach(mayExplain::add);
-          if (isLost(write, content.get(key), mayExplain)) {
-            lost.add(write + " is lost; there is " + content.get(key));
-          }
-        });
+    newest.forEach((key, write) -> {
+      List<OperationRecord> mayExplain = new ArrayList<>(removals.getOrDefault(key, List.of()));
+      clears.stream().filter(clear -> covers(clear, key)).forEach(mayExplain::add);
+      if (isLost(write, content.get(key), mayExplain)) {
+        lost.add(write + " is lost; there is " + content.get(key));
+      }
+    });
   }
 
   private static boolean covers(OperationRecord clear, String key) {
@@ -288,12 +285,11 @@ final class RoundCheck {
     }
     return write.invocation().action().kind() == Action.Kind.WRITE
         && mayExplain.stream()
-            .noneMatch(
-                removal -> {
-                  long version = version(removal);
-                  return version == Recorder.Told.NO_VERSION
-                      ? removal.returnTime() > write.invokeTime()
-                      : version > version(write);
-                });
+            .noneMatch(removal -> {
+              long version = version(removal);
+              return version == Recorder.Told.NO_VERSION
+                  ? removal.returnTime() > write.invokeTime()
+                  : version > version(write);
+            });
   }
 }

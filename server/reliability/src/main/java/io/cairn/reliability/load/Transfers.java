@@ -149,13 +149,12 @@ final class Transfers {
     Map<Integer, VersionedValue> balances = new TreeMap<>();
     long invoked = System.nanoTime();
     try (CloseableIterator<KeyValue> scan = client.scan(reverse ? options.reversed() : options)) {
-      scan.forEachRemaining(
-          entry -> {
-            int account = accounts.indexOf(new String(entry.key(), StandardCharsets.UTF_8));
-            if (account >= 0) {
-              balances.put(account, entry.value());
-            }
-          });
+      scan.forEachRemaining(entry -> {
+        int account = accounts.indexOf(new String(entry.key(), StandardCharsets.UTF_8));
+        if (account >= 0) {
+          balances.put(account, entry.value());
+        }
+      });
     }
     judged(invoked, List.copyOf(balances.values()), "a scan of one moment");
   }
@@ -253,10 +252,9 @@ final class Transfers {
     return SeveralLogsChecker.violationOrNull(
         changes,
         transactions.stream()
-            .map(
-                each ->
-                    new SeveralLogsChecker.Transaction(
-                        each.invokeTime(), each.returnTime(), each.reads()))
+            .map(each ->
+                new SeveralLogsChecker.Transaction(
+                    each.invokeTime(), each.returnTime(), each.reads()))
             .toList(),
         others);
   }

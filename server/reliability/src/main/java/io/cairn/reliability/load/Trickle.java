@@ -70,22 +70,21 @@ public final class Trickle {
             ? Senders.future(stub.put(PutRequest.newBuilder().setKey(key).setValue(key).build()))
             : Senders.future(stub.get(GetRequest.newBuilder().setKey(key).build()));
     CompletableFuture<?> noted =
-        call.handle(
-            (answer, failure) -> {
-              if (failure != null) {
-                failures.add(
-                    sent,
-                    "through node "
-                        + id
-                        + ", after "
-                        + Math.round(sent.ageSeconds())
-                        + " s: "
-                        + failure.getMessage());
-              } else if (isPut) {
-                puts(id).get(home).onSuccess(sent);
-              }
-              return true;
-            });
+        call.handle((answer, failure) -> {
+          if (failure != null) {
+            failures.add(
+                sent,
+                "through node "
+                    + id
+                    + ", after "
+                    + Math.round(sent.ageSeconds())
+                    + " s: "
+                    + failure.getMessage());
+          } else if (isPut) {
+            puts(id).get(home).onSuccess(sent);
+          }
+          return true;
+        });
     long number = ++sentCalls;
     underWay.put(number, noted);
     var unused = noted.thenRun(() -> underWay.remove(number));

@@ -51,10 +51,9 @@ public final class Users {
     ofRegisters = registers.new Users(clients, THREADS_OF_EACH, random);
     ofOneNode =
         load.cluster().members().stream()
-            .map(
-                member ->
-                    new SingleNodeUser(
-                        registers, member, new Random(random.nextLong()), clients.pace()))
+            .map(member ->
+                new SingleNodeUser(
+                    registers, member, new Random(random.nextLong()), clients.pace()))
             .toList();
     writers = new Writers(load, clients, isBusy, random);
     locks = new LockUsers(clients, Keys.home(2) + "lock" + name);
@@ -96,12 +95,11 @@ public final class Users {
    */
   private void callEachKind() {
     byte[] key = (Keys.home(3) + "each-kind").getBytes(UTF_8);
-    checker.transact(
-        tx -> {
-          tx.get(key);
-          tx.put(key, key);
-          return key;
-        });
+    checker.transact(tx -> {
+      tx.get(key);
+      tx.put(key, key);
+      return key;
+    });
     for (ConsistencyLevel level : ConsistencyLevel.values()) {
       checker.get(key, level);
     }

@@ -92,17 +92,15 @@ final class Observer implements AutoCloseable {
       status
           .getNetwork()
           .getAsideMap()
-          .forEach(
-              (id, reason) -> {
-                if (id != away) {
-                  verdict.fail("node " + id + " stands aside without a fault: " + reason);
-                }
-              });
+          .forEach((id, reason) -> {
+            if (id != away) {
+              verdict.fail("node " + id + " stands aside without a fault: " + reason);
+            }
+          });
       problems(cluster, status)
           .filter(problem -> isCalm && isNew(problem))
-          .forEach(
-              problem ->
-                  verdict.fail("node " + member.id() + " reports without a fault: " + problem));
+          .forEach(problem ->
+              verdict.fail("node " + member.id() + " reports without a fault: " + problem));
     }
   }
 

@@ -118,9 +118,8 @@ public record Plan(Duration duration, String rows, Map<String, String> words) {
             seed(),
             Maps.filterKeys(words, name -> !OPTIONS.contains(name)),
             drawn -> needed.stream().allMatch(row -> row.fits().test(drawn)))
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "No installation with these traits suits all of the rows " + rows + "."));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "No installation with these traits suits all of the rows " + rows + "."));
   }
 }

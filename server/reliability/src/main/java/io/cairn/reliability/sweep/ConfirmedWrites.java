@@ -36,15 +36,14 @@ final class ConfirmedWrites {
       String key = SIDES.get(i % 2) + count++;
       puts.put(key, client.async().put(key.getBytes(UTF_8), valueOf(key, valueBytes)));
     }
-    puts.forEach(
-        (key, put) -> {
-          try {
-            put.join();
-            confirmed.put(key, valueBytes);
-          } catch (CompletionException failed) {
-            lastError = failed.toString();
-          }
-        });
+    puts.forEach((key, put) -> {
+      try {
+        put.join();
+        confirmed.put(key, valueBytes);
+      } catch (CompletionException failed) {
+        lastError = failed.toString();
+      }
+    });
     return confirmed.keySet().containsAll(puts.keySet());
   }
 
@@ -75,13 +74,10 @@ final class ConfirmedWrites {
         areAll = false;
         continue;
       }
-      confirmed.forEach(
-          (key, bytes) ->
-              Finding.unless(
-                  !key.startsWith(side) || Arrays.equals(found.get(key), valueOf(key, bytes)),
-                  "the confirmed key "
-                      + key
-                      + (found.containsKey(key) ? " is wrong" : " is absent")));
+      confirmed.forEach((key, bytes) ->
+          Finding.unless(
+              !key.startsWith(side) || Arrays.equals(found.get(key), valueOf(key, bytes)),
+              "the confirmed key " + key + (found.containsKey(key) ? " is wrong" : " is absent")));
     }
     return areAll;
   }

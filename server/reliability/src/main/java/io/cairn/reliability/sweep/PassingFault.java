@@ -194,10 +194,9 @@ final class PassingFault {
     }
     return status.getHealth() == NodeHealth.NODE_HEALTH_SERVING
         && status.getShardsList().stream()
-            .anyMatch(
-                shard ->
-                    shard.getRole().equals("LEADER")
-                        && !shard.getStalled()
-                        && shard.getInSyncReplicasCount() == patient.lastShard().replicas().size());
+            .anyMatch(shard ->
+                shard.getRole().equals("LEADER")
+                    && !shard.getStalled()
+                    && shard.getInSyncReplicasCount() == patient.lastShard().replicas().size());
   }
 }

@@ -105,10 +105,8 @@ public final class Sweep {
     work(
         new ArrayDeque<>(
             ROLES.stream()
-                .filter(
-                    role ->
-                        parts.stream()
-                            .anyMatch(part -> part.startsWith(role + " " + Step.LEVEL_RISE)))
+                .filter(role ->
+                    parts.stream().anyMatch(part -> part.startsWith(role + " " + Step.LEVEL_RISE)))
                 .map(role -> role + " " + Worker.OLD_DIRECTORIES)
                 .toList()),
         1);

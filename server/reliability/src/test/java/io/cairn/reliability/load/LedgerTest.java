@@ -106,8 +106,7 @@ class LedgerTest {
     return ledger.check(
         versions == 0 ? List.of() : List.of(KEY),
         visitor ->
-            store.forEach(
-                (key, each) ->
-                    visitor.accept(key, Objects.requireNonNull(each.value()), each.version())));
+            store.forEach((key, each) ->
+                visitor.accept(key, Objects.requireNonNull(each.value()), each.version())));
   }
 }

@@ -24,10 +24,9 @@ class PlanTest {
         mixture.forEach(row -> (mixture.size() == 1 ? alone : mixed).add(row.name()));
         assertThat(
                 mixture.stream().flatMap(row -> row.parts().stream()).collect(Collectors.toSet()))
-            .doesNotMatch(
-                parts ->
-                    Set.copyOf(parts)
-                        .containsAll(Set.of(Row.Part.PROCESSES, Row.Part.NETWORK, Row.Part.DISKS)));
+            .doesNotMatch(parts ->
+                Set.copyOf(parts)
+                    .containsAll(Set.of(Row.Part.PROCESSES, Row.Part.NETWORK, Row.Part.DISKS)));
       }
     }
     Set<String> needUndrawnTraits = Set.of("small-heaps", "ageing", "sizes");

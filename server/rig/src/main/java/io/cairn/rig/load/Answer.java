@@ -22,15 +22,14 @@ public interface Answer {
    */
   default <T extends @Nullable Object> void from(
       CompletionStage<T> stage, Predicate<@Nullable T> asExpected) {
-    stage.whenComplete(
-        (result, failure) -> {
-          if (failure != null) {
-            failed(failure);
-          } else if (asExpected.test(result)) {
-            succeeded();
-          } else {
-            failed(new IllegalStateException("unexpected answer: " + result));
-          }
-        });
+    stage.whenComplete((result, failure) -> {
+      if (failure != null) {
+        failed(failure);
+      } else if (asExpected.test(result)) {
+        succeeded();
+      } else {
+        failed(new IllegalStateException("unexpected answer: " + result));
+      }
+    });
   }
 }

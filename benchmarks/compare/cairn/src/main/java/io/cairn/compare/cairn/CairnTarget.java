@@ -131,25 +131,21 @@ public final class CairnTarget implements Target {
     List<CompletableFuture<@Nullable VersionedValue>> reads =
         entries.stream().map(entry -> async.get(entry.key(), ConsistencyLevel.STRONG)).toList();
     return CompletableFuture.allOf(reads.toArray(new CompletableFuture<?>[0]))
-        .thenCompose(
-            all -> {
-              Txn txn = new Txn();
-              for (int i = 0; i < entries.size(); i++) {
-                VersionedValue found = reads.get(i).join();
-                Entry entry = entries.get(i);
-                entry.requireValue(found == null ? null : found.value());
-                txn.check(
-                        entry.key(),
-                        found == null ? Condition.absent() : Condition.version(found.version()))
-                    .put(entry.key(), entry.value());
-              }
-              return async.txn(txn);
-            })
-        .thenCompose(
-            result ->
-                result.done()
-                    ? CompletableFuture.completedFuture(result)
-                    : transact(async, entries));
+        .thenCompose(all -> {
+          Txn txn = new Txn();
+          for (int i = 0; i < entries.size(); i++) {
+            VersionedValue found = reads.get(i).join();
+            Entry entry = entries.get(i);
+            entry.requireValue(found == null ? null : found.value());
+            txn.check(
+                    entry.key(),
+                    found == null ? Condition.absent() : Condition.version(found.version()))
+                .put(entry.key(), entry.value());
+          }
+          return async.txn(txn);
+        })
+        .thenCompose(result ->
+            result.done() ? CompletableFuture.completedFuture(result) : transact(async, entries));
   }
 
   private static Call get(AsyncCairnClient async, ConsistencyLevel level) {

@@ -27,11 +27,10 @@ public final class EchoServer {
                 ServerServiceDefinition.builder("compare.Echo")
                     .addMethod(
                         Echo.METHOD,
-                        ServerCalls.asyncUnaryCall(
-                            (request, observer) -> {
-                              observer.onNext(request);
-                              observer.onCompleted();
-                            }))
+                        ServerCalls.asyncUnaryCall((request, observer) -> {
+                          observer.onNext(request);
+                          observer.onCompleted();
+                        }))
                     .build())
             .build()
             .start();

@@ -75,13 +75,10 @@ public final class EtcdTarget implements Target {
                   .watch(
                       ALL_KEYS,
                       WatchOption.builder().isPrefix(true).withRevision(next).build(),
-                      Watch.listener(
-                          news ->
-                              news.getEvents()
-                                  .forEach(
-                                      event ->
-                                          watched.onChange(
-                                              event.getKeyValue().getKey().getBytes()))));
+                      Watch.listener(news ->
+                          news.getEvents()
+                              .forEach(event ->
+                                  watched.onChange(event.getKeyValue().getKey().getBytes()))));
         }
         yield watched.call(put(kv));
       }
@@ -145,12 +142,11 @@ public final class EtcdTarget implements Target {
 
   private static Op[] puts(List<Entry> entries) {
     return entries.stream()
-        .map(
-            entry ->
-                Op.put(
-                    ByteSequence.from(entry.key()),
-                    ByteSequence.from(entry.value()),
-                    PutOption.DEFAULT))
+        .map(entry ->
+            Op.put(
+                ByteSequence.from(entry.key()),
+                ByteSequence.from(entry.value()),
+                PutOption.DEFAULT))
         .toArray(Op[]::new);
   }
 
@@ -160,22 +156,18 @@ public final class EtcdTarget implements Target {
         entries.stream().map(entry -> ByteSequence.from(entry.key())).toList();
     List<CompletableFuture<GetResponse>> reads = keys.stream().map(kv::get).toList();
     return CompletableFuture.allOf(reads.toArray(new CompletableFuture<?>[0]))
-        .thenCompose(
-            all -> {
-              Cmp[] unchanged = new Cmp[keys.size()];
-              for (int i = 0; i < unchanged.length; i++) {
-                GetResponse found = reads.get(i).join();
-                long revision = found.getCount() == 0 ? 0 : found.getKvs().get(0).getModRevision();
-                entries.get(i).requireValue(revision == 0 ? null : entries(found).get(0).value());
-                unchanged[i] = new Cmp(keys.get(i), Cmp.Op.EQUAL, CmpTarget.modRevision(revision));
-              }
-              return kv.txn().If(unchanged).Then(puts(entries)).commit();
-            })
-        .thenCompose(
-            done ->
-                done.isSucceeded()
-                    ? CompletableFuture.completedFuture(done)
-                    : transact(kv, entries));
+        .thenCompose(all -> {
+          Cmp[] unchanged = new Cmp[keys.size()];
+          for (int i = 0; i < unchanged.length; i++) {
+            GetResponse found = reads.get(i).join();
+            long revision = found.getCount() == 0 ? 0 : found.getKvs().get(0).getModRevision();
+            entries.get(i).requireValue(revision == 0 ? null : entries(found).get(0).value());
+            unchanged[i] = new Cmp(keys.get(i), Cmp.Op.EQUAL, CmpTarget.modRevision(revision));
+          }
+          return kv.txn().If(unchanged).Then(puts(entries)).commit();
+        })
+        .thenCompose(done ->
+            done.isSucceeded() ? CompletableFuture.completedFuture(done) : transact(kv, entries));
   }
 
   private static Call get(KV kv, GetOption option) {

@@ -69,12 +69,11 @@ public final class Activity {
    */
   public static long awaitRest(List<ProcessHandle> processes)
       throws IOException, InterruptedException {
-    return awaitRest(
-        () -> {
-          Activity before = new Activity(processes);
-          Thread.sleep(STEP_MILLIS);
-          return before.usedSince();
-        });
+    return awaitRest(() -> {
+      Activity before = new Activity(processes);
+      Thread.sleep(STEP_MILLIS);
+      return before.usedSince();
+    });
   }
 
   static long awaitRest(Steps steps) throws IOException, InterruptedException {

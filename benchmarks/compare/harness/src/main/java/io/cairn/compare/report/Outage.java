@@ -19,19 +19,18 @@ public final class Outage {
     List<String> lines = new ArrayList<>();
     lines.add("| " + what + " | median | smallest | largest | times |");
     lines.add("|---|---|---|---|---|");
-    seconds.forEach(
-        (store, all) -> {
-          Spread of = Spread.of(all);
-          lines.add(
-              String.format(
-                  Locale.ROOT,
-                  "| %s | %.2f | %.2f | %.2f | %d |",
-                  store,
-                  of.median(),
-                  of.min(),
-                  of.max(),
-                  all.size()));
-        });
+    seconds.forEach((store, all) -> {
+      Spread of = Spread.of(all);
+      lines.add(
+          String.format(
+              Locale.ROOT,
+              "| %s | %.2f | %.2f | %.2f | %d |",
+              store,
+              of.median(),
+              of.min(),
+              of.max(),
+              all.size()));
+    });
     return lines;
   }
 }

@@ -66,11 +66,10 @@ public final class Report {
 
   private List<Sample> samples(String section, String contender, Work work) {
     return all.stream()
-        .filter(
-            one ->
-                one.section().equals(section)
-                    && one.contender().equals(contender)
-                    && one.work().equals(work))
+        .filter(one ->
+            one.section().equals(section)
+                && one.contender().equals(contender)
+                && one.work().equals(work))
         .toList();
   }
 

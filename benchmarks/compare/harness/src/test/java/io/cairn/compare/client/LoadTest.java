@@ -41,11 +41,10 @@ class LoadTest {
   @Test
   void keyThatCouldNotBePutIsAnError() {
     assertThatIllegalStateException()
-        .isThrownBy(
-            () ->
-                Load.fill(
-                    (key, value, answer) -> answer.failed(new IllegalStateException("full")),
-                    new Dataset(1, 128)))
+        .isThrownBy(() ->
+            Load.fill(
+                (key, value, answer) -> answer.failed(new IllegalStateException("full")),
+                new Dataset(1, 128)))
         .withMessage("1 keys could not be put");
   }
 

@@ -60,20 +60,19 @@ final class Batches implements Call, GroupCall {
     var unused =
         command
             .send(connection, batch.stream().map(Waiting::entries).toList())
-            .whenComplete(
-                (isRight, failure) -> {
-                  for (int i = 0; i < batch.size(); i++) {
-                    Answer answer = batch.get(i).answer();
-                    if (failure != null) {
-                      answer.failed(failure);
-                    } else if (isRight.test(i)) {
-                      answer.succeeded();
-                    } else {
-                      answer.failed(new IllegalStateException("unexpected answer"));
-                    }
-                  }
-                  send(connection);
-                });
+            .whenComplete((isRight, failure) -> {
+              for (int i = 0; i < batch.size(); i++) {
+                Answer answer = batch.get(i).answer();
+                if (failure != null) {
+                  answer.failed(failure);
+                } else if (isRight.test(i)) {
+                  answer.succeeded();
+                } else {
+                  answer.failed(new IllegalStateException("unexpected answer"));
+                }
+              }
+              send(connection);
+            });
     connection.flushSoon();
   }
 

@@ -27,11 +27,10 @@ final class Connection {
   /** Schedules a flush on the connection's thread, unless one is already scheduled. */
   void flushSoon() {
     if (planned.compareAndSet(false, true)) {
-      loop.execute(
-          () -> {
-            planned.set(false);
-            connection.flushCommands();
-          });
+      loop.execute(() -> {
+        planned.set(false);
+        connection.flushCommands();
+      });
     }
   }
 

@@ -89,11 +89,8 @@ public final class KvrocksTarget implements Target {
     CompletionStage<List<KeyValue<byte[], byte[]>>> rows =
         connection.commands().mget(keys.toArray(byte[][]::new));
     connection.flushSoon();
-    return rows.thenApply(
-        all ->
-            all.stream()
-                .map(row -> new Entry(row.getKey(), row.getValueOrElse(new byte[0])))
-                .toList());
+    return rows.thenApply(all ->
+        all.stream().map(row -> new Entry(row.getKey(), row.getValueOrElse(new byte[0]))).toList());
   }
 
   /** SCAN returns the keys after its cursor, in order but without values, so an MGET follows. */

@@ -54,10 +54,9 @@ public final class Contact {
     return own == null
         || own.links().stream()
             .filter(link -> link.state() == LinkReport.State.UNREACHABLE)
-            .noneMatch(
-                link ->
-                    metadata.shards().values().stream()
-                        .anyMatch(shard -> shard.leader() == link.peer()));
+            .noneMatch(link ->
+                metadata.shards().values().stream()
+                    .anyMatch(shard -> shard.leader() == link.peer()));
   }
 
   /** Returns why the node's metadata may be outdated; empty if it can be trusted. */

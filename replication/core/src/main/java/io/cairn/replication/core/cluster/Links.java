@@ -190,11 +190,10 @@ final class Links {
             .measurements(
                 standAside.timeoutTicks(), peer -> !unreached.contains(peer) || !view.isVoter(peer))
             .stream()
-            .map(
-                link ->
-                    network.isClientPortClosed(clientAddress(link))
-                        ? link.withClosedClientPort()
-                        : link)
+            .map(link ->
+                network.isClientPortClosed(clientAddress(link))
+                    ? link.withClosedClientPort()
+                    : link)
             .toList();
     LinkReport own =
         new LinkReport(links, quorum.isVoting(), setup.distant(), sentBytesPerSecond, stalls);
@@ -265,15 +264,14 @@ final class Links {
 
   private static String figures(LinkReport report) {
     return report.links().stream()
-        .map(
-            link ->
-                "node "
-                    + link.peer()
-                    + ": "
-                    + link.roundTripMicros() / 1_000
-                    + " ms, "
-                    + link.losses()
-                    + " lost")
+        .map(link ->
+            "node "
+                + link.peer()
+                + ": "
+                + link.roundTripMicros() / 1_000
+                + " ms, "
+                + link.losses()
+                + " lost")
         .collect(Collectors.joining("; ", " (", ")"));
   }
 

@@ -133,20 +133,17 @@ final class PlacementRole {
     heartbeat
         .usage()
         .shards()
-        .forEach(
-            (number, usage) -> {
-              ShardMetadata shard = metadata.shards().get(number);
-              if (shard != null && shard.leader() == nodeId) {
-                Placement.ShardUsage before = shards.put(number, usage);
-                if (usage.load() == 0
-                    && before != null
-                    && before.committed() == usage.committed()) {
-                  unusedSince.putIfAbsent(number, now);
-                } else {
-                  unusedSince.remove(number);
-                }
-              }
-            });
+        .forEach((number, usage) -> {
+          ShardMetadata shard = metadata.shards().get(number);
+          if (shard != null && shard.leader() == nodeId) {
+            Placement.ShardUsage before = shards.put(number, usage);
+            if (usage.load() == 0 && before != null && before.committed() == usage.committed()) {
+              unusedSince.putIfAbsent(number, now);
+            } else {
+              unusedSince.remove(number);
+            }
+          }
+        });
   }
 
   /**
@@ -348,19 +345,17 @@ final class PlacementRole {
 
   private Set<Integer> restless(ClusterMetadata metadata) {
     Set<Integer> restless = new TreeSet<>();
-    leaders.forEach(
-        (shard, led) -> {
-          if (now - Math.max(led.sinceTick, disturbedAt) < timeouts.settleTicks()) {
-            restless.add(shard);
-          }
-        });
+    leaders.forEach((shard, led) -> {
+      if (now - Math.max(led.sinceTick, disturbedAt) < timeouts.settleTicks()) {
+        restless.add(shard);
+      }
+    });
     transferred.entrySet().removeIf(entry -> !stands(entry.getKey(), entry.getValue(), metadata));
-    transferred.forEach(
-        (shard, transfer) -> {
-          if (holds(transfer)) {
-            restless.add(shard);
-          }
-        });
+    transferred.forEach((shard, transfer) -> {
+      if (holds(transfer)) {
+        restless.add(shard);
+      }
+    });
     return restless;
   }
 

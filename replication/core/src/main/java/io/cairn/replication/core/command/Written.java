@@ -123,11 +123,10 @@ public record Written(int shard, long epoch, long offset, List<byte[]> operation
     Bound bound = new Bound(shard, epoch, offset + operations.size());
     return operations.stream()
         .filter(operation -> !Operation.isSystem(operation))
-        .map(
-            operation ->
-                Operation.isRangeDelete(operation)
-                    ? Operation.range(operation)
-                    : Range.only(Operation.key(operation)))
+        .map(operation ->
+            Operation.isRangeDelete(operation)
+                ? Operation.range(operation)
+                : Range.only(Operation.key(operation)))
         .reduce(Range::hull)
         .map(keys -> new Span(keys, bound));
   }
@@ -135,11 +134,10 @@ public record Written(int shard, long epoch, long offset, List<byte[]> operation
   /** Returns the operations with a delete for each put, which is enough to find the versions. */
   public List<byte[]> withoutValues() {
     return operations.stream()
-        .map(
-            operation ->
-                Operation.changesOneKey(operation)
-                    ? Operation.delete(Operation.key(operation), Operation.NO_CLIENT, 0)
-                    : operation)
+        .map(operation ->
+            Operation.changesOneKey(operation)
+                ? Operation.delete(Operation.key(operation), Operation.NO_CLIENT, 0)
+                : operation)
         .toList();
   }
 }

@@ -236,14 +236,13 @@ public final class Coordinator {
         List<Integer> writing = new ArrayList<>();
         run.transaction
             .others()
-            .forEach(
-                (other, writes) -> {
-                  if (writes) {
-                    writing.add(other);
-                  } else {
-                    abort(id, other); // there is nothing to write, only to unlock
-                  }
-                });
+            .forEach((other, writes) -> {
+              if (writes) {
+                writing.add(other);
+              } else {
+                abort(id, other); // there is nothing to write, only to unlock
+              }
+            });
         end(id, writing);
       }
       case ABORTED -> abortPrepared(run);

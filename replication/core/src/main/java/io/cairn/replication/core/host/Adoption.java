@@ -139,11 +139,10 @@ public final class Adoption {
   /** True if the shard's files may be the last copy of keys that a split has taken from it. */
   boolean isAwaited(int shard) {
     return newest.shards().values().stream()
-        .anyMatch(
-            child -> {
-              Origin origin = child.keys().origin();
-              return origin != null && origin.shard() == shard && needsParent(child);
-            });
+        .anyMatch(child -> {
+          Origin origin = child.keys().origin();
+          return origin != null && origin.shard() == shard && needsParent(child);
+        });
   }
 
   void resume(int shard) {

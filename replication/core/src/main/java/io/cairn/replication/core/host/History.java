@@ -162,13 +162,9 @@ public record History(Map<Long, Long> epochEnds, Map<Long, Integer> startCrcs, l
   /** Returns "epoch:end" or "epoch:end:crc" for each epoch, with commas between them. */
   public String toText() {
     StringJoiner text = new StringJoiner(",");
-    epochEnds.forEach(
-        (epoch, end) ->
-            text.add(
-                epoch
-                    + ":"
-                    + end
-                    + (startCrcs.containsKey(epoch) ? ":" + startCrcs.get(epoch) : "")));
+    epochEnds.forEach((epoch, end) ->
+        text.add(
+            epoch + ":" + end + (startCrcs.containsKey(epoch) ? ":" + startCrcs.get(epoch) : "")));
     return text.toString();
   }
 

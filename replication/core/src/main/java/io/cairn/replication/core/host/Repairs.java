@@ -283,9 +283,8 @@ public final class Repairs {
       List<ProcessId> others =
           agreed.isr().stream()
               .filter(member -> member.nodeId() != self.nodeId())
-              .map(
-                  member ->
-                      new ProcessId(member.nodeId(), member.storeId(), IsrChange.AlterIsr.NOT_SEEN))
+              .map(member ->
+                  new ProcessId(member.nodeId(), member.storeId(), IsrChange.AlterIsr.NOT_SEEN))
               .toList();
       return new IsrChange.AlterIsr(
           agreed.shard(), agreed.leader(), agreed.epoch(), agreed.version(), others);

@@ -103,31 +103,30 @@ final class BadLinks {
     Set<Integer> closed = closedToClients(quorum.members());
     int slowTicks = Math.max(SLOW_AFTER_TICKS, 2 * timeoutTicks);
     List<Integer> outvoted = running.stream().filter(this::isOutvotedByFaulty).toList();
-    probations.forEach(
-        (nodeId, probation) -> {
-          boolean isQuick = quick.isEmpty() || quick.contains(nodeId);
-          probation.tick(ticks, metadata.isAlive(nodeId));
-          probation.closedTicks = closed.contains(nodeId) ? probation.closedTicks + ticks : 0;
-          boolean runs = view.isRunning(nodeId) && !view.hasJustStopped(nodeId);
-          probation.runningTicks = runs ? probation.runningTicks + ticks : 0;
-          probation.isDistant =
-              switch (view.distant(nodeId)) {
-                case TRUE -> true;
-                case FALSE -> false;
-                case UNSET -> !isQuick && isSecondZone(nodeId, quick, metadata);
-              };
-          probation.onStalled(view.stalledTicks(nodeId), view.pauseTicks(nodeId));
-          probation.cutOffTicks = isCutOff(nodeId) ? probation.cutOffTicks + ticks : 0;
-          if (isCutOff(nodeId) && !outvoted.contains(nodeId)) {
-            // The time in which the link only seemed slow counts towards the longer limit alone.
-            int limitTicks = probation.cutOffTicks >= timeoutTicks ? timeoutTicks : slowTicks;
-            probation.onOutside(Reason.BROKEN_LINK, ticks, limitTicks);
-          } else if (isQuick || probation.isDistant) {
-            probation.onInside(ticks);
-          } else if (!view.sendsMost(nodeId)) { // its own burst neither blames nor clears a node
-            probation.onOutside(Reason.SLOW_LINK, ticks, slowTicks);
-          }
-        });
+    probations.forEach((nodeId, probation) -> {
+      boolean isQuick = quick.isEmpty() || quick.contains(nodeId);
+      probation.tick(ticks, metadata.isAlive(nodeId));
+      probation.closedTicks = closed.contains(nodeId) ? probation.closedTicks + ticks : 0;
+      boolean runs = view.isRunning(nodeId) && !view.hasJustStopped(nodeId);
+      probation.runningTicks = runs ? probation.runningTicks + ticks : 0;
+      probation.isDistant =
+          switch (view.distant(nodeId)) {
+            case TRUE -> true;
+            case FALSE -> false;
+            case UNSET -> !isQuick && isSecondZone(nodeId, quick, metadata);
+          };
+      probation.onStalled(view.stalledTicks(nodeId), view.pauseTicks(nodeId));
+      probation.cutOffTicks = isCutOff(nodeId) ? probation.cutOffTicks + ticks : 0;
+      if (isCutOff(nodeId) && !outvoted.contains(nodeId)) {
+        // The time in which the link only seemed slow counts towards the longer limit alone.
+        int limitTicks = probation.cutOffTicks >= timeoutTicks ? timeoutTicks : slowTicks;
+        probation.onOutside(Reason.BROKEN_LINK, ticks, limitTicks);
+      } else if (isQuick || probation.isDistant) {
+        probation.onInside(ticks);
+      } else if (!view.sendsMost(nodeId)) { // its own burst neither blames nor clears a node
+        probation.onOutside(Reason.SLOW_LINK, ticks, slowTicks);
+      }
+    });
     recallWhereNeeded(quorum.members());
   }
 

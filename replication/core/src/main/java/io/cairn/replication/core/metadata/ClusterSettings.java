@@ -19,10 +19,9 @@ public record ClusterSettings(
   public ClusterSettings {
     Invariant.check(
         !values.containsKey(ClusterSetting.READ_LEASE), "the read lease has its own place");
-    values.forEach(
-        (setting, value) ->
-            Invariant.check(
-                0 < value && value <= setting.max(), "a value has its limits", setting, value));
+    values.forEach((setting, value) ->
+        Invariant.check(
+            0 < value && value <= setting.max(), "a value has its limits", setting, value));
     values = Collections.unmodifiableMap(copy(values));
   }
 

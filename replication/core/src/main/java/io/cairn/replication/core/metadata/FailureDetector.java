@@ -250,9 +250,8 @@ public final class FailureDetector {
     List<LogEnd> ends =
         processes.values().stream()
             .filter(process -> !process.isInDoubt())
-            .flatMap(
-                process ->
-                    Stream.ofNullable(process.ends.get(shard.shard())).filter(process::counts))
+            .flatMap(process ->
+                Stream.ofNullable(process.ends.get(shard.shard())).filter(process::counts))
             .toList();
     if ((waited || metadata.election().canElect(shard, ends)) && maybeProposeLeader(shard)) {
       elections.add(new IsrChange.Elect(shard.shard(), shard.epoch(), ends));
@@ -288,10 +287,9 @@ public final class FailureDetector {
         .filter(process -> process != null && process.mayTakeOver())
         .max(Comparator.comparing(process -> process.endOf(shard.shard()), LogEnd.SHORTEST_FIRST))
         .filter(target -> maybeProposeLeader(shard))
-        .ifPresent(
-            target ->
-                changes.add(
-                    new IsrChange.Transfer(shard.shard(), shard.epoch(), target.node.nodeId())));
+        .ifPresent(target ->
+            changes.add(
+                new IsrChange.Transfer(shard.shard(), shard.epoch(), target.node.nodeId())));
   }
 
   /**

@@ -139,11 +139,8 @@ public sealed interface NodeChange extends MetadataChange {
           node -> {
             ClusterMetadata after = before.withNode(node.withAlive(true));
             var ends = LogEnd.byShard(knownEnds);
-            return after.withEachShard(
-                shard ->
-                    shard.hasLeader()
-                        ? shard
-                        : after.election().maybeElect(shard, ends.apply(shard)));
+            return after.withEachShard(shard ->
+                shard.hasLeader() ? shard : after.election().maybeElect(shard, ends.apply(shard)));
           });
     }
   }
@@ -241,11 +238,10 @@ public sealed interface NodeChange extends MetadataChange {
             shard -> shard.leader() == node.nodeId() ? shard.withLeader(NodeMetadata.NONE) : shard);
     ClusterMetadata changed = left.withNode(node);
     var ends = LogEnd.byShard(knownEnds);
-    return changed.withEachShard(
-        shard ->
-            isLedBy(before, shard.shard(), node.nodeId())
-                ? changed.election().maybeElect(shard, ends.apply(shard)).atVersion(shard.version())
-                : shard);
+    return changed.withEachShard(shard ->
+        isLedBy(before, shard.shard(), node.nodeId())
+            ? changed.election().maybeElect(shard, ends.apply(shard)).atVersion(shard.version())
+            : shard);
   }
 
   private static boolean isLedBy(ClusterMetadata metadata, int shard, int nodeId) {

@@ -177,10 +177,8 @@ public final class StandAside {
     boolean hasSpare =
         !allowsWrites
             && shard.replicas().stream()
-                .anyMatch(
-                    node ->
-                        shard.memberOrNull(node) == null
-                            && view.isConfirmed(change.leader(), node));
+                .anyMatch(node ->
+                    shard.memberOrNull(node) == null && view.isConfirmed(change.leader(), node));
     return change.keepingOrNull(
         shard, member -> !mayDrop(change.leader(), member, allowsWrites, hasSpare));
   }
@@ -218,13 +216,12 @@ public final class StandAside {
         && isDispensable(nodeId)
         && metadata.shards().values().stream()
             .filter(shard -> shard.memberOrNull(nodeId) != null)
-            .allMatch(
-                shard ->
-                    shard.isr().stream()
-                            .filter(member -> metadata.isChecked(shard, member))
-                            .filter(member -> isSound.test(member.nodeId()))
-                            .count()
-                        >= metadata.minInsyncReplicas(shard.replicas().size()));
+            .allMatch(shard ->
+                shard.isr().stream()
+                        .filter(member -> metadata.isChecked(shard, member))
+                        .filter(member -> isSound.test(member.nodeId()))
+                        .count()
+                    >= metadata.minInsyncReplicas(shard.replicas().size()));
   }
 
   /** True if a node that counts as failed should not become ready yet. */

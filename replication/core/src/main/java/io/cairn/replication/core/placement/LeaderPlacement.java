@@ -121,9 +121,8 @@ record LeaderPlacement(
             .map(Map.Entry::getKey)
             .orElse(NodeMetadata.NONE);
     busiestFirst().stream()
-        .filter(
-            shard ->
-                shard.hasLeader() && !isRestless(shard) && !facts.chosen().contains(shard.shard()))
+        .filter(shard ->
+            shard.hasLeader() && !isRestless(shard) && !facts.chosen().contains(shard.shard()))
         .filter(shard -> successors(shard).anyMatch(nodeId -> nodeId == target))
         .findFirst()
         .ifPresent(shard -> changes.add(new Transfer(shard.shard(), shard.epoch(), target)));

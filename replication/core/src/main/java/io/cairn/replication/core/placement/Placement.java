@@ -215,11 +215,8 @@ public final class Placement {
     return shard.isr().stream()
         .filter(member -> metadata.isElectable(member) && metadata.isChecked(shard, member))
         .map(IsrMember::nodeId)
-        .filter(
-            id ->
-                !Invariant.checkPresent(metadata.nodes().get(id), "a known node")
-                    .place()
-                    .leaving());
+        .filter(id ->
+            !Invariant.checkPresent(metadata.nodes().get(id), "a known node").place().leaving());
   }
 
   private void decide() {
@@ -280,15 +277,14 @@ public final class Placement {
     metadata.shards().values().stream()
         .filter(shard -> shard.pending() == null)
         .sorted(Comparator.comparing(shard -> shard.isr().size()))
-        .forEach(
-            shard -> {
-              Integer lost = anyOf(shard.replicas(), facts.lost);
-              if (lost != null) {
-                replace(shard, lost, REPAIR_FULL);
-              } else if (shard.replicas().size() < factor()) {
-                addMissing(shard);
-              }
-            });
+        .forEach(shard -> {
+          Integer lost = anyOf(shard.replicas(), facts.lost);
+          if (lost != null) {
+            replace(shard, lost, REPAIR_FULL);
+          } else if (shard.replicas().size() < factor()) {
+            addMissing(shard);
+          }
+        });
   }
 
   private void addMissing(ShardMetadata shard) {

@@ -88,14 +88,13 @@ public final class SizeSplits {
         .filter(shard -> isDue(shard, bytes.applyAsLong(shard)))
         .filter(shard -> lackingBytes(bytes.applyAsLong(shard), -owedBytes) > 0)
         .max(Comparator.comparingLong(bytes))
-        .map(
-            shard ->
-                "Shard "
-                    + shard.shard()
-                    + " is too large, but its split needs "
-                    + ((lackingBytes(bytes.applyAsLong(shard), 0) >> 20) + 1)
-                    + " MiB more free space on this disk. Until then, its keys cannot spread over"
-                    + " more nodes: enlarge the volumes of its replicas, or delete keys.")
+        .map(shard ->
+            "Shard "
+                + shard.shard()
+                + " is too large, but its split needs "
+                + ((lackingBytes(bytes.applyAsLong(shard), 0) >> 20) + 1)
+                + " MiB more free space on this disk. Until then, its keys cannot spread over"
+                + " more nodes: enlarge the volumes of its replicas, or delete keys.")
         .orElse(null);
   }
 

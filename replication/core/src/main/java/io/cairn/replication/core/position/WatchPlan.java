@@ -196,11 +196,10 @@ public final class WatchPlan<N> {
     plannedKeyChanges = map.keyChanges();
     Cursor from = isNew ? null : cursor();
     int all = isNew ? needed.size() : places.size();
-    byNode.forEach(
-        (index, shards) -> {
-          streams.add(new Stream<>(chosen.get(index), shards, shards.size() == all, from));
-          unserved.removeAll(shards);
-        });
+    byNode.forEach((index, shards) -> {
+      streams.add(new Stream<>(chosen.get(index), shards, shards.size() == all, from));
+      unserved.removeAll(shards);
+    });
     return withoutNode;
   }
 

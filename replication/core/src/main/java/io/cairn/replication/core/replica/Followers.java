@@ -75,12 +75,11 @@ final class Followers {
     PendingMembership pending = shard.pending();
     byNode
         .values()
-        .removeIf(
-            follower ->
-                !shard.involves(follower.nodeId())
-                    || (pending != null
-                        && pending.adding() == follower.nodeId()
-                        && !follower.hasJoinedSince(pending)));
+        .removeIf(follower ->
+            !shard.involves(follower.nodeId())
+                || (pending != null
+                    && pending.adding() == follower.nodeId()
+                    && !follower.hasJoinedSince(pending)));
   }
 
   // What they have

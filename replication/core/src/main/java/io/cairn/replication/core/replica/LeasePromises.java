@@ -33,10 +33,8 @@ final class LeasePromises {
 
   void onTick(long now) {
     nowNanos = now;
-    promises.removeIf(
-        promise ->
-            fresh.contains(promise.leader())
-                || now - promise.sinceNanos() > ReadLease.maxWaitNanos());
+    promises.removeIf(promise ->
+        fresh.contains(promise.leader()) || now - promise.sinceNanos() > ReadLease.maxWaitNanos());
     fresh.forEach(leader -> promises.add(new Promise(leader, now)));
     fresh.clear();
   }

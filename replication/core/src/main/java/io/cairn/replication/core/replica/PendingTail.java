@@ -247,12 +247,11 @@ public final class PendingTail {
   public NavigableMap<Key, Entry> entries(KeySelection.Range range) {
     wasCopied.set(true);
     NavigableMap<Key, Entry> sorted = new TreeMap<>();
-    entries.forEach(
-        (key, entry) -> {
-          if (range.contains(key)) {
-            sorted.put(key, entry);
-          }
-        });
+    entries.forEach((key, entry) -> {
+      if (range.contains(key)) {
+        sorted.put(key, entry);
+      }
+    });
     return sorted;
   }
 

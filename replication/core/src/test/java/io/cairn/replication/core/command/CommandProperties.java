@@ -94,12 +94,10 @@ class CommandProperties {
       }
       NavigableMap<Key, Stored> contents = new TreeMap<>();
       node.contents()
-          .forEach(
-              (key, entry) ->
-                  contents.put(
-                      key,
-                      new Stored(
-                          entry.value().toString(), entry.offset(), entry.expiryMillis() != 0)));
+          .forEach((key, entry) ->
+              contents.put(
+                  key,
+                  new Stored(entry.value().toString(), entry.offset(), entry.expiryMillis() != 0)));
       assertThat(contents).isEqualTo(map);
       assertThat(node.locksNothing()).isTrue();
     }

@@ -133,9 +133,8 @@ class FeedProperties {
       Key copyFrom = position.copyFrom();
       expected
           .keySet()
-          .removeIf(
-              key ->
-                  !feed.keys().contains(key) || (copyFrom != null && key.compareTo(copyFrom) >= 0));
+          .removeIf(key ->
+              !feed.keys().contains(key) || (copyFrom != null && key.compareTo(copyFrom) >= 0));
       assertThat(copy).isEqualTo(expected);
     }
   }

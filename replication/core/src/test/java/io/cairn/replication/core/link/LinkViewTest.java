@@ -32,14 +32,13 @@ class LinkViewTest {
       List<Link> links =
           NODES.stream()
               .filter(to -> to != from)
-              .map(
-                  to ->
-                      new Link(
-                          to,
-                          State.UP,
-                          sends && delayed.contains(to) ? 50_000 : 300,
-                          0,
-                          sends && backlogged.contains(to)))
+              .map(to ->
+                  new Link(
+                      to,
+                      State.UP,
+                      sends && delayed.contains(to) ? 50_000 : 300,
+                      0,
+                      sends && backlogged.contains(to)))
               .toList();
       view.onReport(
           from, new LinkReport(links, true, Distant.UNSET, sends ? 3_750_000 : 0, Stalls.NONE));

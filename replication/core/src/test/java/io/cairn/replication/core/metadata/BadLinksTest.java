@@ -145,10 +145,8 @@ class BadLinksTest {
   /** Adds a backlog, and 50 ms in the queue of a router, to each link. */
   private static BiFunction<Integer, Integer, Link> saturated(
       BiFunction<Integer, Integer, Link> network) {
-    return network.andThen(
-        link ->
-            new Link(
-                link.peer(), link.state(), link.roundTripMicros() + 50_000, link.losses(), true));
+    return network.andThen(link ->
+        new Link(link.peer(), link.state(), link.roundTripMicros() + 50_000, link.losses(), true));
   }
 
   private static BiFunction<Integer, Integer, Link> onlyThirdSaturated() {

@@ -66,13 +66,12 @@ class FeatureLevelTest {
     cluster.apply(
         new ReplicaChange.CreateShards(
             IntStream.range(0, 24)
-                .mapToObj(
-                    shard ->
-                        new ReplicaChange.CreateShard(
-                            shard,
-                            shard == 0 ? Key.EMPTY : Key.of(new byte[] {(byte) shard}),
-                            List.of(1, 2, 3),
-                            0))
+                .mapToObj(shard ->
+                    new ReplicaChange.CreateShard(
+                        shard,
+                        shard == 0 ? Key.EMPTY : Key.of(new byte[] {(byte) shard}),
+                        List.of(1, 2, 3),
+                        0))
                 .toList()));
     if (cluster.metadata.level() >= FeatureLevel.CLUSTER_ID) {
       cluster.apply(new AssignId("a".repeat(32)));

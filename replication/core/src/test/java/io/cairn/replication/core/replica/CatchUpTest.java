@@ -103,10 +103,8 @@ class CatchUpTest {
     assertThat(onWrite)
         .filteredOn(Effect.Send.class::isInstance)
         .singleElement()
-        .satisfies(
-            send ->
-                assertThat(((PeerMessage.Append) ((Effect.Send) send).message()).records())
-                    .hasSize(1));
+        .satisfies(send ->
+            assertThat(((PeerMessage.Append) ((Effect.Send) send).message()).records()).hasSize(1));
   }
 
   @Test

@@ -181,13 +181,12 @@ final class ClusterScenario {
   private List<LogEnd> ends() {
     return nodes.values().stream()
         .filter(node -> !node.isolated)
-        .map(
-            node ->
-                new LogEnd(
-                    0,
-                    node.process.nodeId(),
-                    node.log.isEmpty() ? 0 : node.log.get(node.log.size() - 1).epoch(),
-                    node.replica.status().durableEndOffset()))
+        .map(node ->
+            new LogEnd(
+                0,
+                node.process.nodeId(),
+                node.log.isEmpty() ? 0 : node.log.get(node.log.size() - 1).epoch(),
+                node.replica.status().durableEndOffset()))
         .toList();
   }
 

@@ -184,11 +184,10 @@ class OldDiskTest {
     assertThat(step(new Input.Tick(0)))
         .filteredOn(Effect.ProposeIsr.class::isInstance)
         .singleElement()
-        .satisfies(
-            proposal ->
-                assertThat(((Effect.ProposeIsr) proposal).change().isr())
-                    .extracting(ProcessId::nodeId)
-                    .containsExactly(1, 2));
+        .satisfies(proposal ->
+            assertThat(((Effect.ProposeIsr) proposal).change().isr())
+                .extracting(ProcessId::nodeId)
+                .containsExactly(1, 2));
   }
 
   /** It cannot fetch a copy while it counts as in sync, so it would never catch up. */

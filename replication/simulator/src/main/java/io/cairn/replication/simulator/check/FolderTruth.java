@@ -291,29 +291,27 @@ public final class FolderTruth {
     boolean isDeposed = made.at(offset).epoch() < shard.committedEpoch();
     judgement
         .found()
-        .forEach(
-            (key, found) -> {
-              Versioned newest = before(key, offset);
-              if (!Objects.equals(found, newest)) {
-                throw new Failure(
-                    "T1: a write of " + key + " was judged on " + found + " instead of " + newest);
-              }
-            });
+        .forEach((key, found) -> {
+          Versioned newest = before(key, offset);
+          if (!Objects.equals(found, newest)) {
+            throw new Failure(
+                "T1: a write of " + key + " was judged on " + found + " instead of " + newest);
+          }
+        });
     judgement
         .scanned()
-        .forEach(
-            (key, scanned) -> {
-              Versioned newest = before(key, offset);
-              if (!isDeposed && !Versioned.isSame(scanned, newest)) {
-                throw new Failure(
-                    "T1: a write rests on a scan that saw "
-                        + key
-                        + "="
-                        + scanned
-                        + " instead of "
-                        + newest);
-              }
-            });
+        .forEach((key, scanned) -> {
+          Versioned newest = before(key, offset);
+          if (!isDeposed && !Versioned.isSame(scanned, newest)) {
+            throw new Failure(
+                "T1: a write rests on a scan that saw "
+                    + key
+                    + "="
+                    + scanned
+                    + " instead of "
+                    + newest);
+          }
+        });
   }
 
   /** Returns the value that a key had before the operation at this offset. */

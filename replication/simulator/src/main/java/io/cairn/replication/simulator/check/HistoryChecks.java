@@ -161,13 +161,12 @@ public final class HistoryChecks {
       changes.put(
           key,
           truth.ledger.of(key).values().stream()
-              .map(
-                  change ->
-                      new SeveralLogsChecker.Change(
-                          change.offset(),
-                          change.value() != null,
-                          writersOfGroups.getOrDefault(
-                              change.group(), transactions.size() + change.group())))
+              .map(change ->
+                  new SeveralLogsChecker.Change(
+                      change.offset(),
+                      change.value() != null,
+                      writersOfGroups.getOrDefault(
+                          change.group(), transactions.size() + change.group())))
               .toList());
     }
     return SeveralLogsChecker.violationOrNull(

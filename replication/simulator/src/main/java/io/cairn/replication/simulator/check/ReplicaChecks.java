@@ -225,12 +225,11 @@ public final class ReplicaChecks {
           "a read saw what is not committed: offset {}, but the log is committed only up to {}",
           sawOffset,
           shard.committed().endOffset());
-      saw.forEach(
-          (key, value) -> {
-            if (value != null) {
-              cluster.ledger.requireCommitted(key, value);
-            }
-          });
+      saw.forEach((key, value) -> {
+        if (value != null) {
+          cluster.ledger.requireCommitted(key, value);
+        }
+      });
     }
   }
 

@@ -56,21 +56,19 @@ public final class ConvergenceChecker {
   public static Result check(Map<Integer, ? extends Map<String, Entry>> states) {
     SortedMap<Integer, String> digests = new TreeMap<>();
     TreeSet<String> keys = new TreeSet<>();
-    states.forEach(
-        (node, state) -> {
-          digests.put(node, digest(state).toString());
-          keys.addAll(state.keySet());
-        });
+    states.forEach((node, state) -> {
+      digests.put(node, digest(state).toString());
+      keys.addAll(state.keySet());
+    });
     SortedMap<String, SortedMap<Integer, Entry>> differences = new TreeMap<>();
     for (String key : keys) {
       SortedMap<Integer, Entry> holders = new TreeMap<>();
-      states.forEach(
-          (node, state) -> {
-            Entry entry = state.get(key);
-            if (entry != null) {
-              holders.put(node, entry);
-            }
-          });
+      states.forEach((node, state) -> {
+        Entry entry = state.get(key);
+        if (entry != null) {
+          holders.put(node, entry);
+        }
+      });
       if (holders.size() < states.size() || holders.values().stream().distinct().count() > 1) {
         differences.put(key, holders);
       }

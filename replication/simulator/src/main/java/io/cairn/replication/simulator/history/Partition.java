@@ -22,9 +22,8 @@ final class Partition {
         byKey.computeIfAbsent(operation.invocation().key(), k -> new ArrayList<>()).add(operation);
       }
     }
-    byKey.forEach(
-        (key, operations) ->
-            clears.stream().filter(c -> c.invocation().covers(key)).forEach(operations::add));
+    byKey.forEach((key, operations) ->
+        clears.stream().filter(c -> c.invocation().covers(key)).forEach(operations::add));
     return byKey;
   }
 }

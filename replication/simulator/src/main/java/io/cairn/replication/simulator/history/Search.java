@@ -216,12 +216,11 @@ final class Search {
     }
     changes.sort(Comparator.comparingLong(i -> history.returnTimes[i]));
     BitSet kinds = new BitSet();
-    changes.removeIf(
-        i -> {
-          boolean first = !kinds.get(history.kinds[i]);
-          kinds.set(history.kinds[i]);
-          return !first;
-        });
+    changes.removeIf(i -> {
+      boolean first = !kinds.get(history.kinds[i]);
+      kinds.set(history.kinds[i]);
+      return !first;
+    });
     return changes.stream().mapToInt(i -> i).toArray();
   }
 

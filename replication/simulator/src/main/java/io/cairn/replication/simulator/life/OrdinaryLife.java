@@ -286,11 +286,10 @@ public final class OrdinaryLife {
 
   private Stream<Route> routesOf(SimulatedNode node) {
     return nodes.stream()
-        .flatMap(
-            other ->
-                Stream.of(
-                    world.network.route(node.id(), other.id()),
-                    world.network.route(other.id(), node.id())));
+        .flatMap(other ->
+            Stream.of(
+                world.network.route(node.id(), other.id()),
+                world.network.route(other.id(), node.id())));
   }
 
   // Checks

@@ -186,9 +186,8 @@ final class Service extends Environment {
    */
   private long owedBytes(int nodeId) {
     return metadata.shards().values().stream()
-        .filter(
-            shard ->
-                shard.involves(nodeId) && seconds() < rewrittenAt.getOrDefault(shard.shard(), 0L))
+        .filter(shard ->
+            shard.involves(nodeId) && seconds() < rewrittenAt.getOrDefault(shard.shard(), 0L))
         .mapToLong(this::bytes)
         .sum();
   }

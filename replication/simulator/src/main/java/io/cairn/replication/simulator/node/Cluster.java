@@ -164,13 +164,11 @@ public final class Cluster {
   public boolean mayGoBack(SimulatedNode node) {
     return mayLose(node)
         && metadata().shards().values().stream()
-            .allMatch(
-                shard ->
-                    nodes.stream()
-                        .noneMatch(
-                            other ->
-                                other != node
-                                    && shard.involves(other.id())
-                                    && other.disk().isOld(shard.shard())));
+            .allMatch(shard ->
+                nodes.stream()
+                    .noneMatch(other ->
+                        other != node
+                            && shard.involves(other.id())
+                            && other.disk().isOld(shard.shard())));
   }
 }

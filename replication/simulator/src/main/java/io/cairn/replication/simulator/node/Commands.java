@@ -179,20 +179,19 @@ final class Commands implements CommitNode {
         .sendOnce(
             to,
             () ->
-                to.run(
-                    theirs -> {
-                      RunningReplica other = theirs.shards().replicaOrNull(shard);
-                      if (other != null && other.isRecovered()) {
-                        request.accept(
-                            other.commands(),
-                            value ->
-                                theirs
-                                    .wiring()
-                                    .sendOnce(
-                                        process.node(),
-                                        () -> replica.schedule(0, () -> done.accept(value))));
-                      }
-                    }));
+                to.run(theirs -> {
+                  RunningReplica other = theirs.shards().replicaOrNull(shard);
+                  if (other != null && other.isRecovered()) {
+                    request.accept(
+                        other.commands(),
+                        value ->
+                            theirs
+                                .wiring()
+                                .sendOnce(
+                                    process.node(),
+                                    () -> replica.schedule(0, () -> done.accept(value))));
+                  }
+                }));
   }
 
   /** The replica as one command sees it. Checks what the command reads. */

@@ -180,12 +180,11 @@ public final class FeedStream implements ShardFeed.Sink {
   private void send(@Nullable ShardFeed stopped, @Nullable FeedRefusal end) {
     ClusterMetadata table = process.shards().table();
     List<Place> places = new ArrayList<>(waiting);
-    feeds.forEach(
-        (feed, host) ->
-            places.addAll(
-                feed == stopped
-                    ? parts.lastPlaces(feed, table)
-                    : List.of(parts.feedPlace(host.parked.place(feed), host.source))));
+    feeds.forEach((feed, host) ->
+        places.addAll(
+            feed == stopped
+                ? parts.lastPlaces(feed, table)
+                : List.of(parts.feedPlace(host.parked.place(feed), host.source))));
     deliver(new Message(this, List.copyOf(items), new Cursor(table.keyChanges(), places), end));
     items.clear();
   }

@@ -300,26 +300,24 @@ public final class MemberWiring implements Wiring, ClusterHost {
   public void sendHeartbeat(int nodeId, Heartbeat heartbeat) {
     links
         .to(nodeId)
-        .sendHeartbeat(
-            other -> {
-              if (heartbeat.hasNews()) {
-                other.idleness.disturb();
-              }
-              other.member.onHeartbeat(process.self(), heartbeat);
-            });
+        .sendHeartbeat(other -> {
+          if (heartbeat.hasNews()) {
+            other.idleness.disturb();
+          }
+          other.member.onHeartbeat(process.self(), heartbeat);
+        });
   }
 
   @Override
   public void sendHearsay(int nodeId, Heartbeat heartbeat, @Nullable ClusterMetadata newer) {
     links
         .to(nodeId)
-        .sendHeartbeat(
-            other -> {
-              other.hearsay.onController(process.nodeId());
-              if (newer != null) {
-                other.onHearsay(newer);
-              }
-            });
+        .sendHeartbeat(other -> {
+          other.hearsay.onController(process.nodeId());
+          if (newer != null) {
+            other.onHearsay(newer);
+          }
+        });
     sendHeartbeat(nodeId, heartbeat);
   }
 

@@ -126,14 +126,12 @@ public final class NodeDisk {
   /** Returns a copy of the disk's current state. The copy may replace the disk later. */
   public NodeDisk copy() {
     NodeDisk copy = new NodeDisk(cluster, storeId, true);
-    folders.forEach(
-        (shard, folder) -> {
-          Folder copied =
-              new Folder(folder.log.copy(), cluster.parts.store(), folder.truth.oldCopy());
-          folder.store.copyTo(copied.store);
-          copied.staged = folder.staged;
-          copy.put(shard, copied);
-        });
+    folders.forEach((shard, folder) -> {
+      Folder copied = new Folder(folder.log.copy(), cluster.parts.store(), folder.truth.oldCopy());
+      folder.store.copyTo(copied.store);
+      copied.staged = folder.staged;
+      copy.put(shard, copied);
+    });
     copy.starts.addAll(starts);
     return copy;
   }
@@ -141,14 +139,13 @@ public final class NodeDisk {
   /** From now on the cluster counts on this copy. A process may still run on the original. */
   void takePlaceOf(NodeDisk original) {
     original.isOvertaken = true;
-    truths.forEach(
-        (shard, truth) -> {
-          truth.mayBeOld();
-          FolderTruth replaced = original.truths.get(shard);
-          if (replaced != null) {
-            replaced.replacedBy(truth);
-          }
-        });
+    truths.forEach((shard, truth) -> {
+      truth.mayBeOld();
+      FolderTruth replaced = original.truths.get(shard);
+      if (replaced != null) {
+        replaced.replacedBy(truth);
+      }
+    });
     cluster.truth.onDisk(storeId, truths);
   }
 }

@@ -65,15 +65,14 @@ final class PeerLink {
     @Override
     public void begin() {
       attempt = this;
-      connecting.send(
-          () -> {
-            MemberWiring listener = owner.process.cluster.memberOrNull(peer);
-            if (listener == null) {
-              connecting.close();
-            } else {
-              answer(listener, connecting, () -> onGreeted(listener));
-            }
-          });
+      connecting.send(() -> {
+        MemberWiring listener = owner.process.cluster.memberOrNull(peer);
+        if (listener == null) {
+          connecting.close();
+        } else {
+          answer(listener, connecting, () -> onGreeted(listener));
+        }
+      });
     }
 
     private void answer(MemberWiring listener, TcpConnection on, Runnable then) {
@@ -175,14 +174,13 @@ final class PeerLink {
       TcpConnection used = attempt.heartbeats;
       Runnable onEcho =
           () -> meter.onEcho(world.nowMicros() - sentMicros, used.takeRetransmitted());
-      sendHeartbeat(
-          receiver -> {
-            receiver.links.to(owner.process.nodeId()).meter.onHeard();
-            if (report != null) {
-              receiver.member.onLinks(owner.process.self(), report);
-            }
-            used.reply(() -> owner.process.run(onEcho));
-          });
+      sendHeartbeat(receiver -> {
+        receiver.links.to(owner.process.nodeId()).meter.onHeard();
+        if (report != null) {
+          receiver.member.onLinks(owner.process.self(), report);
+        }
+        used.reply(() -> owner.process.run(onEcho));
+      });
     }
     if (withMarker && meter.maybeMark()) {
       call(back -> back.execute(meter::onMarkerEcho));

@@ -83,13 +83,12 @@ final class RaftMember implements QuorumView {
       }
       TcpConnection used = connection;
       Executor back = answer -> used.reply(() -> process.run(answer));
-      used.send(
-          () -> {
-            MemberWiring other = cluster.memberOrNull(id);
-            if (other != null) {
-              other.process.run(() -> request.accept(other.quorum, back));
-            }
-          });
+      used.send(() -> {
+        MemberWiring other = cluster.memberOrNull(id);
+        if (other != null) {
+          other.process.run(() -> request.accept(other.quorum, back));
+        }
+      });
     }
   }
 
@@ -231,12 +230,11 @@ final class RaftMember implements QuorumView {
     if (leader == self && !successors.isEmpty()) {
       successors
           .get(0)
-          .call(
-              (other, back) -> {
-                if (other.leader != self || !other.maybeCampaign()) {
-                  back.execute(() -> handOver(successors.subList(1, successors.size())));
-                }
-              });
+          .call((other, back) -> {
+            if (other.leader != self || !other.maybeCampaign()) {
+              back.execute(() -> handOver(successors.subList(1, successors.size())));
+            }
+          });
     }
   }
 
@@ -262,18 +260,16 @@ final class RaftMember implements QuorumView {
     long inTerm = term;
     Entry log = last;
     for (Peer peer : peers) {
-      peer.call(
-          (other, back) -> {
-            boolean granted = isPreVote ? other.wouldVote(log) : other.vote(self, inTerm, log);
-            long theirs = other.term;
-            back.execute(
-                () -> {
-                  onTerm(theirs);
-                  if (granted && asked == ballot && ++votes == majority) {
-                    onMajority(isPreVote);
-                  }
-                });
-          });
+      peer.call((other, back) -> {
+        boolean granted = isPreVote ? other.wouldVote(log) : other.vote(self, inTerm, log);
+        long theirs = other.term;
+        back.execute(() -> {
+          onTerm(theirs);
+          if (granted && asked == ballot && ++votes == majority) {
+            onMajority(isPreVote);
+          }
+        });
+      });
     }
   }
 
@@ -333,12 +329,11 @@ final class RaftMember implements QuorumView {
       return;
     }
     Peer asked = leader == NONE ? world.chance.pick(peers) : peer(leader);
-    asked.call(
-        (other, back) -> {
-          if (other.leader == other.self) {
-            other.propose(change, result -> back.execute(() -> onAnswer.accept(result)));
-          }
-        });
+    asked.call((other, back) -> {
+      if (other.leader == other.self) {
+        other.propose(change, result -> back.execute(() -> onAnswer.accept(result)));
+      }
+    });
   }
 
   private void append(Runnable onCommitted) {
@@ -351,11 +346,10 @@ final class RaftMember implements QuorumView {
     Entry log = last;
     Entry commit = committed;
     for (Peer peer : others) {
-      peer.call(
-          (other, back) -> {
-            long theirs = other.onAppend(self, log, commit);
-            back.execute(() -> onAcknowledged(peer, log, theirs));
-          });
+      peer.call((other, back) -> {
+        long theirs = other.onAppend(self, log, commit);
+        back.execute(() -> onAcknowledged(peer, log, theirs));
+      });
     }
   }
 

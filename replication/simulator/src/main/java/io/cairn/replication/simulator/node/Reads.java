@@ -101,18 +101,17 @@ final class Reads {
     if (process.chance.coin()) {
       strong.beginRound();
     }
-    requests.afterDiskRead(
-        () -> {
-          if (!stillHas(only)) {
-            refuse.accept(WriteResult.Refusal.MOVED);
-            return;
-          }
-          folder.truth.requireKept(get.key(), folder.store);
-          Map<String, @Nullable Versioned> saw =
-              Collections.singletonMap(get.key(), folder.store.get(get.key()));
-          Runnable answer = () -> client.accept(requests.response(null, only, saw));
-          strong.confirm(ReadBarrier.NOTHING_PENDING, saw, new PendingRead(false, answer, refuse));
-        });
+    requests.afterDiskRead(() -> {
+      if (!stillHas(only)) {
+        refuse.accept(WriteResult.Refusal.MOVED);
+        return;
+      }
+      folder.truth.requireKept(get.key(), folder.store);
+      Map<String, @Nullable Versioned> saw =
+          Collections.singletonMap(get.key(), folder.store.get(get.key()));
+      Runnable answer = () -> client.accept(requests.response(null, only, saw));
+      strong.confirm(ReadBarrier.NOTHING_PENDING, saw, new PendingRead(false, answer, refuse));
+    });
   }
 
   /** Returns why the replica cannot read these keys now, or null. */
@@ -139,14 +138,13 @@ final class Reads {
   private void checkSession(Request.Seen seen, Map<String, @Nullable Versioned> saw) {
     process.world.count(Event.SESSION_READS);
     process.world.countIf(seen.maxStalenessMicros() > 0, Event.FRESH_READS);
-    saw.forEach(
-        (key, found) -> {
-          Bound bound = seen.frontier().boundOrNull(Keys.key(key));
-          cluster.truth.ledger.requireAsNewAs(key, found, bound == null ? 0 : bound.offset());
-          if (seen.maxStalenessMicros() > 0) {
-            cluster.truth.ledger.requireFresh(key, found, seen.maxStalenessMicros());
-          }
-        });
+    saw.forEach((key, found) -> {
+      Bound bound = seen.frontier().boundOrNull(Keys.key(key));
+      cluster.truth.ledger.requireAsNewAs(key, found, bound == null ? 0 : bound.offset());
+      if (seen.maxStalenessMicros() > 0) {
+        cluster.truth.ledger.requireFresh(key, found, seen.maxStalenessMicros());
+      }
+    });
   }
 
   // Scans

@@ -281,17 +281,16 @@ public final class RunningReplica implements Effect.Handler {
   /** Reads one or two keys, so that copying a shard for a merge takes many slices. */
   @Override
   public void onReadKeys(Effect.ReadKeys read) {
-    later(
-        () -> {
-          List<byte[]> operations =
-              SimulatedStore.keysOf(store.entries()).entrySet().stream()
-                  .filter(entry -> read.range().contains(Keys.key(entry.getKey())))
-                  .limit(chance.between(1, 2))
-                  .map(entry -> imported(entry.getKey(), entry.getValue()))
-                  .toList();
-          boolean fits = operations.stream().mapToInt(each -> each.length).sum() <= read.maxBytes();
-          later(() -> step(new Input.KeysRead(read, fits ? operations : operations.subList(0, 1))));
-        });
+    later(() -> {
+      List<byte[]> operations =
+          SimulatedStore.keysOf(store.entries()).entrySet().stream()
+              .filter(entry -> read.range().contains(Keys.key(entry.getKey())))
+              .limit(chance.between(1, 2))
+              .map(entry -> imported(entry.getKey(), entry.getValue()))
+              .toList();
+      boolean fits = operations.stream().mapToInt(each -> each.length).sum() <= read.maxBytes();
+      later(() -> step(new Input.KeysRead(read, fits ? operations : operations.subList(0, 1))));
+    });
   }
 
   private byte[] imported(String key, Versioned entry) {

@@ -55,14 +55,13 @@ public final class Shards implements Host {
     process
         .disk()
         .folders
-        .forEach(
-            (shard, folder) -> {
-              if (folder.opens()) {
-                hold(shard, folder);
-              } else {
-                process.disk().damaged.add(shard);
-              }
-            });
+        .forEach((shard, folder) -> {
+          if (folder.opens()) {
+            hold(shard, folder);
+          } else {
+            process.disk().damaged.add(shard);
+          }
+        });
   }
 
   HeldShard hold(int shard, Folder folder) {

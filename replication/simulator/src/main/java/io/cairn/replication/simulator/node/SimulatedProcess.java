@@ -191,10 +191,9 @@ public final class SimulatedProcess {
     wiring.call(
         to,
         back ->
-            to.run(
-                other ->
-                    method.accept(
-                        other, answer -> back.execute(() -> run(() -> once.accept(answer))))));
+            to.run(other ->
+                method.accept(
+                    other, answer -> back.execute(() -> run(() -> once.accept(answer))))));
   }
 
   /** Runs an action now, or when a pause has ended. */

@@ -61,19 +61,18 @@ final class SimulatedRepairs implements RepairHost {
 
   /** Now and then finds the rot in a folder. */
   void scrub() {
-    disk.folders.forEach(
-        (shard, folder) -> {
-          if (folder.rot != Folder.Rot.NONE && chance.perMille(150)) {
-            disk.damaged.add(shard);
-          }
-          if (world.isLiveness() && disk.damaged.contains(shard) && isLastResort(shard)) {
-            folder.rot = Folder.Rot.NONE; // the operator puts sound files back
-            folder.hasStore = true;
-            if (shards.replicaOrNull(shard) != null) {
-              disk.damaged.remove(shard);
-            }
-          }
-        });
+    disk.folders.forEach((shard, folder) -> {
+      if (folder.rot != Folder.Rot.NONE && chance.perMille(150)) {
+        disk.damaged.add(shard);
+      }
+      if (world.isLiveness() && disk.damaged.contains(shard) && isLastResort(shard)) {
+        folder.rot = Folder.Rot.NONE; // the operator puts sound files back
+        folder.hasStore = true;
+        if (shards.replicaOrNull(shard) != null) {
+          disk.damaged.remove(shard);
+        }
+      }
+    });
   }
 
   private boolean isLastResort(int shard) {

@@ -99,10 +99,9 @@ final class StrongRead {
     Failure.require(
         !wasTakenOver, "a split shard has answered a read after the new one began to commit");
     if (replica.checks().isOfTheCluster()) {
-      saw.forEach(
-          (key, found) ->
-              process.cluster.truth.ledger.requireSeen(
-                  key, found, sights.getOrDefault(key, new Ledger.Sight(0, null))));
+      saw.forEach((key, found) ->
+          process.cluster.truth.ledger.requireSeen(
+              key, found, sights.getOrDefault(key, new Ledger.Sight(0, null))));
     }
   }
 }

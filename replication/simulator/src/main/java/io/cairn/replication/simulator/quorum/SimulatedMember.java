@@ -157,17 +157,16 @@ class SimulatedMember implements MemberHost {
 
   private Optional<MemberAnswer> answer(ProcessId asker) {
     return Optional.ofNullable(life)
-        .map(
-            running ->
-                new MemberAnswer(
-                    new IsrMember(id, disk.storeId),
-                    running.foundingFor(new IsrMember(asker.nodeId(), asker.storeId())),
-                    runsRaft && log().forgotten().contains(asker.nodeId()),
-                    disk.newestStartOf(asker),
-                    disk.replacedVersion(asker),
-                    "",
-                    "",
-                    FeatureLevel.CLUSTER_ID));
+        .map(running ->
+            new MemberAnswer(
+                new IsrMember(id, disk.storeId),
+                running.foundingFor(new IsrMember(asker.nodeId(), asker.storeId())),
+                runsRaft && log().forgotten().contains(asker.nodeId()),
+                disk.newestStartOf(asker),
+                disk.replacedVersion(asker),
+                "",
+                "",
+                FeatureLevel.CLUSTER_ID));
   }
 
   private void hear(MemberLife listener, MemberAnswer answer) {

@@ -85,11 +85,10 @@ final class Caller {
     session.onMap(
         Frontier.of(
             map.shards().values().stream()
-                .map(
-                    shard ->
-                        new Frontier.Span(
-                            map.keysOf(shard).ranges().get(0),
-                            new Bound(shard.shard(), shard.epoch(), 0)))
+                .map(shard ->
+                    new Frontier.Span(
+                        map.keysOf(shard).ranges().get(0),
+                        new Bound(shard.shard(), shard.epoch(), 0)))
                 .toList()));
   }
 

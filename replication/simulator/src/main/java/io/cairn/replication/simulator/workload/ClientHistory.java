@@ -73,15 +73,14 @@ final class ClientHistory {
     open.stream()
         .filter(each -> each.action.kind() != Action.Kind.READ && each.key.equals(key))
         .findFirst()
-        .ifPresent(
-            write -> {
-              see(key, write.action.valueAfter());
-              complete(
-                  write,
-                  version == Written.UNKNOWN_VERSION
-                      ? Answer.done()
-                      : Answer.done().from(response.source(), response.epoch(), version));
-            });
+        .ifPresent(write -> {
+          see(key, write.action.valueAfter());
+          complete(
+              write,
+              version == Written.UNKNOWN_VERSION
+                  ? Answer.done()
+                  : Answer.done().from(response.source(), response.epoch(), version));
+        });
   }
 
   /** Completes all that is still open. */

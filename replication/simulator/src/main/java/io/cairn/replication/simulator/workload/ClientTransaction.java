@@ -82,12 +82,11 @@ final class ClientTransaction {
             read = client.cluster.parts.scanned(read, response.scanned());
             response
                 .values()
-                .forEach(
-                    (key, value) -> {
-                      if (!scanned.containsKey(key)) {
-                        scanned.put(key, value);
-                      }
-                    });
+                .forEach((key, value) -> {
+                  if (!scanned.containsKey(key)) {
+                    scanned.put(key, value);
+                  }
+                });
           }
           // Some functions take so long that their shard is split meanwhile.
           boolean slow =
@@ -226,19 +225,18 @@ final class ClientTransaction {
         ledger
             .of(Keys.text(Operation.key(deciding.operations().get(last))))
             .get(deciding.offset() + last);
-    found.forEach(
-        (key, value) -> {
-          Map.Entry<Long, Ledger.Change> next =
-              value == null ? null : ledger.of(key).higherEntry(value.offset());
-          if (decision != null && next != null && next.getValue().micros() < decision.micros()) {
-            throw new Failure(
-                "not serializable: a transaction read "
-                    + key
-                    + "="
-                    + value
-                    + ", which changed before it committed");
-          }
-        });
+    found.forEach((key, value) -> {
+      Map.Entry<Long, Ledger.Change> next =
+          value == null ? null : ledger.of(key).higherEntry(value.offset());
+      if (decision != null && next != null && next.getValue().micros() < decision.micros()) {
+        throw new Failure(
+            "not serializable: a transaction read "
+                + key
+                + "="
+                + value
+                + ", which changed before it committed");
+      }
+    });
   }
 
   /** Fails unless the write is committed with this version. */

@@ -181,15 +181,14 @@ public final class SimulatedClient {
     history.end(Answer.failed());
     response
         .values()
-        .forEach(
-            (key, found) -> {
-              if (session) {
-                caller.requireNotOlder(key, found);
-              }
-              if (found != null && (session || level == Consistency.STRONG)) {
-                caller.onSeen(key, found.offset());
-              }
-            });
+        .forEach((key, found) -> {
+          if (session) {
+            caller.requireNotOlder(key, found);
+          }
+          if (found != null && (session || level == Consistency.STRONG)) {
+            caller.onSeen(key, found.offset());
+          }
+        });
   }
 
   /**

@@ -113,24 +113,22 @@ public final class Subscriber {
     Link link = new Link();
     link.heardMicros = world.nowMicros();
     links.put(stream, link);
-    world.log(
-        () ->
-            name
-                + " asks n"
-                + stream.node()
-                + " for "
-                + stream.namedShards()
-                + " from "
-                + stream.fromOrNull());
+    world.log(() ->
+        name
+            + " asks n"
+            + stream.node()
+            + " for "
+            + stream.namedShards()
+            + " from "
+            + stream.fromOrNull());
     cluster
         .node(stream.node())
-        .run(
-            process -> {
-              if (links.get(stream) == link) {
-                link.atNode = new FeedStream(process, message -> receive(stream, link, message));
-                link.atNode.open(watched, stream.namedShards(), stream.fromOrNull());
-              }
-            });
+        .run(process -> {
+          if (links.get(stream) == link) {
+            link.atNode = new FeedStream(process, message -> receive(stream, link, message));
+            link.atNode.open(watched, stream.namedShards(), stream.fromOrNull());
+          }
+        });
   }
 
   private void end(WatchPlan.Stream<Integer> stream) {
@@ -141,12 +139,11 @@ public final class Subscriber {
 
   /** Cancels the streams that the plan no longer has. */
   private void dropLinks() {
-    links.forEach(
-        (stream, link) -> {
-          if (link.atNode != null && !plan.streams().contains(stream)) {
-            link.atNode.end();
-          }
-        });
+    links.forEach((stream, link) -> {
+      if (link.atNode != null && !plan.streams().contains(stream)) {
+        link.atNode.end();
+      }
+    });
     links.keySet().retainAll(plan.streams());
   }
 
@@ -154,14 +151,13 @@ public final class Subscriber {
     if (links.get(stream) != link) {
       return;
     }
-    world.log(
-        () ->
-            name
-                + " gets "
-                + message.items()
-                + " up to "
-                + message.cursor()
-                + (message.end() == null ? "" : " " + message.end()));
+    world.log(() ->
+        name
+            + " gets "
+            + message.items()
+            + " up to "
+            + message.cursor()
+            + (message.end() == null ? "" : " " + message.end()));
     link.heardMicros = world.nowMicros();
     link.isTaken = false;
     Cursor cursor = message.cursor();
@@ -269,11 +265,10 @@ public final class Subscriber {
         plan.hasBegun()
             && !cursor.isCopying()
             && cursor.places().stream()
-                .allMatch(
-                    place ->
-                        !cluster.metadata().isMerged(place.shard())
-                            && place.bound().offset()
-                                == cluster.truth.shard(place.shard()).committed().endOffset());
+                .allMatch(place ->
+                    !cluster.metadata().isMerged(place.shard())
+                        && place.bound().offset()
+                            == cluster.truth.shard(place.shard()).committed().endOffset());
     return hasAll ? null : name + " is stuck at " + cursor;
   }
 

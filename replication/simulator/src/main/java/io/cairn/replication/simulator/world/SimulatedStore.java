@@ -131,11 +131,10 @@ public class SimulatedStore {
   /** Returns the shard's system entries. */
   public List<OpenTransactions.Entry> transactions() {
     return entries.tailMap(SYSTEM, true).entrySet().stream()
-        .map(
-            entry ->
-                new OpenTransactions.Entry(
-                    Key.of(entry.getKey().substring(1).getBytes(ISO_8859_1)),
-                    Key.of(entry.getValue().value().getBytes(ISO_8859_1))))
+        .map(entry ->
+            new OpenTransactions.Entry(
+                Key.of(entry.getKey().substring(1).getBytes(ISO_8859_1)),
+                Key.of(entry.getValue().value().getBytes(ISO_8859_1))))
         .toList();
   }
 
@@ -149,12 +148,11 @@ public class SimulatedStore {
    * forgets those deadlines, so the key would never expire.
    */
   private static void checkDeadlines(NavigableMap<String, Versioned> entries, long forgotten) {
-    entries.forEach(
-        (key, entry) -> {
-          if (entry.expiryMillis() != 0 && entry.expiryMillis() <= forgotten) {
-            throw new Failure("E2: " + key + " was forgotten and will never expire: " + entry);
-          }
-        });
+    entries.forEach((key, entry) -> {
+      if (entry.expiryMillis() != 0 && entry.expiryMillis() <= forgotten) {
+        throw new Failure("E2: " + key + " was forgotten and will never expire: " + entry);
+      }
+    });
   }
 
   private static ShardClock.Mark clockOf(LogRecord record, ShardClock.Mark before) {
@@ -177,10 +175,9 @@ public class SimulatedStore {
     return entries.entrySet().stream()
         .filter(entry -> entry.getValue().expiryMillis() != 0)
         .filter(entry -> entry.getValue().expiryMillis() <= untilMillis)
-        .map(
-            entry ->
-                new ExpirySweep.Deadline(
-                    entry.getValue().expiryMillis(), Key.of(entry.getKey().getBytes(UTF_8))))
+        .map(entry ->
+            new ExpirySweep.Deadline(
+                entry.getValue().expiryMillis(), Key.of(entry.getKey().getBytes(UTF_8))))
         .sorted(BY_TIME)
         .filter(deadline -> after == null || BY_TIME.compare(deadline, after) > 0)
         .limit(limit)

@@ -26,11 +26,8 @@ final class BruteForce {
     for (OperationRecord next : operations) {
       boolean hasToWait =
           operations.stream()
-              .anyMatch(
-                  o ->
-                      !placed.contains(o)
-                          && !mayBeLeftOut(o)
-                          && o.returnTime() < next.invokeTime());
+              .anyMatch(o ->
+                  !placed.contains(o) && !mayBeLeftOut(o) && o.returnTime() < next.invokeTime());
       if (placed.contains(next) || hasToWait || !agrees(next, state)) {
         continue;
       }

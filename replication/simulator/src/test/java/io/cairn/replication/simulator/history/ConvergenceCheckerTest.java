@@ -45,13 +45,11 @@ class ConvergenceCheckerTest {
             3, with("b", new Entry("2", 8)),
             4, without("b"),
             5, with("c", new Entry("3", 9)));
-    states.forEach(
-        (node, state) -> {
-          Result result = ConvergenceChecker.check(Map.of(0, STATE, node, state));
-          assertThat(result.isOk()).isEqualTo(node == 1);
-          assertThat(result.digests().values().stream().distinct().count() == 1)
-              .isEqualTo(node == 1);
-        });
+    states.forEach((node, state) -> {
+      Result result = ConvergenceChecker.check(Map.of(0, STATE, node, state));
+      assertThat(result.isOk()).isEqualTo(node == 1);
+      assertThat(result.digests().values().stream().distinct().count() == 1).isEqualTo(node == 1);
+    });
     Result result = ConvergenceChecker.check(states);
     assertThat(result.differences()).containsOnlyKeys("a", "b", "c");
     assertThat(result.toString()).contains("a: {1=1@4, 2=x@4", "c: {5=3@9}");

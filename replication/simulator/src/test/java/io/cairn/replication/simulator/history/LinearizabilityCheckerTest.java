@@ -242,7 +242,8 @@ class LinearizabilityCheckerTest {
               #0 0..1 client 0 STRONG k write a: done
               #1 2..3 client 1 STRONG k write b: done
             then the value is b, and these operations do not fit:
-              #2 4..6 client 2 STRONG k read: a""");
+              #2 4..6 client 2 STRONG k read: a\
+            """);
   }
 
   @Test

@@ -171,24 +171,23 @@ public final class Commits implements AutoCloseable {
           whole.endedNanos = System.nanoTime();
           then.accept(reply);
         };
-    run(
-        () -> {
-          whole.beganNanos = System.nanoTime();
-          ShardCommit own = shards.get(deciding.number());
-          if (own == null || layout.shardOf(command.decidingKey()) != deciding.number()) {
-            answer.accept(Reply.Unconfirmed.refused(Refusal.NOT_LEADER));
-          } else {
-            new DistributedCommand(
-                    new CallerHost(own.shard, principal, caller.trace()),
-                    own.coordinator,
-                    command,
-                    layout,
-                    id,
-                    limits,
-                    answer)
-                .begin();
-          }
-        });
+    run(() -> {
+      whole.beganNanos = System.nanoTime();
+      ShardCommit own = shards.get(deciding.number());
+      if (own == null || layout.shardOf(command.decidingKey()) != deciding.number()) {
+        answer.accept(Reply.Unconfirmed.refused(Refusal.NOT_LEADER));
+      } else {
+        new DistributedCommand(
+                new CallerHost(own.shard, principal, caller.trace()),
+                own.coordinator,
+                command,
+                layout,
+                id,
+                limits,
+                answer)
+            .begin();
+      }
+    });
   }
 
   /**
@@ -422,22 +421,21 @@ public final class Commits implements AutoCloseable {
     } else {
       long arrivedNanos = System.nanoTime();
       Trace trace = new Trace();
-      run(
-          () ->
-              prepareHere(
-                  request.getShard(),
-                  fromWire(request.getTransaction()),
-                  CommandCodec.command(request.getPrepare(), layout()),
-                  trace,
-                  reply -> {
-                    around.admission().leave(bytes);
-                    vote(from, request, reply);
-                    if (slowCalls.isSlow(System.nanoTime() - arrivedNanos)) {
-                      Code code = reply instanceof Reply.Answer ? Code.OK : Code.ABORTED;
-                      slowCalls.onEnd(
-                          "node " + from, request.getPrepare(), null, code, arrivedNanos, trace);
-                    }
-                  }));
+      run(() ->
+          prepareHere(
+              request.getShard(),
+              fromWire(request.getTransaction()),
+              CommandCodec.command(request.getPrepare(), layout()),
+              trace,
+              reply -> {
+                around.admission().leave(bytes);
+                vote(from, request, reply);
+                if (slowCalls.isSlow(System.nanoTime() - arrivedNanos)) {
+                  Code code = reply instanceof Reply.Answer ? Code.OK : Code.ABORTED;
+                  slowCalls.onEnd(
+                      "node " + from, request.getPrepare(), null, code, arrivedNanos, trace);
+                }
+              }));
     }
   }
 

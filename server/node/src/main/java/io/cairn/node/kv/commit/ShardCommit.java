@@ -46,15 +46,14 @@ final class ShardCommit extends ShardHost implements CommitNode {
 
   @Override
   public void recall(long offset, Consumer<Written> answer) {
-    readLater(
-        () -> {
-          try {
-            Written written = Written.recall(this, offset);
-            commits.run(() -> answer.accept(written));
-          } catch (RuntimeException unreadable) { // the part has ended all the same
-            commits.run(() -> answer.accept(Written.UNKNOWN));
-          }
-        });
+    readLater(() -> {
+      try {
+        Written written = Written.recall(this, offset);
+        commits.run(() -> answer.accept(written));
+      } catch (RuntimeException unreadable) { // the part has ended all the same
+        commits.run(() -> answer.accept(Written.UNKNOWN));
+      }
+    });
   }
 
   @Override

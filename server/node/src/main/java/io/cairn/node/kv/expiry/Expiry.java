@@ -39,13 +39,11 @@ public final class Expiry implements AutoCloseable {
     prefetch = new Prefetch(shards.failStop());
     // Each deletion goes to its replica at once. At the end of a batch, its look would be outdated.
     ReplyLane lane = new ReplyLane(thread);
-    shards.whenHeld(
-        shard ->
-            thread.execute(
-                () ->
-                    sweeps.computeIfAbsent(
-                        shard.number(),
-                        unused -> new ShardExpiry(shard, lane, metrics, prefetch, this::hurry))));
+    shards.whenHeld(shard ->
+        thread.execute(() ->
+            sweeps.computeIfAbsent(
+                shard.number(),
+                unused -> new ShardExpiry(shard, lane, metrics, prefetch, this::hurry))));
     nodeRest.every(thread, PERIOD_MILLIS, PERIODS_AT_REST, periods -> turn());
   }
 
@@ -67,11 +65,10 @@ public final class Expiry implements AutoCloseable {
   /** Continues a late sweep without a pause, because writers do not pause either. */
   private void hurry(ShardExpiry sweep) {
     if (hurried.add(sweep)) {
-      thread.execute(
-          () -> {
-            hurried.remove(sweep);
-            sweep(sweep);
-          });
+      thread.execute(() -> {
+        hurried.remove(sweep);
+        sweep(sweep);
+      });
     }
   }
 

@@ -26,9 +26,8 @@ final class Prefetch implements AutoCloseable {
   void read(KeyValueStore store, List<Key> keys) {
     CompletableFuture.allOf(
             keys.stream()
-                .map(
-                    key ->
-                        CompletableFuture.runAsync(() -> store.prefetch(key.toByteArray()), pool))
+                .map(key ->
+                    CompletableFuture.runAsync(() -> store.prefetch(key.toByteArray()), pool))
                 .toArray(CompletableFuture<?>[]::new))
         .exceptionally(unread -> null)
         .join();

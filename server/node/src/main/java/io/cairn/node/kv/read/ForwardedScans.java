@@ -37,23 +37,21 @@ public final class ForwardedScans {
 
   /** Returns a call whose scans begin on this node, and are passed on if they fail here. */
   public Call<ScanQuery, ScanSink<?>> addTo(Call<ScanQuery, ScanSink<?>> own, Forwards via) {
-    return own.withAction(
-        (query, bytes, sink) -> {
-          if (via.isScannedElsewhere(query.shards())) {
-            around.admission().leave(bytes);
-            sink.sendHeader(around.answers().header(List.of()), Seen.getDefaultInstance());
-            sink.complete();
-            return;
-          }
-          if (query.moment() == 0 && via.routing().forwards(query.partial())) {
-            String principal = Principals.current();
-            sink.setSuccessor(
-                failure ->
-                    forwarder.mayOvercome(failure)
-                        && takeOver(principal, via.routing(), query, bytes, sink));
-          }
-          own.action().begin(query, bytes, sink);
-        });
+    return own.withAction((query, bytes, sink) -> {
+      if (via.isScannedElsewhere(query.shards())) {
+        around.admission().leave(bytes);
+        sink.sendHeader(around.answers().header(List.of()), Seen.getDefaultInstance());
+        sink.complete();
+        return;
+      }
+      if (query.moment() == 0 && via.routing().forwards(query.partial())) {
+        String principal = Principals.current();
+        sink.setSuccessor(failure ->
+            forwarder.mayOvercome(failure)
+                && takeOver(principal, via.routing(), query, bytes, sink));
+      }
+      own.action().begin(query, bytes, sink);
+    });
   }
 
   private boolean takeOver(

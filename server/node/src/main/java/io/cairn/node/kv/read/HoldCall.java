@@ -210,12 +210,11 @@ final class HoldCall implements StreamObserver<HoldRequest>, PauseTurns.Waiter {
 
   @Override
   public void onCompleted() {
-    events.execute(
-        () -> {
-          if (end()) {
-            caller.onCompleted();
-          }
-        });
+    events.execute(() -> {
+      if (end()) {
+        caller.onCompleted();
+      }
+    });
   }
 
   /** Returns false if the call had already ended. */

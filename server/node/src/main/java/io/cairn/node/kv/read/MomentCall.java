@@ -165,10 +165,9 @@ final class MomentCall implements StreamObserver<OpenMomentRequest> {
               hold,
               answer -> arrivals.add(() -> new Answer(id, answer)),
               failure ->
-                  arrivals.add(
-                      () -> {
-                        throw failure;
-                      }));
+                  arrivals.add(() -> {
+                    throw failure;
+                  }));
       holds.add(call);
       call.nextStep();
       await(1, range, leaders);
