@@ -20,17 +20,17 @@
   </modules>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <jetcd.version>0.8.6</jetcd.version>
-    <lettuce.version>7.6.0.RELEASE</lettuce.version>
-    <lettuce.netty.version>4.2.13.Final</lettuce.netty.version>
+    <jetcd.version>0.8.7</jetcd.version>
+    <lettuce.version>7.9.0.RELEASE</lettuce.version>
+    <lettuce.netty.version>4.2.22.Final</lettuce.netty.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <picocli.version>4.7.7</picocli.version>
     <jspecify.version>1.0.1</jspecify.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <errorprone.version>2.42.0</errorprone.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <errorprone.version>2.54.0</errorprone.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <junit.version>5.14.4</junit.version>
     <assertj.version>3.27.7</assertj.version>
   </properties>
@@ -63,7 +63,7 @@
             <arg>--should-stop=ifError=FLOW</arg>
             <!-- Not classfile: old jars refer to annotations that they do not bring along. -->
             <arg>-Xlint:all,-processing,-serial,-options,-classfile</arg>
-            <arg>-Xplugin:ErrorProne -Xep:NullAway:ERROR -Xep:MissingSummary:OFF -Xep:ArrayRecordComponent:OFF -XepOpt:NullAway:AnnotatedPackages=io.cairn -XepOpt:NullAway:HandleTestAssertionLibraries=true</arg>
+            <arg>-Xplugin:ErrorProne -Xep:NullAway:ERROR -Xep:MissingSummary:OFF -Xep:IfChainToSwitch:OFF -Xep:ArrayRecordComponent:OFF -XepOpt:NullAway:AnnotatedPackages=io.cairn -XepOpt:NullAway:HandleTestAssertionLibraries=true</arg>
           </compilerArgs>
           <annotationProcessorPaths>
             <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version></path>
@@ -74,7 +74,7 @@
       <plugin><artifactId>maven-resources-plugin</artifactId><version>3.5.0</version></plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.7.0</version>
         <configuration>
           <!-- -DskipTests is for Cairn's; these take a second. -->
           <skipTests>false</skipTests>

@@ -86,8 +86,7 @@
         <!-- Fails unless each library offers one of the accepted licences: see docs/internals/releasing.md. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>license-maven-plugin</artifactId>
-        <!-- Later versions do not run on Maven 3.8. -->
-        <version>2.7.1</version>
+        <version>2.11.0</version>
         <executions>
           <execution>
             <id>third-party-notices</id>

@@ -13,12 +13,9 @@ RUN cd /opt/cairn/lib && rm -rf cds \
 
 FROM ${BASE}
 # Java's package needs the folder of manual pages, which slim images lack.
-# With Java 25 the class data is an AOT cache, from which a node warms up faster. An older base gets its default Java.
 RUN mkdir -p /usr/share/man/man1 \
  && apt-get update \
- && java=openjdk-25-jre-headless \
- && { apt-get install --simulate $java >/dev/null 2>&1 || java=default-jre-headless; } \
- && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends $java tini \
+ && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends openjdk-25-jre-headless tini \
  && apt-get clean && rm -rf /var/lib/apt/lists/* \
  && groupadd --gid 10001 cairn \
  && useradd --uid 10001 --gid cairn --home-dir /var/lib/cairn --shell /usr/sbin/nologin cairn \

@@ -56,7 +56,7 @@
         <!-- The commit for version.properties. Without git, or without its history, the version has none. -->
         <groupId>io.github.git-commit-id</groupId>
         <artifactId>git-commit-id-maven-plugin</artifactId>
-        <version>9.2.0</version>
+        <version>10.1.1</version>
         <executions><execution><goals><goal>revision</goal></goals></execution></executions>
         <configuration>
           <dotGitDirectory>${maven.multiModuleProjectDirectory}/.git</dotGitDirectory>

@@ -11,7 +11,7 @@
 
   <properties>
     <!-- The one before, which holds gRPC and protobuf-java at older versions than Cairn's. -->
-    <spring-boot.version>4.1.0</spring-boot.version>
+    <spring-boot.version>4.1.4</spring-boot.version>
   </properties>
 
   <dependencies>

@@ -11,7 +11,7 @@
 
   <properties>
     <!-- The current one. -->
-    <spring-boot.version>4.2.0</spring-boot.version>
+    <spring-boot.version>4.2.1</spring-boot.version>
   </properties>
 
   <dependencies>

@@ -27,5 +27,5 @@ echo cairn: "%_cairn_jar%" is missing; unpack the distribution again, whole. 1>&
 exit /b 1
 
 :no_java
-echo cairn: no Java found; install Java 17 or later, and set JAVA_HOME to where it is. 1>&2
+echo cairn: no Java found; install Java 25 or later, and set JAVA_HOME to where it is. 1>&2
 exit /b 1

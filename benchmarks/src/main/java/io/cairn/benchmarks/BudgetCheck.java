@@ -104,7 +104,7 @@ final class BudgetCheck {
     for (Tally tally : tallies) {
       Budget budget = tally.budget;
       Measurer measurer = tally.isDoubted ? thorough : brief;
-      Map<String, Measurement> known = results.computeIfAbsent(measurer, unused -> new HashMap<>());
+      Map<String, Measurement> known = results.computeIfAbsent(measurer, _ -> new HashMap<>());
       if (!isBaselineFirst) {
         measureOnce(budget.subject(), known, measurer);
       }

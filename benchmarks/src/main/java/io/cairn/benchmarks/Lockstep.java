@@ -109,7 +109,7 @@ final class Lockstep {
     long[] ids =
         Thread.getAllStackTraces().keySet().stream()
             .filter(thread -> names.matcher(thread.getName()).matches())
-            .mapToLong(Thread::getId)
+            .mapToLong(Thread::threadId)
             .toArray();
     if (ids.length == 0) {
       throw new IllegalArgumentException("no thread is named like " + names);

@@ -138,7 +138,7 @@ final class ShardCosts {
         IntStream.rangeClosed(1, nodes)
             .filter(nodeId -> nodeId != before.getController())
             .boxed()
-            .max(Comparator.comparing(nodeId -> led(before, nodeId)))
+            .max(Comparator.comparingLong(nodeId -> led(before, nodeId)))
             .orElseThrow();
     if (led(before, victim) > 0) {
       cluster.processes().node(victim).kill();

@@ -159,7 +159,7 @@ final class KeptValues {
         byte[] header = new byte[StoredValue.MAX_HEADER_BYTES];
         int valueBytes = view.keys.value(header);
         Version version = new Version(ByteBuffer.wrap(header), (long) key.length + valueBytes);
-        Set<OpenCursor> seenBy = readers.computeIfAbsent(version, unused -> new HashSet<>());
+        Set<OpenCursor> seenBy = readers.computeIfAbsent(version, _ -> new HashSet<>());
         if (view.cursor == null) {
           present = version;
         } else if (!version.equals(present)) {

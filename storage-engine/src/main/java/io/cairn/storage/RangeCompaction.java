@@ -215,7 +215,7 @@ final class RangeCompaction implements AutoCloseable {
       handles.refuseAfterBackgroundError();
       LiveFileMetaData smallest =
           handles.db.getLiveFilesMetaData().stream()
-              .min(Comparator.comparing(LiveFileMetaData::size))
+              .min(Comparator.comparingLong(LiveFileMetaData::size))
               .orElse(null);
       if (smallest != null) {
         boolean isData = Arrays.equals(smallest.columnFamilyName(), RocksDB.DEFAULT_COLUMN_FAMILY);

@@ -22,7 +22,7 @@ final class RowCache {
     int count =
         Integer.highestOneBit((int) Math.max(1, Math.min(MOST_RINGS, bytes / LEAST_RING_BYTES)));
     rings = new RowRing[count];
-    Arrays.setAll(rings, unused -> new RowRing(Math.toIntExact(bytes / count)));
+    Arrays.setAll(rings, _ -> new RowRing(Math.toIntExact(bytes / count)));
   }
 
   /** Returns a number that no row has yet. */

@@ -55,7 +55,7 @@ final class ShrunkValues {
     unsampled.retainAll(files.keySet());
     // The deepest first: its few keys make a small compaction, and it takes the upper files along.
     LiveFileMetaData file =
-        files.values().stream().max(Comparator.comparing(LiveFileMetaData::level)).orElse(null);
+        files.values().stream().max(Comparator.comparingInt(LiveFileMetaData::level)).orElse(null);
     KeyValueStore.Tidiness left = KeyValueStore.Tidiness.MORE_TO_SEARCH;
     if (file != null) {
       unsampled.remove(file.fileName());

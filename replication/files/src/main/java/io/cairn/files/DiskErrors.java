@@ -120,7 +120,7 @@ public final class DiskErrors {
   static Optional<String> provoke(String file, StandardOpenOption access) {
     try (FileChannel channel = FileChannel.open(Path.of(file), access)) {
       ByteBuffer one = ByteBuffer.allocate(1);
-      var unused = access == StandardOpenOption.READ ? channel.read(one) : channel.write(one);
+      var _ = access == StandardOpenOption.READ ? channel.read(one) : channel.write(one);
       return Optional.empty();
     } catch (FileSystemException notOpened) {
       return Optional.empty();

@@ -18,7 +18,7 @@ public interface BackupClock extends InstantSource {
 
   /** Waits for work on another thread to end, at most for this time. */
   default void await(CountDownLatch end, Duration time) throws InterruptedException {
-    var unused = end.await(time.toNanos(), TimeUnit.NANOSECONDS);
+    var _ = end.await(time.toNanos(), TimeUnit.NANOSECONDS);
   }
 
   default void sleep(Duration time) throws InterruptedException {

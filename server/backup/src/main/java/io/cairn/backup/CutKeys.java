@@ -107,7 +107,7 @@ final class CutKeys implements AutoCloseable {
     try {
       CompletionService<Boolean> ends = new ExecutorCompletionService<>(threads);
       for (int i = 0; i < lanes; i++) {
-        var unused =
+        var _ =
             ends.submit(() -> {
               lane.run(left);
               return true;

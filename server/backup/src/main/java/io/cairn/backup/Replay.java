@@ -243,6 +243,7 @@ final class Replay implements AutoCloseable {
   }
 
   /** Returns the answer of a call, which it repeats while the cluster refuses it for now. */
+  @SuppressWarnings("ReferenceEquality") // identity is meant
   private <T> T await(
       CompletableFuture<? extends T> first,
       Supplier<? extends CompletableFuture<? extends T>> again)

@@ -68,9 +68,7 @@ final class ClassDataTraining {
       Main.run(shell, "cluster", "add", "2");
       Main.run(shell, "put", "key", "value");
       Main.run(shell, "cluster", "status");
-      if (Runtime.version().feature() >= 25) { // its archive also keeps the compilers' profiles
-        Main.run(shell, PROFILED_LOAD.split(" ", -1));
-      }
+      Main.run(shell, PROFILED_LOAD.split(" ", -1)); // the archive keeps the compilers' profiles
       Main.run(shell, "cluster", "transfer", "--to", "2");
       Main.run(nowhere("127.0.0.1:" + second.ports().client()), "get", "key");
     }

@@ -29,8 +29,7 @@ class LauncherTest {
       #!/bin/sh
       while [ $# -gt 0 ]; do
         case $1 in
-          -XX:SharedArchiveFile=*) echo fast ;;
-          -XX:AOTCache=*) echo faster ;;
+          -XX:AOTCache=*) echo fast ;;
           -XX:MaxRAM=* | -XX:ActiveProcessorCount=* | -XX:TrimNative* | -XX:-UseP*) echo "$1" ;;
           start) while [ -n "${UNTIL:-}" ] && [ ! -s "$UNTIL" ]; do :; done ;;
           io.cairn.cli.ClassDataArchive)
@@ -65,7 +64,7 @@ class LauncherTest {
     Files.createDirectories(folder.resolve("cairn/lib"));
     Files.createFile(folder.resolve("cairn/lib/cairn.jar"));
     executable("java/bin/java", JAVA);
-    Files.writeString(folder.resolve("java/release"), "JAVA_VERSION=\"17.0.1\"\n");
+    Files.writeString(folder.resolve("java/release"), "JAVA_VERSION=\"25.0.1\"\n");
   }
 
   private void executable(String name, String text) throws IOException {
@@ -113,7 +112,7 @@ class LauncherTest {
     assertThat(run("start", Map.of("CAIRN_CDS", "use"))).doesNotContain("fast");
     assertThat(classData).doesNotExist();
     assertThat(run("version", Map.of())).doesNotContain("fast");
-    Path pid = classData.resolve("java-17.jsa.training/pid");
+    Path pid = classData.resolve("java-25.jsa.training/pid");
     await().until(() -> Files.exists(pid) && Files.size(pid) > 0);
     assertThat(run("version", Map.of())).doesNotContain("fast");
 
@@ -133,7 +132,7 @@ class LauncherTest {
     assertThat(new ProcessBuilder("mkfifo", begun.toString()).start().waitFor()).isZero();
 
     run("version", Map.of());
-    Path pid = classData.resolve("java-17.jsa.training/pid");
+    Path pid = classData.resolve("java-25.jsa.training/pid");
     await().until(() -> Files.exists(pid) && Files.size(pid) > 0);
     String its = Files.readString(Path.of("/proc", Files.readString(pid).strip(), "autogroup"));
     Files.readString(begun);
@@ -157,7 +156,7 @@ class LauncherTest {
     executable("quick/sleep", "#!/bin/sh\n");
     String path = folder.resolve("quick") + ":" + System.getenv("PATH");
 
-    run("start", Map.of("PATH", path, "UNTIL", classData.resolve("java-17.jsa.id").toString()));
+    run("start", Map.of("PATH", path, "UNTIL", classData.resolve("java-25.jsa.id").toString()));
 
     await().until(() -> run("start", Map.of("CAIRN_CDS", "use")).contains("fast"));
   }
@@ -167,14 +166,14 @@ class LauncherTest {
       strings = {
         "cairn/lib/cairn.jar",
         "cairn/lib/new.jar",
-        "cairn/lib/cds/java-17.jsa",
-        "cairn/lib/cds/java-17.jsa.id",
+        "cairn/lib/cds/java-25.jsa",
+        "cairn/lib/cds/java-25.jsa.id",
         "java/release"
       })
   void classDataThatNoLongerFitsIsReplaced(String changed) throws Exception {
     run("version", WAIT);
 
-    Files.writeString(folder.resolve(changed), "JAVA_VERSION=17\nIMPLEMENTOR=other\n");
+    Files.writeString(folder.resolve(changed), "JAVA_VERSION=25\nIMPLEMENTOR=other\n");
 
     assertThat(run("version", WAIT)).doesNotContain("fast");
     assertThat(run("version", WAIT)).startsWith("fast\n");
@@ -190,11 +189,10 @@ class LauncherTest {
   }
 
   @Test
-  void java25GetsAnAotCacheUnlessTheUsersOptionsClash() throws Exception {
-    Files.writeString(folder.resolve("java/release"), "JAVA_VERSION=\"25.0.1\"\n");
+  void theArchiveIsUsedUnlessTheUsersOptionsClash() throws Exception {
     run("version", WAIT);
 
-    assertThat(run("start", Map.of())).startsWith("faster\n");
+    assertThat(run("start", Map.of())).startsWith("fast\n");
     assertThat(run("start", Map.of("CAIRN_JAVA_OPTS", "-Xshare:off"))).doesNotContain("fast");
   }
 

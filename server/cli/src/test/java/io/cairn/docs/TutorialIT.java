@@ -91,7 +91,7 @@ class TutorialIT {
     Map<String, String> ports = new HashMap<>();
     return Pattern.compile("(?<=[:/])74\\d\\d\\b")
         .matcher(page)
-        .replaceAll(port ->
-            ports.computeIfAbsent(port.group(), unused -> TestPorts.take(1).get(0).toString()));
+        .replaceAll(
+            port -> ports.computeIfAbsent(port.group(), _ -> TestPorts.take(1).get(0).toString()));
   }
 }

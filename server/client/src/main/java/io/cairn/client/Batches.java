@@ -73,7 +73,9 @@ final class Batches<S> {
   private final Round first;
   private final Executor failures;
 
+  @SuppressWarnings("UndefinedEquals") // identity is meant
   private final Set<CompletableFuture<?>> calls = new HashSet<>(); // guarded by this
+
   private volatile boolean isStopped;
   private volatile int batchBytes = MAX_BYTES; // written by the thread of the failures
 
@@ -123,7 +125,7 @@ final class Batches<S> {
       Map<Integer, List<S>> byShard = new HashMap<>();
       for (S slot : slots) {
         int shard = map.shardOf(entryOf.apply(slot).key());
-        byShard.computeIfAbsent(shard, unused -> new ArrayList<>()).add(slot);
+        byShard.computeIfAbsent(shard, _ -> new ArrayList<>()).add(slot);
       }
       byShard.values().forEach(ofShard -> cutAndSend(ofShard, round, map.limits()));
     }
@@ -257,7 +259,7 @@ final class Batches<S> {
       return false;
     }
     long sentNanos = System.nanoTime();
-    var unused = // its callback handles both endings
+    var _ = // its callback handles both endings
         call.whenComplete((answer, thrown) -> {
           remove(call);
           if (thrown == null) {

@@ -47,7 +47,7 @@ public final class Changes implements Iterable<ChangeBatch>, AutoCloseable {
   private final Dependents.Dependent dependent =
       () -> {
         isClientClosed = true;
-        var unused = end(); // the client waits for it
+        var _ = end(); // the client waits for it
         return Dependents.DONE;
       };
 
@@ -75,7 +75,7 @@ public final class Changes implements Iterable<ChangeBatch>, AutoCloseable {
       return changes;
     } finally {
       if (!begun) {
-        var unused = changes.end(); // no change was handled
+        var _ = changes.end(); // no change was handled
       }
     }
   }

@@ -106,14 +106,14 @@ final class ClientState extends CallState implements AutoCloseable {
   void endBefore(EmbeddedNode node) {
     onClosed =
         node.beforeClose(() -> {
-          var unused = dependents.end(); // the first caller has waited
+          var _ = dependents.end(); // the first caller has waited
         });
   }
 
   @Override
   public void close() {
     if (callbacks().mayBlock() || dependents.isEmpty()) {
-      var unused = dependents.end().thenRun(this::disconnect); // it does not fail
+      var _ = dependents.end().thenRun(this::disconnect); // it does not fail
     } else {
       callbacks().execute(this::close); // this thread has to bring the answers to the last writes
     }

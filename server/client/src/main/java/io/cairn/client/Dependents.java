@@ -33,7 +33,10 @@ final class Dependents {
 
   // Guarded by this
   private final Set<Dependent> open = new HashSet<>();
+
+  @SuppressWarnings("UndefinedEquals") // identity is meant
   private final Set<CompletableFuture<?>> lastWrites = new HashSet<>();
+
   private boolean isEnding;
 
   /**
@@ -63,7 +66,7 @@ final class Dependents {
     synchronized (this) {
       lastWrites.add(over);
     }
-    var unused = over.thenRun(() -> forget(over)); // it does not fail
+    var _ = over.thenRun(() -> forget(over)); // it does not fail
     return over;
   }
 

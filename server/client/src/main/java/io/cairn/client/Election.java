@@ -132,7 +132,7 @@ public final class Election implements AutoCloseable {
   private void lead(Lock won) {
     lock = won;
     try {
-      var unused = won.whenLost().thenRun(() -> interruptTerm(won)); // it does not fail
+      var _ = won.whenLost().thenRun(() -> interruptTerm(won)); // it does not fail
       leads.accept(won);
     } catch (Throwable failure) {
       boolean wasToldToStop = isOver() || !won.isHeld();

@@ -95,9 +95,7 @@ final class EmbeddedNodes {
 
   private static Path realPath(Path directory) {
     try {
-      if (!Files.isDirectory(directory)) { // createDirectories of Java 17 refuses a link to one
-        Files.createDirectories(directory);
-      }
+      Files.createDirectories(directory);
       return directory.toRealPath();
     } catch (IOException e) {
       throw new UncheckedIOException(

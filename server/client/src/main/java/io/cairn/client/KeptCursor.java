@@ -94,7 +94,7 @@ final class KeptCursor {
     isNew |= batch.changes().stream().anyMatch(change -> !Arrays.equals(change.key(), key));
     long sinceNanos = state.timer().nanoTime() - putNanos;
     if (put.isDone() && sinceNanos >= (isNew ? PAUSE_NANOS : QUIET_PAUSE_NANOS)) {
-      var unused = put(); // it does not fail
+      var _ = put(); // it does not fail
     }
   }
 

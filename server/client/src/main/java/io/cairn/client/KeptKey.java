@@ -21,7 +21,7 @@ public final class KeptKey implements AutoCloseable {
   private final Duration ttl;
   private final Dependents.Dependent dependent =
       () -> {
-        var unused = delete(); // the client waits for it
+        var _ = delete(); // the client waits for it
         return Dependents.DONE;
       };
 
@@ -44,7 +44,7 @@ public final class KeptKey implements AutoCloseable {
     try {
       CairnClient.await(first.copy(), true); // an interrupt cancels only the copy
     } catch (CairnException failure) {
-      var unused = kept.delete(); // the put may be applied, now or later
+      var _ = kept.delete(); // the put may be applied, now or later
       throw failure;
     }
     kept.renewLater(3);
@@ -70,7 +70,7 @@ public final class KeptKey implements AutoCloseable {
 
   private synchronized void renew() {
     if (deleted == null) {
-      var unused = // the callback handles both endings
+      var _ = // the callback handles both endings
           write().whenComplete((version, failure) -> renewLater(failure == null ? 3 : 10));
     }
   }

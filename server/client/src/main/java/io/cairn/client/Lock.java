@@ -62,7 +62,7 @@ public final class Lock implements AutoCloseable {
           // The next leader must not begin beside one that is still at work.
           boolean isAtWork = taker instanceof Election.Candidate leader && leader.isAtWork();
           if (!isAtWork || isTakenByThisThread()) {
-            var unused = release(); // the client waits for it
+            var _ = release(); // the client waits for it
           }
         }
       };
@@ -184,7 +184,7 @@ public final class Lock implements AutoCloseable {
   private void watchTime() {
     long leftNanos = heldUntilNanos - state.timer().nanoTime();
     if (leftNanos <= 0) {
-      var unused = lose(); // nobody waits for the callbacks
+      var _ = lose(); // nobody waits for the callbacks
     } else if (!closed.get() && !isLost) {
       state.timer().schedule(this::watchTime, Math.min(leftNanos, LONGEST_TICK_NANOS));
     }
@@ -205,7 +205,7 @@ public final class Lock implements AutoCloseable {
       renewAt(dueNanos);
       return;
     }
-    var unused = // the callback handles both endings
+    var _ = // the callback handles both endings
         state
             .ownCalls()
             .putIf(key, owner, Condition.value(owner), WriteOption.expireAfter(ttl))
@@ -223,7 +223,7 @@ public final class Lock implements AutoCloseable {
       heldUntilNanos = sentNanos + heldNanos();
       renewAt(sentNanos + ttl.toNanos() / 3);
     } else {
-      var unused = lose(); // nobody waits for the callbacks
+      var _ = lose(); // nobody waits for the callbacks
     }
   }
 
@@ -244,7 +244,7 @@ public final class Lock implements AutoCloseable {
     if (closed.compareAndSet(false, true)) {
       long heldNanos = state.timer().nanoTime() - streakSinceNanos;
       CompletableFuture<Boolean> isWanted = release(state, key, owner, ttl);
-      var unused = // it does not fail
+      var _ = // it does not fail
           state
               .dependents()
               .finishBeforeEnd(isWanted)
@@ -270,7 +270,7 @@ public final class Lock implements AutoCloseable {
     new Runnable() {
       @Override
       public void run() {
-        var unused = // the callback handles both endings
+        var _ = // the callback handles both endings
             state
                 .ownCalls()
                 .deleteIf(Rpc.DELETE, key, Condition.value(owner))

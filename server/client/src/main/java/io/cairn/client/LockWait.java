@@ -345,7 +345,7 @@ final class LockWait implements Dependents.Dependent {
 
   /** Waits for the end of a call, which continues if this method gives up. */
   private <T extends @Nullable Object> T answerOf(CompletableFuture<T> call) {
-    var unused = call.whenComplete((result, failure) -> news.release()); // reported below
+    var _ = call.whenComplete((result, failure) -> news.release()); // reported below
     long nanos = Math.max(leftNanos(), ANSWER_NANOS);
     long sinceNanos = System.nanoTime();
     while (!call.isDone()) {

@@ -81,7 +81,7 @@ abstract class MapView<T> extends AbstractCollection<T> {
         if (removal == null) {
           throw new IllegalStateException("call next() before each remove()");
         }
-        var unused = removal.getAsBoolean();
+        var _ = removal.getAsBoolean();
         removal = null;
       }
     };

@@ -126,7 +126,7 @@ final class MultiGet<R> extends CompletableFuture<R> {
       for (int i = 0; i < keys.size(); i++) {
         int shard = map.shardOf(keys.get(i));
         Node node = toLeaders ? map.leaderOrNull(shard) : client.nodes().replica(map, shard, 0);
-        byNode.computeIfAbsent(node, unused -> new ArrayList<>()).add(i);
+        byNode.computeIfAbsent(node, _ -> new ArrayList<>()).add(i);
       }
       send(byNode.values());
     }
@@ -196,7 +196,7 @@ final class MultiGet<R> extends CompletableFuture<R> {
     Map<Integer, List<Integer>> byShard = new LinkedHashMap<>();
     for (int i : group) {
       int shard = map == null ? 0 : map.shardOf(keys.get(i));
-      byShard.computeIfAbsent(shard, unused -> new ArrayList<>()).add(i);
+      byShard.computeIfAbsent(shard, _ -> new ArrayList<>()).add(i);
     }
     return byShard.values();
   }

@@ -167,7 +167,7 @@ final class PutAll<T> {
   }
 
   private void completeAtEnd(CompletableFuture<@Nullable Void> result) {
-    var unused = // it does not fail
+    var _ = // it does not fail
         writer
             .finishLater()
             .thenRun(() -> {

@@ -105,7 +105,7 @@ public final class Relay implements AutoCloseable {
 
   /** Begins to look for ways around these nodes, before any call has failed at them. */
   public void suspect(List<Integer> nodeIds) {
-    var unused = // without a map, the first calls find out by themselves
+    var _ = // without a map, the first calls find out by themselves
         client
             .cluster()
             .fetch()

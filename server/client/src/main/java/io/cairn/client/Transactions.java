@@ -126,7 +126,7 @@ final class Transactions {
 
   private static boolean hasSucceeded(Future<?> future) {
     try {
-      var unused = Futures.getDone(future);
+      var _ = Futures.getDone(future);
       return true;
     } catch (ExecutionException | IllegalStateException failedOrRunning) {
       return false;

@@ -57,7 +57,7 @@ public final class Watch implements AutoCloseable {
         @Override
         public void leave() {
           if (kept != null) {
-            var unused = kept.end(); // the client waits for it
+            var _ = kept.end(); // the client waits for it
           }
         }
       };
@@ -87,7 +87,7 @@ public final class Watch implements AutoCloseable {
     Objects.requireNonNull(listener, "listener");
     KeptCursor kept = KeptCursor.ofOrNull(client, options);
     CompletableFuture<Watch> begun = new CompletableFuture<>();
-    var unused = // its failure is passed on
+    var _ = // its failure is passed on
         (kept == null ? CompletableFuture.completedFuture(options) : kept.read())
             .thenAccept(whole -> new Watch(client, whole, listener, kept, begun).start())
             .whenComplete((started, failure) -> {
@@ -105,7 +105,7 @@ public final class Watch implements AutoCloseable {
     } catch (CairnException invalid) {
       begun.completeExceptionally(invalid);
     }
-    var unused = // the callback only closes
+    var _ = // the callback only closes
         begun.whenComplete((watch, failure) -> {
           if (failure != null) {
             streams.close();

@@ -107,7 +107,7 @@ final class WatchRoute {
     switch (failure.failure()) {
       case FEED_TRIMMED, UNIMPLEMENTED -> {
         for (int shard : concerned == null ? shards : Set.of(concerned)) {
-          unable.computeIfAbsent(shard, unused -> new HashSet<>()).add(node);
+          unable.computeIfAbsent(shard, _ -> new HashSet<>()).add(node);
         }
       }
       default -> {

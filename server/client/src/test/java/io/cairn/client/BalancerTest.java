@@ -167,7 +167,7 @@ class BalancerTest {
       await()
           .until(() -> {
             first.node.feed.sendHeartbeats();
-            var unused = changes.next(Duration.ofMillis(10));
+            var _ = changes.next(Duration.ofMillis(10));
             return first.checks.get() > 2;
           });
 

@@ -175,7 +175,7 @@ class NodeStreamTest {
   void whatAnswersCauseRidesInOneMessage() {
     List<CompletableFuture<?>> next = new ArrayList<>();
     for (CompletableFuture<?> get : gets(20)) {
-      var unused = get.thenRun(() -> next.add(async.get(KEY)));
+      var _ = get.thenRun(() -> next.add(async.get(KEY)));
     }
     int before = byHand.messages.size();
 
@@ -282,7 +282,7 @@ class NodeStreamTest {
 
   @Test
   void everyOperationSaysHowLongItsAnswerIsWaitedFor() {
-    var unused = async.get(KEY);
+    var _ = async.get(KEY);
 
     assertThat(byHand.operations().get(0).getTimeoutMillis()).isBetween(900, 1001);
   }

@@ -121,7 +121,7 @@ public final class WindowsRules extends FileCalls implements AutoCloseable {
         // It is no longer in use.
       }
     }
-    return used;
+    return List.copyOf(used);
   }
 
   private static List<Path> mapped(Path path) throws IOException {

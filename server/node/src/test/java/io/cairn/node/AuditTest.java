@@ -86,6 +86,6 @@ class AuditTest extends OwnNodeTest {
   }
 
   private void change(ChangeRequest.Builder change) {
-    var unused = ClusterGrpc.newBlockingStub(channel).change(change.build());
+    var _ = ClusterGrpc.newBlockingStub(channel).change(change.build());
   }
 }

@@ -50,7 +50,7 @@ class ClientCloseTest extends SharedNodeTest {
             won -> {
               leads.countDown();
               pass(new CountDownLatch(1));
-              var unused = // on another thread, because this one is interrupted
+              var _ = // on another thread, because this one is interrupted
                   stoppedInTime.completeAsync(() -> store.exists("leader")).join();
             });
     leads.await();

@@ -214,7 +214,7 @@ class ReadOverloadTest extends OwnNodeTest {
     ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     return Thread.getAllStackTraces().keySet().stream()
         .filter(thread -> thread.getName().startsWith("cairn-read-"))
-        .mapToLong(thread -> threads.getThreadAllocatedBytes(thread.getId()))
+        .mapToLong(thread -> threads.getThreadAllocatedBytes(thread.threadId()))
         .sum();
   }
 

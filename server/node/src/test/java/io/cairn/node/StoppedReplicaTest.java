@@ -51,7 +51,7 @@ class StoppedReplicaTest {
         CairnClient client = cluster.patientClient()) {
       client.put(KEY, KEY);
       engines.values().forEach(FailingEngines::damageLogs);
-      var unused = client.async().put(KEY, KEY);
+      var _ = client.async().put(KEY, KEY);
       await().until(() -> cluster.node(1).failureOrNull() != null);
       assertThat(cluster.node(1).failureOrNull()).contains("Writing the log of shard 0 failed");
       cluster.stop(1);

@@ -18,8 +18,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * An archive of parsed and verified classes, from which a JVM starts faster. From Java 25 on it is
- * an AOT cache, which also has them linked and profiled.
+ * An AOT cache: an archive of verified, linked and profiled classes, from which a JVM starts
+ * faster.
  *
  * <p>The file {@code ARCHIVE.id} has two lines: the id and the archive's size, or 0 if it could not
  * be made. A JVM may crash on a shortened archive, and some run the old code of a stale one, so
@@ -28,8 +28,6 @@ import java.util.concurrent.TimeUnit;
  * @param id one line that changes with the JVM and with each jar
  */
 public record ClassData(Path archive, String id) {
-  private static final boolean IS_AOT = Runtime.version().feature() >= 25;
-
   /** No archive is made with less free space, because a node may soon need it. */
   private static final long MIN_FREE_BYTES = 1L << 30;
 
@@ -41,7 +39,7 @@ public record ClassData(Path archive, String id) {
     try {
       return isWhole(Files.readString(beside(".id")))
           ? List.of(
-              (IS_AOT ? "-XX:AOTCache=" : "-XX:SharedArchiveFile=") + archive,
+              "-XX:AOTCache=" + archive,
               "-XX:+VerifySharedSpaces",
               "-Xlog:disable") // a refusal would go to stdout
           : List.of();
@@ -105,12 +103,10 @@ public record ClassData(Path archive, String id) {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(
-        IS_AOT
-            ? List.of(
-                "-XX:AOTCacheOutput=archive",
-                "-XX:+UnlockDiagnosticVMOptions",
-                "-XX:-AOTAdapterCaching") // machine code, which another processor may not run
-            : List.of("-XX:ArchiveClassesAtExit=archive"));
+        List.of(
+            "-XX:AOTCacheOutput=archive",
+            "-XX:+UnlockDiagnosticVMOptions",
+            "-XX:-AOTAdapterCaching")); // machine code, which another processor may not run
     command.add("-Djava.io.tmpdir=" + folder);
     command.addAll(training);
     command.add(folder.toString());

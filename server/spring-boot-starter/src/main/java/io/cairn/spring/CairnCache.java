@@ -219,7 +219,7 @@ final class CairnCache implements Cache {
     if (running != null) {
       return offLoop(running);
     }
-    var unused = // the callback handles both endings
+    var _ = // the callback handles both endings
         readAgain(ticket)
             .thenComposeAsync(seen -> hitOr(seen, () -> load(ticket, loader)))
             .handle((value, failure) -> {

@@ -138,12 +138,12 @@ final class KeyFields {
       if (replace.test(blank) || (value instanceof String && replace.test(""))) {
         return;
       }
-      var unused = other != null && replace.test(value);
+      var _ = other != null && replace.test(value);
     }
     if (value instanceof String text) {
-      var unused = tryIfOther(text, text.toLowerCase(Locale.ROOT), replace);
+      var _ = tryIfOther(text, text.toLowerCase(Locale.ROOT), replace);
     } else if (value instanceof BigDecimal number) {
-      var unused = tryIfOther(number, number.stripTrailingZeros(), replace);
+      var _ = tryIfOther(number, number.stripTrailingZeros(), replace);
     }
   }
 

@@ -250,7 +250,7 @@ final class KeyForms {
   private static @Nullable Object field(Object owner, String name) {
     try {
       Field field = owner.getClass().getDeclaredField(name);
-      var unused = field.trySetAccessible(); // if not, get() throws
+      var _ = field.trySetAccessible(); // if not, get() throws
       return field.get(owner);
     } catch (ReflectiveOperationException closed) {
       throw unknown(owner.getClass());

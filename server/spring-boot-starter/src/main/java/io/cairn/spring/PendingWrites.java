@@ -45,7 +45,7 @@ final class PendingWrites {
       before = ended(key);
       sinceClear.put(key, write);
     }
-    var unused = write.ended.thenRun(() -> forget(key, write)); // it does not fail
+    var _ = write.ended.thenRun(() -> forget(key, write)); // it does not fail
     return sendAfter(before, write);
   }
 
@@ -71,7 +71,7 @@ final class PendingWrites {
   }
 
   private CompletableFuture<?> sendAfter(CompletableFuture<?> before, Write write) {
-    var unused = // the callback handles both endings
+    var _ = // the callback handles both endings
         before
             .thenCompose(ended -> take(write).get())
             .handle((answer, failure) ->

@@ -184,7 +184,7 @@ class CacheKeyTest {
   void aRememberedHashCodeDoesNotMoveTheEntry() {
     ByteString key = ByteString.copyFromUtf8("tea");
     CacheKey before = CacheKey.of("", key);
-    var unused = key.hashCode();
+    var _ = key.hashCode();
     assertThat(CacheKey.of("", key)).isEqualTo(before);
   }
 

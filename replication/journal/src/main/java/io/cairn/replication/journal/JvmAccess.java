@@ -29,7 +29,6 @@ final class JvmAccess {
           "jdk.internal.ref",
           "jdk.internal.util",
           "sun.nio.ch");
-  private static final int FIRST_JDK_WITH_NATIVE_ACCESS = 22;
 
   private static boolean ensured;
 
@@ -74,9 +73,7 @@ final class JvmAccess {
         addOpens.invoke(Object.class.getModule(), name, library);
       }
     }
-    if (Runtime.version().feature() >= FIRST_JDK_WITH_NATIVE_ACCESS) {
-      allowNativeAccess(lookup);
-    }
+    allowNativeAccess(lookup);
   }
 
   /** Enables native access, only to avoid a warning of the JVM. */

@@ -52,7 +52,7 @@ final class PlainJournal {
         }
       }
     }
-    files.sort(Comparator.comparing(Found::generation));
+    files.sort(Comparator.comparingLong(Found::generation));
     for (Found file : files) {
       visitFile(file.path, file.generation, visitor);
     }

@@ -150,6 +150,6 @@ final class LogFiles {
       DurableFiles.write(segment, ByteBuffer.wrap(bytes.toByteArray()));
       replaced.remove(segment);
     }
-    return replaced;
+    return List.copyOf(replaced);
   }
 }

@@ -13,7 +13,10 @@ import org.junit.jupiter.api.Test;
 
 class MemberWatchTest {
   private final MemberWatch watch = new MemberWatch(new Network());
+
+  @SuppressWarnings("UndefinedEquals") // identity is meant
   private final Map<CompletableFuture<Boolean>, Integer> dueTicks = new HashMap<>();
+
   private final Set<Long> dead = new HashSet<>();
   private boolean blackhole;
   private boolean paused;

@@ -88,7 +88,9 @@ public record LastingFault(
     }
     Set<Link> hit = new LinkedHashSet<>();
     for (int left = chance.between(1, nodes / 2); left > 0; left--) {
-      hit.addAll(linksOf(healthy.remove(chance.between(0, healthy.size() - 1)), nodes, chance));
+      hit.addAll(
+          linksOf(
+              healthy.remove(/* index */ chance.between(0, healthy.size() - 1)), nodes, chance));
     }
     return of(damage(chance), List.copyOf(hit), healthy, nodes);
   }

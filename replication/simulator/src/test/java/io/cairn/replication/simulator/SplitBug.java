@@ -343,7 +343,7 @@ final class SplitBug {
         };
       }
 
-      /** Fills in the version of the shard, which the proposal lacks. */
+      // Fills in the version of the shard, which the proposal lacks.
       @Override
       public ChangeResult apply(ClusterMetadata known, MetadataChange change) {
         if (change instanceof SplitChange.Split split && split.expectedVersion() == 0) {

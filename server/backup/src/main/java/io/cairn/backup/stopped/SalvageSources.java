@@ -65,7 +65,7 @@ final class SalvageSources {
       for (Map.Entry<Integer, Long> end : ends.entrySet()) {
         ReplicaRemains replica = ReplicaRemains.survey(node, end.getKey(), end.getValue(), scratch);
         replica.log().findings().forEach(found -> onTrouble.accept(replica.sentence(found)));
-        replicas.computeIfAbsent(replica.shard(), unused -> new ArrayList<>()).add(replica);
+        replicas.computeIfAbsent(replica.shard(), _ -> new ArrayList<>()).add(replica);
       }
     }
   }

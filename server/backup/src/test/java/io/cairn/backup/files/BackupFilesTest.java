@@ -50,6 +50,7 @@ class BackupFilesTest {
   }
 
   @Test
+  @SuppressWarnings("ReferenceEquality") // identity is meant
   void everyChangedByteAndEveryTruncationIsFound() throws IOException {
     Run listed = Run.list(target).get(0);
     for (Path file : List.of(part(2), folder.resolve(listed.cuts().get(1).name()))) {

@@ -29,7 +29,7 @@ final class BenchProgress implements AutoCloseable {
   void start() {
     if (shell.errorsAreTerminal()) {
       // The future is not needed, because show() does not throw.
-      var unused = timer.scheduleAtFixedRate(this::show, 1, 1, TimeUnit.SECONDS);
+      var _ = timer.scheduleAtFixedRate(this::show, 1, 1, TimeUnit.SECONDS);
     }
   }
 

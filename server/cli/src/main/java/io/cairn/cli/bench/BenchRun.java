@@ -78,7 +78,7 @@ final class BenchRun implements PacedLoop.Sender {
       sendDelays.record(sentNanos - dueNanos);
     }
     // The returned stage is not needed, because its callback does not throw.
-    var unused =
+    var _ =
         target
             .send(request)
             .whenComplete((answer, failure) -> {

@@ -70,6 +70,7 @@ final class SvgCanvas {
         middle.x(), middle.y(), size, escape(text));
   }
 
+  @SuppressWarnings("AnnotateFormatMethod") // this module has no annotations of Error Prone
   private void add(String format, Object... values) {
     svg.append(String.format(Locale.ROOT, format, values)).append('\n');
   }

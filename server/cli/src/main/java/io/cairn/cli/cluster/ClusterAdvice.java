@@ -78,7 +78,7 @@ final class ClusterAdvice {
     Map<String, List<Integer>> changes = new LinkedHashMap<>();
     for (ShardDescription shard : view.agreed().getShardsList()) {
       for (String change : changes(shard)) {
-        changes.computeIfAbsent(change, unused -> new ArrayList<>()).add(shard.getShard());
+        changes.computeIfAbsent(change, _ -> new ArrayList<>()).add(shard.getShard());
       }
     }
     changes.forEach((change, shards) -> advice.add(ClusterView.shards(shards) + ": " + change));
@@ -137,7 +137,7 @@ final class ClusterAdvice {
     new TreeMap<>(view.statuses())
         .forEach((nodeId, status) ->
             groups
-                .computeIfAbsent(of.apply(status.getSecurity()), unused -> new ArrayList<>())
+                .computeIfAbsent(of.apply(status.getSecurity()), _ -> new ArrayList<>())
                 .add(nodeId));
     if (groups.size() > 1) {
       advice.add(

@@ -74,7 +74,7 @@ final class ClusterProblems {
   static Diagnosis of(DescribeResponse agreed, StatusResponse status) {
     int nodeId = Integer.parseInt(agreed.getHeader().getNodeId());
     return new ClusterProblems(new ClusterView(agreed, Map.of(nodeId, status), Map.of()))
-        .find(unused -> "");
+        .find(_ -> "");
   }
 
   /**
@@ -273,7 +273,7 @@ final class ClusterProblems {
     for (ShardDescription shard : agreed.getShardsList()) {
       for (int replica : shard.getReplicasList()) {
         if (shard.getLeader() != 0 && !shard.getInSyncReplicasList().contains(replica)) {
-          behind.computeIfAbsent(replica, unused -> new ArrayList<>()).add(shard.getShard());
+          behind.computeIfAbsent(replica, _ -> new ArrayList<>()).add(shard.getShard());
         }
       }
     }
@@ -284,7 +284,7 @@ final class ClusterProblems {
     Map<Finding, List<Integer>> findings = new LinkedHashMap<>();
     for (ShardDescription shard : agreed.getShardsList()) {
       for (Finding finding : look(shard)) {
-        findings.computeIfAbsent(finding, unused -> new ArrayList<>()).add(shard.getShard());
+        findings.computeIfAbsent(finding, _ -> new ArrayList<>()).add(shard.getShard());
       }
     }
     findings.forEach(this::report);
@@ -343,7 +343,7 @@ final class ClusterProblems {
                   shard.getNeededInSync(),
                   inSync.size())));
     }
-    return findings;
+    return List.copyOf(findings);
   }
 
   /** Returns why nobody serves the shard, or null. */
@@ -376,7 +376,7 @@ final class ClusterProblems {
         + view.followers().stream()
             .filter(one -> one.status().getNodeId() == nodeId && shards.contains(one.shard()))
             .filter(one -> one.behindOperations() > 0 && !view.silent().containsKey(nodeId))
-            .max(Comparator.comparing(ClusterView.Follower::behindOperations))
+            .max(Comparator.comparingLong(ClusterView.Follower::behindOperations))
             .map(one -> (shards.size() == 1 ? ": " : ": up to ") + one.lag() + " behind")
             .orElse("")
         + ".";

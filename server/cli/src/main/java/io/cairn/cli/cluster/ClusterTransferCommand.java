@@ -106,7 +106,7 @@ final class ClusterTransferCommand extends ClusterChangeCommand {
         continue;
       }
       String obstacle = obstacleOrNull(cluster, shard, to);
-      (obstacle == null ? possible : refused.computeIfAbsent(obstacle, unused -> new ArrayList<>()))
+      (obstacle == null ? possible : refused.computeIfAbsent(obstacle, _ -> new ArrayList<>()))
           .add(shard.getShard());
     }
     List<String> obstacles = new ArrayList<>();

@@ -226,7 +226,7 @@ final class ClusterVerifyCommand extends ClientCommand {
     for (ReplicaDigest replica : replicas) {
       if (replica.is(DIGEST_STATE_DONE)) {
         byDigest
-            .computeIfAbsent(replica.answer().getDigest(), unused -> new ArrayList<>())
+            .computeIfAbsent(replica.answer().getDigest(), _ -> new ArrayList<>())
             .add(replica.nodeId());
         keys = replica.answer().getKeys();
       } else if (replica.is(DIGEST_STATE_DAMAGED)) {

@@ -49,7 +49,7 @@ final class LinkProblems {
   List<Finding> findings() {
     Map<Integer, List<Link>> bySuspect = new TreeMap<>();
     for (Link link : troubled) {
-      bySuspect.computeIfAbsent(suspect(link), unused -> new ArrayList<>()).add(link);
+      bySuspect.computeIfAbsent(suspect(link), _ -> new ArrayList<>()).add(link);
     }
     return bySuspect.entrySet().stream().map(one -> finding(one.getKey(), one.getValue())).toList();
   }
@@ -91,7 +91,7 @@ final class LinkProblems {
     Map<String, Set<Integer>> outbound = new TreeMap<>();
     for (Link link : broken) {
       (called(link) == nodeId ? inbound : outbound)
-          .computeIfAbsent(port(link), unused -> new TreeSet<>())
+          .computeIfAbsent(port(link), _ -> new TreeSet<>())
           .add(otherEnd(nodeId, link));
     }
     List<String> sentences = new ArrayList<>();

@@ -26,7 +26,7 @@ public final class JsonLinesCodec {
     json.setStrictness(Strictness.STRICT);
     try {
       Row row = readObject(json);
-      var unused = json.peek(); // throws if more follows
+      var _ = json.peek(); // throws if more follows
       return row;
     } catch (EOFException e) {
       throw new BadRowException("the JSON object does not end");

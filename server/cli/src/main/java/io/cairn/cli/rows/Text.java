@@ -23,7 +23,7 @@ public final class Text {
    */
   public static byte @Nullable [] encodeOrNull(String text) {
     try {
-      var unused = Utf8.encodedLength(text);
+      var _ = Utf8.encodedLength(text);
       return text.getBytes(StandardCharsets.UTF_8);
     } catch (IllegalArgumentException unpaired) {
       return null;

@@ -23,7 +23,7 @@ public final class Interruption {
             () -> {
               stop.run();
               // The process exits in both cases.
-              var unused = Uninterruptibles.awaitUninterruptibly(ended, patience);
+              var _ = Uninterruptibles.awaitUninterruptibly(ended, patience);
             },
             "cairn-interrupted");
     Runtime.getRuntime().addShutdownHook(hook);

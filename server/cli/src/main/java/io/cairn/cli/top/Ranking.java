@@ -81,7 +81,7 @@ final class Ranking {
   }
 
   private void add(Kind kind, Name name, SampledCall call) {
-    rows.computeIfAbsent(kind, unused -> new HashMap<>())
+    rows.computeIfAbsent(kind, _ -> new HashMap<>())
         .merge(
             name,
             new Row(name, call.getCalls(), call.getBytes()),

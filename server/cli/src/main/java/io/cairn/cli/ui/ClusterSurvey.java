@@ -53,7 +53,7 @@ final class ClusterSurvey implements AutoCloseable {
     return answers.stream()
         .flatMap(answer -> answer.thenApply(Stream::of).exceptionally(e -> Stream.empty()).join())
         .max(
-            Comparator.comparing(DescribeResponse::getVersion)
+            Comparator.comparingLong(DescribeResponse::getVersion)
                 .thenComparing(answer -> answer.getController() != 0))
         .orElseGet(() -> {
           keepOnly(List.of());

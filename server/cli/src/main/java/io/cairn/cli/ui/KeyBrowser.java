@@ -83,7 +83,7 @@ record KeyBrowser(CairnClient client) {
         parts.add(KeyRange.between(part.start().toByteArray(), part.end().toByteArray()));
       }
     }
-    return parts;
+    return List.copyOf(parts);
   }
 
   /** Returns the entry with the {@code id} of the query; an empty object if there is none. */

@@ -44,7 +44,7 @@ class ClusterReportTest {
 
     StatusResponse.Builder node(int nodeId) {
       return running.computeIfAbsent(
-          nodeId, unused -> StatusResponse.newBuilder().setHealth(NodeHealth.NODE_HEALTH_SERVING));
+          nodeId, _ -> StatusResponse.newBuilder().setHealth(NodeHealth.NODE_HEALTH_SERVING));
     }
 
     Cluster kill(int nodeId) {

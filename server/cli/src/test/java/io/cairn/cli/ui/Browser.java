@@ -180,7 +180,7 @@ final class Browser implements AutoCloseable {
     if (socket == null) {
       process.destroy();
     } else {
-      var unused = socket.sendText("{\"id\": 0, \"method\": \"Browser.close\"}", true);
+      var _ = socket.sendText("{\"id\": 0, \"method\": \"Browser.close\"}", true);
     }
     process.onExit().completeOnTimeout(process, 10, TimeUnit.SECONDS).join();
     helpers.forEach(ProcessHandle::destroyForcibly);

@@ -63,6 +63,7 @@ public abstract class CallState {
    * @param random returns numbers from 0 to below 1
    * @param clientId names the client in the ids of its writes; never 0
    */
+  @SuppressWarnings("this-escape") // the callbacks run only later
   protected CallState(
       Nodes nodes, CallLimits options, Timer timer, DoubleSupplier random, long clientId) {
     lastSequence = new AtomicLong();

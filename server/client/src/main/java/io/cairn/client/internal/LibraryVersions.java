@@ -23,7 +23,7 @@ public final class LibraryVersions {
 
   /** Throws the {@link LinkageError} of an old library now, instead of in some later call. */
   public static void probe() {
-    var unused =
+    var _ =
         List.of(
             MapFieldBuilder.class,
             DescribeRequest.getDefaultInstance(),

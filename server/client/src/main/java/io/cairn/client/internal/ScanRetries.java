@@ -67,7 +67,7 @@ public final class ScanRetries {
     CountDownLatch over = new CountDownLatch(1);
     client.timer().schedule(over::countDown, pauseNanos);
     // With a limit, because the timer may be closed.
-    var unused = over.await(pauseNanos + TimeUnit.SECONDS.toNanos(1), TimeUnit.NANOSECONDS);
+    var _ = over.await(pauseNanos + TimeUnit.SECONDS.toNanos(1), TimeUnit.NANOSECONDS);
     return true;
   }
 

@@ -73,9 +73,7 @@ final class CallLog {
   void anonymous(Origin origin) {
     String host = origin.address().replaceAll(":\\d+$", "");
     String more =
-        anonymousHosts
-            .computeIfAbsent(host, unused -> new LogThrottle())
-            .passOrNull(System.nanoTime());
+        anonymousHosts.computeIfAbsent(host, _ -> new LogThrottle()).passOrNull(System.nanoTime());
     if (more != null) {
       AUDIT.info("anonymous at {} is admitted{}", origin.address(), more);
     }

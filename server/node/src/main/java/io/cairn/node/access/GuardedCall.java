@@ -78,7 +78,7 @@ final class GuardedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
         }
       }
 
-      /** A read whose client has given up is never closed, and a write may be closed much later. */
+      // A read whose client has given up is never closed, and a write may be closed much later.
       @Override
       public void onCancel() {
         if (!isClosed && slowCalls.isLogged(System.nanoTime() - arrivedNanos)) {

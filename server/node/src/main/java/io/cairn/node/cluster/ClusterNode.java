@@ -438,7 +438,7 @@ public final class ClusterNode implements AutoCloseable {
     if (!problems.isEmpty()) {
       problems.addAll(network.unreachable().keySet());
     }
-    return problems;
+    return List.copyOf(problems);
   }
 
   private boolean keepsUp(int number) {

@@ -72,7 +72,7 @@ final class NodeQuorum implements MetadataQuorum, PlannedMoves.Host {
   public CompletableFuture<ChangeResult> propose(MetadataChange change) {
     CompletableFuture<Boolean> prepared = new CompletableFuture<>();
     moves.prepare(change, quorum.current(), () -> prepared.complete(true));
-    return prepared.thenCompose(unused -> quorum.propose(change));
+    return prepared.thenCompose(_ -> quorum.propose(change));
   }
 
   @Override

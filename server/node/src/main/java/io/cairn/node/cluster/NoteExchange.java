@@ -116,7 +116,7 @@ public final class NoteExchange {
                   .build());
         };
     IntConsumer change =
-        unused -> {
+        _ -> {
           if (!notes.apply(request)) {
             fail.accept(TOO_MANY);
           } else if (request.hasStoredCut()) {

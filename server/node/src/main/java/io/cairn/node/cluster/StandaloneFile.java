@@ -66,7 +66,7 @@ final class StandaloneFile {
     List<Key> starts = new ArrayList<>();
     starts.add(Key.EMPTY);
     config.splitKeys().forEach(key -> starts.add(Key.of(key.getBytes(StandardCharsets.UTF_8))));
-    return starts;
+    return List.copyOf(starts);
   }
 
   /** True if the cluster has its shards, so that the file no longer matters. */

@@ -159,7 +159,7 @@ final class Feeds implements AutoCloseable {
     Shard shard = around.shards().openOrNull(number);
     return shard == null
         ? null
-        : byShard.computeIfAbsent(number, unused -> new ShardFeeds(shard, threads));
+        : byShard.computeIfAbsent(number, _ -> new ShardFeeds(shard, threads));
   }
 
   /** Reserves memory for the keys or positions of a feed. */

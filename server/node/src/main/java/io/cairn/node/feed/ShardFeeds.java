@@ -107,6 +107,7 @@ final class ShardFeeds {
   }
 
   /** Wakes the parked feeds if their replica was replaced. */
+  @SuppressWarnings("ReferenceEquality") // identity is meant
   void tick() {
     if (lastSource != shard.feedSourceOrNull()) {
       schedule();

@@ -155,7 +155,7 @@ public final class ScanMemory {
       idlest.forget();
       evicted.add(idlest);
     }
-    return evicted;
+    return List.copyOf(evicted);
   }
 
   /** The memory of one stream. */

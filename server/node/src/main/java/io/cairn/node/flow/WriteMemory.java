@@ -61,7 +61,7 @@ public final class WriteMemory {
 
   private void flushDownTo(long mostBytes, List<Use> some) {
     long bytes = bytes(some);
-    for (Use use : some.stream().sorted(Comparator.comparing(Use::bytes).reversed()).toList()) {
+    for (Use use : some.stream().sorted(Comparator.comparingLong(Use::bytes).reversed()).toList()) {
       if (bytes <= mostBytes || use.bytes < LEAST_BYTES) {
         break;
       }

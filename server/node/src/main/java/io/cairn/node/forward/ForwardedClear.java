@@ -87,7 +87,7 @@ final class ForwardedClear extends CompletableFuture<ClearResponse> {
     if (next.isEmpty()) {
       finish();
     } else if (!isDone()) {
-      var unused = clearFrom(Key.of(next.toByteArray())); // it returns this future
+      var _ = clearFrom(Key.of(next.toByteArray())); // it returns this future
     }
   }
 

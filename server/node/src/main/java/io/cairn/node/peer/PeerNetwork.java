@@ -237,7 +237,7 @@ public final class PeerNetwork implements LinkHost, AutoCloseable {
   /** Runs the task on a network thread if the process answers a call, and otherwise never. */
   public void ifRunning(ProcessId process, Runnable task) {
     Consumer<OptionalLong> onAnswer =
-        unused -> {
+        _ -> {
           if (!isReplaced(process)) {
             task.run();
           }

@@ -34,6 +34,9 @@ public final class Libraries {
           Map.entry("org.apache.ratis:ratis-client", "org/apache/ratis/client/RaftClient"),
           Map.entry("org.apache.ratis:ratis-grpc", "org/apache/ratis/grpc/GrpcFactory"));
 
+  /** The series of releases 0.1 to 0.6, which a program may have pinned. */
+  private static final String EARLIER_ROCKSDB = "11.8.";
+
   private Libraries() {}
 
   /**
@@ -41,7 +44,10 @@ public final class Libraries {
    * data.
    */
   public static void check() {
-    check("org.rocksdb:rocksdbjni", StoreResources.rocksDbVersion());
+    String rocksDb = StoreResources.rocksDbVersion();
+    if (!rocksDb.startsWith(EARLIER_ROCKSDB)) {
+      check("org.rocksdb:rocksdbjni", rocksDb);
+    }
     CHECKED.forEach(each -> check(each.getKey(), versionOrNull(each.getKey(), each.getValue())));
   }
 

@@ -23,7 +23,7 @@ public final class Unloading {
     MethodHandle component = MethodHandles.identity(String.class);
     try {
       for (String method : List.of("equals", "hashCode", "toString")) {
-        var unused =
+        var _ =
             ObjectMethods.bootstrap(
                 MethodHandles.lookup(),
                 method,

@@ -167,7 +167,7 @@ public final class QuorumMember {
     }
     List<String> findings = new ArrayList<>(metadata.check());
     findings.addAll(founding.check());
-    return findings;
+    return List.copyOf(findings);
   }
 
   /** Returns sentences while damage or closed ports keep this member from working. */

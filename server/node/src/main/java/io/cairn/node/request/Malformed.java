@@ -116,6 +116,7 @@ public final class Malformed {
     }
   }
 
+  @SuppressWarnings("ReferenceEquality") // identity is meant
   private static <Q, R> ServerCallHandler<Q, R> refusing(
       ServerCallHandler<Q, R> handler, Q standIn) {
     return (call, headers) ->

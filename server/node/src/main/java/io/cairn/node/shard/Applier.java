@@ -278,7 +278,7 @@ final class Applier {
   private Halt addHalt(long offset, Supplier<StoreCursor> opener) {
     Halt wanted = new Halt(offset, opener, new CompletableFuture<>());
     halts.add(wanted);
-    var unused = wanted.cursor.whenComplete((cursor, failure) -> halts.remove(wanted));
+    var _ = wanted.cursor.whenComplete((cursor, failure) -> halts.remove(wanted));
     return wanted;
   }
 

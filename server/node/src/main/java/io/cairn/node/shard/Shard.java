@@ -396,6 +396,7 @@ public final class Shard {
   }
 
   /** Reports damage that the log and the store cannot know of, such as in a copy of their files. */
+  @SuppressWarnings("ReferenceEquality") // identity is meant
   public void onDamage(KeyValueStore of, RuntimeException damage) {
     RunningReplica own = slot.runningOrNull();
     if (own != null && own.store() == of) {

@@ -153,7 +153,7 @@ public final class Shards {
 
   /** Returns a shard. This node need not hold it. */
   Shard shard(int number) {
-    return open.computeIfAbsent(number, unused -> new Shard(number, runtime.self, runtime.links));
+    return open.computeIfAbsent(number, _ -> new Shard(number, runtime.self, runtime.links));
   }
 
   /** Opens log and store of a shard. Returns null if they are too damaged for that. */

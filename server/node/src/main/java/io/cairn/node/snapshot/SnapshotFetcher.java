@@ -101,7 +101,7 @@ public final class SnapshotFetcher implements AutoCloseable {
       Limits limits) {
     this.directory = directory;
     room = new DiskRoom(directory.path());
-    var unused = BlockingClientCall.class; // a gRPC before 1.70 fails now, not at the first copy
+    var _ = BlockingClientCall.class; // a gRPC before 1.70 fails now, not at the first copy
     this.quorum = quorum;
     this.replicas = replicas;
     this.failStop = failStop;

@@ -63,6 +63,7 @@ public abstract class Worker<T> {
    * @param helpers threads that many workers share, or null
    * @param patienceNanos the idle time after which the thread ends
    */
+  @SuppressWarnings("this-escape") // the callbacks run only later
   protected Worker(String name, FailStop failStop, @Nullable Executor helpers, long patienceNanos) {
     this.helpers = helpers;
     this.name = name;

@@ -131,7 +131,7 @@ public final class SlowCalls {
   private Counter secondsOf(Cause cause) {
     return seconds.computeIfAbsent(
         cause,
-        unused ->
+        _ ->
             metrics.slowSeconds(
                 cause.stage().label(),
                 cause.peer() == Breakdown.NO_PEER ? "" : Integer.toString(cause.peer())));

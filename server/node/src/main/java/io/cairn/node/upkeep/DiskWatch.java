@@ -219,7 +219,7 @@ public final class DiskWatch {
     List<Shard> slow = held().filter(Shard::isDiskStalled).toList();
     Optional<String> waiting =
         slow.stream()
-            .max(Comparator.comparing(Shard::syncingMillis))
+            .max(Comparator.comparingLong(Shard::syncingMillis))
             .map(shard ->
                 "The log of shard "
                     + shard.number()

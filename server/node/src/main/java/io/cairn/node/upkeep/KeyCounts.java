@@ -53,7 +53,8 @@ final class KeyCounts {
   void update(List<Shard> held) {
     long now = nanos.getAsLong();
     counts.keySet().retainAll(held.stream().map(Shard::number).collect(Collectors.toSet()));
-    for (Shard shard : held.stream().sorted(Comparator.comparing(s -> madeAt(s, now))).toList()) {
+    for (Shard shard :
+        held.stream().sorted(Comparator.comparingLong(s -> madeAt(s, now))).toList()) {
       try {
         maybeEstimate(shard.number(), shard.store());
       } catch (StoreClosedException | StoreException failed) {
@@ -67,6 +68,7 @@ final class KeyCounts {
     return count == null ? Long.MIN_VALUE : count.atNanos - now;
   }
 
+  @SuppressWarnings("ReferenceEquality") // identity is meant
   void maybeEstimate(int shard, KeyValueStore store) {
     long began = nanos.getAsLong();
     long applied = store.appliedOffset();

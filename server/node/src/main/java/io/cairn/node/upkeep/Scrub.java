@@ -72,7 +72,7 @@ final class Scrub {
     for (Shard shard : shards.held()) {
       KeyValueStore store = shard.storeOrNull();
       if (store != null) {
-        Progress progress = known.computeIfAbsent(store, unused -> read(shard.number()));
+        Progress progress = known.computeIfAbsent(store, _ -> read(shard.number()));
         // A time far ahead was noted by a wrong clock.
         long ageMillis = Math.abs(System.currentTimeMillis() - progress.doneMillis);
         boolean isKept =

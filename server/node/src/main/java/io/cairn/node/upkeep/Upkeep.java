@@ -184,7 +184,7 @@ public final class Upkeep {
 
   private NodeThread thread(On on) {
     String name = "cairn-" + on.name().toLowerCase(Locale.ROOT);
-    return threads.computeIfAbsent(on, unused -> new NodeThread(name, shards.failStop()));
+    return threads.computeIfAbsent(on, _ -> new NodeThread(name, shards.failStop()));
   }
 
   /** Returns the free space and the sizes of the shards, at most some seconds old. */

@@ -171,7 +171,7 @@ class AccessRulesTest {
       assertThat(check.get()).isNull();
       long before = threads.getCurrentThreadAllocatedBytes();
       for (int i = 0; i < 10_000; i++) {
-        var unused = check.get();
+        var _ = check.get();
       }
       long bytesEach = (threads.getCurrentThreadAllocatedBytes() - before) / 10_000;
       assertThat(bytesEach).as("%s", probe).isZero();

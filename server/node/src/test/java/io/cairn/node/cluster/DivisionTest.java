@@ -145,7 +145,7 @@ class DivisionTest {
     for (Change change : changes) {
       String value = text(Objects.requireNonNull(change.value()));
       copy.put(text(change.key()), value);
-      seen.computeIfAbsent(text(change.key()), unused -> new CopyOnWriteArrayList<>())
+      seen.computeIfAbsent(text(change.key()), _ -> new CopyOnWriteArrayList<>())
           .add(Long.parseLong(value));
     }
   }

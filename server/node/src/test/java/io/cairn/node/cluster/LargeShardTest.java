@@ -374,7 +374,7 @@ class LargeShardTest {
 
   private Path largestTable(int node, String store) throws IOException {
     return DurableFiles.list(folder(node).resolve(store)).stream()
-        .max(Comparator.comparing(file -> file.toFile().length()))
+        .max(Comparator.comparingLong(file -> file.toFile().length()))
         .orElseThrow();
   }
 

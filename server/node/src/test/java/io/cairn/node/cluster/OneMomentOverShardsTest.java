@@ -50,7 +50,10 @@ class OneMomentOverShardsTest {
   private static final List<String> ACCOUNTS = List.of("a", "c", "h", "k", "p", "u", "z");
 
   private final ExecutorService threads = Executors.newCachedThreadPool();
+
+  @SuppressWarnings("UndefinedEquals") // identity is meant
   private final Map<CompletableFuture<Void>, AtomicLong> loops = new HashMap<>();
+
   private volatile boolean stopped;
 
   @Test

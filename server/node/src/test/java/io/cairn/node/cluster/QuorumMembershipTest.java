@@ -175,7 +175,7 @@ class QuorumMembershipTest {
       cluster.stop(lost);
       cluster.awaitAlive(lost, false);
       List<Integer> left = new ArrayList<>(List.of(1, 2, 3));
-      left.remove((Integer) lost);
+      left.remove(Integer.valueOf(lost));
       int first = left.get(0);
       int second = left.get(1);
       assertThat(cluster.quorum(first)).containsExactly(1, 2, 3);

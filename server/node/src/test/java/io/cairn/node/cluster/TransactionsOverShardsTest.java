@@ -168,7 +168,7 @@ class TransactionsOverShardsTest {
 
   private static List<CompletableFuture<Void>> inThreads(int count, Runnable work) {
     return IntStream.range(0, count)
-        .mapToObj(unused -> CompletableFuture.runAsync(work, task -> new Thread(task).start()))
+        .mapToObj(_ -> CompletableFuture.runAsync(work, task -> new Thread(task).start()))
         .toList();
   }
 

@@ -67,7 +67,7 @@ class InputQueueTest {
   @Test
   void aConnectionThatTheLoopKeepsUpWithNeverWaits() {
     Connection connection = connect();
-    IntStream.range(0, 3).forEach(unused -> connection.pass(1));
+    IntStream.range(0, 3).forEach(_ -> connection.pass(1));
 
     assertThat(connection.decoded).containsExactly(0, 1, 2);
     assertThat(connection.waits).containsOnly(InputWait.NONE);
@@ -94,7 +94,7 @@ class InputQueueTest {
   void theConnectionsOfALoopShareOneBudgetWhichAClosedOneGivesBack() {
     Connection first = connect();
     Connection second = connect();
-    IntStream.range(0, 3 * MOST_QUEUED).forEach(unused -> first.pass(2));
+    IntStream.range(0, 3 * MOST_QUEUED).forEach(_ -> first.pass(2));
     second.pass(2);
     assertThat(first.queued()).isEqualTo(MOST_QUEUED);
     assertThat(second.queued()).isZero();
@@ -109,7 +109,7 @@ class InputQueueTest {
   @Test
   void aLastingBacklogStandsIfItTakesHalfOfTheTimeout() {
     Connection connection = connect();
-    IntStream.range(0, 5 * MOST_QUEUED).forEach(unused -> connection.pass(2));
+    IntStream.range(0, 5 * MOST_QUEUED).forEach(_ -> connection.pass(2));
     InputWait last = connection.waits.get(connection.waits.size() - 1);
 
     assertThat(last).isEqualTo(new InputWait(80, 80));
@@ -123,9 +123,9 @@ class InputQueueTest {
   @Test
   void aPauseDoesNotMakeABusyConnectionStand() {
     Connection connection = connect();
-    IntStream.range(0, 500).forEach(unused -> connection.pass(2));
+    IntStream.range(0, 500).forEach(_ -> connection.pass(2));
     nowNanos += 800;
-    IntStream.range(0, 500).forEach(unused -> connection.pass(2));
+    IntStream.range(0, 500).forEach(_ -> connection.pass(2));
 
     assertThat(connection.waits)
         .anyMatch(wait -> wait.waitedNanos() > 800)

@@ -77,7 +77,7 @@ class StrangerCheckTest {
   /** Returns the message of the failure; empty if there was none. */
   private static String call(Server server, ManagedChannel channel) {
     try {
-      var unused = PeerGrpc.newBlockingStub(channel).takeSeat(SeatRequest.getDefaultInstance());
+      var _ = PeerGrpc.newBlockingStub(channel).takeSeat(SeatRequest.getDefaultInstance());
       return "";
     } catch (StatusRuntimeException refused) {
       return String.valueOf(refused.getMessage());

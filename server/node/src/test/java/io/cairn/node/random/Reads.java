@@ -93,7 +93,8 @@ final class Reads {
       }
       return entries.stream()
           .map(entry -> entry.key)
-          .filter(key -> after.isEmpty() || key.compareTo(after) * (reverse ? -1 : 1) > 0)
+          .filter(
+              key -> after.isEmpty() || (reverse ? after.compareTo(key) : key.compareTo(after)) > 0)
           .limit(limit == 0 ? Long.MAX_VALUE : limit)
           .toList();
     }

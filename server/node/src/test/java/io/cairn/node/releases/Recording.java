@@ -108,7 +108,8 @@ public record Recording(Path folder) {
     Map<String, Row> expected = expected();
     assertThat(rows(client)).isEqualTo(expected);
     Map.Entry<String, Row> newest =
-        Collections.max(expected.entrySet(), Comparator.comparing(row -> row.getValue().version()));
+        Collections.max(
+            expected.entrySet(), Comparator.comparingLong(row -> row.getValue().version()));
     assertThat(client.put(newest.getKey().getBytes(UTF_8), new byte[] {1}))
         .isGreaterThan(newest.getValue().version());
   }

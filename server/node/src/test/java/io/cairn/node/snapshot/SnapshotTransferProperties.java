@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Copies that break off any number of times. Tests both sides without a network. */
 class SnapshotTransferProperties {
-  private static final int CHUNK_BYTES = 256 << 10;
+  static final int CHUNK_BYTES = 256 << 10;
 
   @Property(tries = 60)
   void aCopyThatBreaksOffGoesOnUntilItIsWhole(

@@ -34,7 +34,7 @@ class EventLoopsTest {
     try (EventLoops loops =
         new EventLoops("cairn-test", failStop, new MultiThreadIoEventLoopGroup(2, dying))) {
       assertThat(failure.get().reason()).isEqualTo("cairn-test failed: planted");
-      var unused = loops.group().terminationFuture().await();
+      var _ = loops.group().terminationFuture().await();
     }
   }
 

@@ -138,7 +138,7 @@ class FullDiskProperties {
       this.disk = disk;
       valueBytes = 256 << random.nextInt(8);
       store = RocksDbStore.open(disk.resolve("store"), OPTIONS, resources);
-      Future<?> unused = logs.scheduleWithFixedDelay(this::emptyInfoLogs, 0, 10, MILLISECONDS);
+      Future<?> _ = logs.scheduleWithFixedDelay(this::emptyInfoLogs, 0, 10, MILLISECONDS);
     }
 
     /** RocksDB's info log does not shrink with the rest, and would fill a disk this small. */

@@ -26,6 +26,7 @@ class ReclaimerTest {
     int compactions;
     int steps;
 
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     final KeyValueStore store =
         Reflection.newProxy(
             KeyValueStore.class,

@@ -149,9 +149,7 @@ public final class Roles {
   public int leader(String key) {
     AtomicInteger leader = new AtomicInteger();
     cluster.await(
-        "a leader for " + key,
-        60,
-        () -> leader.updateAndGet(unused -> shard(key).getLeader()) != 0);
+        "a leader for " + key, 60, () -> leader.updateAndGet(_ -> shard(key).getLeader()) != 0);
     return leader.get();
   }
 
@@ -173,7 +171,7 @@ public final class Roles {
             .filter(each -> shard(each).getReplicasList().contains(id))
             .max(
                 Comparator.comparing((String each) -> shard(each).getLeader() == id)
-                    .thenComparing(each -> ledBy(shard(each).getLeader())))
+                    .thenComparingLong(each -> ledBy(shard(each).getLeader())))
             .orElse(homes.get(0));
     cluster.await(
         "a shard that node " + id + " leads",
@@ -183,7 +181,7 @@ public final class Roles {
           if (shard.getLeader() == id || !shard.getReplicasList().contains(id)) {
             return true;
           }
-          var unused =
+          var _ =
               change(
                   ChangeRequest.newBuilder()
                       .setTransfer(

@@ -52,8 +52,7 @@ public final class Usage {
     public Meter() {
       sample();
       usedBefore = sum();
-      var unused =
-          sampler.scheduleWithFixedDelay(this::sample, 0, SAMPLE_MILLIS, TimeUnit.MILLISECONDS);
+      var _ = sampler.scheduleWithFixedDelay(this::sample, 0, SAMPLE_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private synchronized void sample() {

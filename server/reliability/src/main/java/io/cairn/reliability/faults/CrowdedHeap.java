@@ -90,7 +90,7 @@ final class CrowdedHeap {
         .allMatch(shard -> shard.getLeader() == LEADER)) {
       return true;
     }
-    var unused =
+    var _ =
         site.roles()
             .change(
                 ChangeRequest.newBuilder()
@@ -179,8 +179,7 @@ final class CrowdedHeap {
             call.addListener(
                 () -> {
                   outcomes
-                      .computeIfAbsent(
-                          kind + " " + statusOf(call).getCode(), unused -> new LongAdder())
+                      .computeIfAbsent(kind + " " + statusOf(call).getCode(), _ -> new LongAdder())
                       .increment();
                   free.release();
                 },

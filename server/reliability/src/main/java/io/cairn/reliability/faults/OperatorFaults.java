@@ -65,7 +65,7 @@ final class OperatorFaults {
     if (site.roles().newest().getShardsCount() < MOST_SHARDS) {
       String at = Registers.anyPlace(site.homes().size(), trial.random());
       trial.tell("a shard is divided at " + at);
-      var unused = site.roles().change(splitAt(at));
+      var _ = site.roles().change(splitAt(at));
       if (trial.random().nextBoolean()) {
         transfer(site, trial, at);
       }

@@ -95,7 +95,7 @@ final class SmallHeaps {
             .filter(key -> !leaders.containsKey(key))
             .collect(Collectors.groupingBy(leaders::floorKey));
     for (List<String> within : inside.values().stream().limit(8).toList()) {
-      var unused = site.roles().change(OperatorFaults.splitAt(within.get(within.size() / 2)));
+      var _ = site.roles().change(OperatorFaults.splitAt(within.get(within.size() / 2)));
     }
     return inside.isEmpty();
   }

@@ -69,7 +69,7 @@ final class Trends {
    */
   void add(String name, double noise, double ceiling, double value) {
     if (!settled.contains(name)) {
-      all.computeIfAbsent(name, unused -> new Series(noise, ceiling, new ArrayList<>()))
+      all.computeIfAbsent(name, _ -> new Series(noise, ceiling, new ArrayList<>()))
           .samples
           .add(value);
     }

@@ -121,7 +121,7 @@ public final class DailyLoad {
             keys.stream()
                 .map(key -> client.put(key, Documents.value(20), WriteOption.expireAfter(life)))
                 .toArray(CompletableFuture<?>[]::new))
-        .thenComposeAsync(unused -> client.exists(keys.get(TOKENS_AT_ONCE - 1)), later)
+        .thenComposeAsync(_ -> client.exists(keys.get(TOKENS_AT_ONCE - 1)), later)
         .thenAccept(exists -> {
           if (exists && faultsBefore % 2 == 0 && faults.get() == faultsBefore) {
             throw new IllegalStateException("an expired token is shown at " + Instant.now());

@@ -177,7 +177,7 @@ public final class Ledger {
   void commit(CairnClient client, Txn txn, List<String> keyPrefixes, int bytes) {
     CompletableFuture<Long> outcome = new CompletableFuture<>();
     for (String prefix : keyPrefixes) {
-      var unused =
+      var _ =
           write(
               newKey(prefix),
               bytes,
@@ -212,7 +212,7 @@ public final class Ledger {
     int started = 0;
     for (; continues.test(started); started++) {
       room.acquireUninterruptibly();
-      var unused =
+      var _ =
           put(client, keyPrefixes.get(started % keyPrefixes.size()), bytes)
               .whenComplete((done, failure) -> {
                 if (failure != null) {

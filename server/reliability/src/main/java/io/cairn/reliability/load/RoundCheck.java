@@ -124,7 +124,7 @@ final class RoundCheck {
       List<Integer> nodes = replicas.floorEntry(start).getValue();
       for (int i = 0; i < most; i++) {
         states
-            .computeIfAbsent(i + 1, unused -> new HashMap<>())
+            .computeIfAbsent(i + 1, _ -> new HashMap<>())
             .putAll(content(cluster.member(nodes.get(i % nodes.size())), start, end));
       }
       start = end;

@@ -87,7 +87,7 @@ public final class Trickle {
         });
     long number = ++sentCalls;
     underWay.put(number, noted);
-    var unused = noted.thenRun(() -> underWay.remove(number));
+    var _ = noted.thenRun(() -> underWay.remove(number));
   }
 
   private List<Series> puts(int id) {

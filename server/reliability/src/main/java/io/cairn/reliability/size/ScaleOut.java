@@ -82,6 +82,7 @@ public final class ScaleOut {
     }
   }
 
+  @SuppressWarnings("DistinctVarargsChecker") // each call measures anew
   private boolean grows() throws InterruptedException {
     rate(); // warms up the nodes
     disk.delayReads(readMillis);

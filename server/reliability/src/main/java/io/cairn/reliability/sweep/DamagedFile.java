@@ -42,7 +42,7 @@ final class DamagedFile {
       for (Path path : all.skip(1).sorted().map(patient.data()::relativize).toList()) {
         String kind =
             path.toString().replaceAll("[0-9a-f-]{36}|[0-9]+(?![0-9]*t?$)|(?<![a-z])[0-9]+", "N");
-        kinds.computeIfAbsent(kind, unused -> new ArrayList<>()).add(path);
+        kinds.computeIfAbsent(kind, _ -> new ArrayList<>()).add(path);
       }
     }
   }

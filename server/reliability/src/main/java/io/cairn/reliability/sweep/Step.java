@@ -76,6 +76,7 @@ enum Step {
 
   REPAIR {
     @Override
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     BooleanSupplier prepare(Patient patient) {
       Shard shard = patient.node().shards().get(0);
       KeyValueStore damaged = shard.store();

@@ -87,7 +87,7 @@ class LedgerTest {
   /** Returns what the store has if it applies the write. */
   private Stored write(int bytes, boolean isConfirmed) {
     List<Stored> sent = new ArrayList<>();
-    var unused =
+    var _ =
         ledger.write(
             KEY,
             bytes,

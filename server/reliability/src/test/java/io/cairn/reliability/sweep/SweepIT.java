@@ -19,7 +19,7 @@ class SweepIT {
 
   @TempDir Path directory;
 
-  private record Sample(String parts, int stride, int leastCases) {}
+  record Sample(String parts, int stride, int leastCases) {}
 
   static List<Sample> all() {
     return List.of(

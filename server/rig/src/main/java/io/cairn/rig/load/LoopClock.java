@@ -30,7 +30,7 @@ public interface LoopClock {
       @Override
       public void parkUntil(long nanos) {
         try {
-          var unused = wakes.tryAcquire(nanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+          var _ = wakes.tryAcquire(nanos - System.nanoTime(), TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {
           Thread.currentThread().interrupt();
         }

@@ -74,8 +74,7 @@ public final class NoteRounds {
   public boolean isTrusted() {
     long leftNanos = trustedUntilNanos - clockNanos.getAsLong();
     if (leftNanos < TRUST_NANOS * 3 / 4 && isRefreshing.compareAndSet(false, true)) {
-      timer.after(
-          0, () -> gather(unused -> isRefreshing.set(false), () -> isRefreshing.set(false)));
+      timer.after(0, () -> gather(_ -> isRefreshing.set(false), () -> isRefreshing.set(false)));
     }
     return leftNanos > 0;
   }
@@ -98,7 +97,7 @@ public final class NoteRounds {
   public void exchangeWithNext(Runnable then) {
     List<Integer> others = others();
     if (!others.isEmpty()) {
-      host.exchange(others.get(Math.floorMod(turn++, others.size())), false, unused -> then.run());
+      host.exchange(others.get(Math.floorMod(turn++, others.size())), false, _ -> then.run());
     }
   }
 

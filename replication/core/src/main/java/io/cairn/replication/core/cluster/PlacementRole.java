@@ -386,38 +386,41 @@ final class PlacementRole {
   }
 
   private void tell(MetadataChange change, ClusterMetadata metadata) {
-    if (change instanceof ReplicaChange.AddReplica add) {
-      if (awaySince.containsKey(add.removing())) {
-        repaired.add(add.shard());
-      } else if (couldStay(add.removing(), metadata)) {
-        left.computeIfAbsent(add.shard(), shard -> new TreeSet<>()).add(add.removing());
+    switch (change) {
+      case ReplicaChange.AddReplica add -> {
+        if (awaySince.containsKey(add.removing())) {
+          repaired.add(add.shard());
+        } else if (couldStay(add.removing(), metadata)) {
+          left.computeIfAbsent(add.shard(), shard -> new TreeSet<>()).add(add.removing());
+        }
+        log(
+            "Shard %s: node %s gets a replica%s",
+            add.shard(),
+            add.adding(),
+            add.removing() == NodeMetadata.NONE ? "" : " in place of node " + add.removing());
       }
-      log(
-          "Shard %s: node %s gets a replica%s",
-          add.shard(),
-          add.adding(),
-          add.removing() == NodeMetadata.NONE ? "" : " in place of node " + add.removing());
-    } else if (change instanceof ReplicaChange.RemoveReplica remove) {
-      log("Shard %s: node %s is to lose its replica", remove.shard(), remove.removing());
-    } else if (change instanceof IsrChange.Transfer transfer) {
-      transferred.put(
-          transfer.shard(),
-          new Transferred(transfer.target(), now, choices(transfer.shard(), metadata)));
-      planned.put(transfer.shard(), transfer.target());
-      log(
-          "Shard %s: node %s is to lead instead of node %s",
-          transfer.shard(), transfer.target(), leaderOf(metadata, transfer.shard()));
-    } else if (change instanceof SplitChange.PlanSplit split) {
-      log(
-          "Shard %s keeps node %s busy, and is to be divided",
-          split.shard(), leaderOf(metadata, split.shard()));
-    } else if (change instanceof MergeChange.PlanMerge merge && merge.plan() != null) {
-      unusedSince.remove(merge.shard()); // a failed merge waits the full time again
-      log(
-          "Shard %s is small and not used, and is to be merged into shard %s",
-          merge.shard(), merge.plan().into());
-    } else {
-      log("The controller proposes %s", change);
+      case ReplicaChange.RemoveReplica remove ->
+          log("Shard %s: node %s is to lose its replica", remove.shard(), remove.removing());
+      case IsrChange.Transfer transfer -> {
+        transferred.put(
+            transfer.shard(),
+            new Transferred(transfer.target(), now, choices(transfer.shard(), metadata)));
+        planned.put(transfer.shard(), transfer.target());
+        log(
+            "Shard %s: node %s is to lead instead of node %s",
+            transfer.shard(), transfer.target(), leaderOf(metadata, transfer.shard()));
+      }
+      case SplitChange.PlanSplit split ->
+          log(
+              "Shard %s keeps node %s busy, and is to be divided",
+              split.shard(), leaderOf(metadata, split.shard()));
+      case MergeChange.PlanMerge merge when merge.plan() != null -> {
+        unusedSince.remove(merge.shard()); // a failed merge waits the full time again
+        log(
+            "Shard %s is small and not used, and is to be merged into shard %s",
+            merge.shard(), merge.plan().into());
+      }
+      default -> log("The controller proposes %s", change);
     }
   }
 

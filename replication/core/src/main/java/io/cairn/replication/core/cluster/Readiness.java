@@ -75,7 +75,7 @@ public final class Readiness {
             : List.of("This node stands aside because of " + words(aside) + ".");
       }
       if (!outdated.isEmpty()) {
-        return outdated;
+        return List.copyOf(outdated);
       }
     }
     if (own == null || !takenIn) {
@@ -90,7 +90,7 @@ public final class Readiness {
         problems.add("Shard " + shard.shard() + ": this node is not in sync yet.");
       }
     }
-    return problems;
+    return List.copyOf(problems);
   }
 
   private static String words(StandAside.Reason reason) {

@@ -65,7 +65,7 @@ public final class Parts {
   }
 
   private Part add(int shard) {
-    return parts.computeIfAbsent(shard, unused -> new Part());
+    return parts.computeIfAbsent(shard, _ -> new Part());
   }
 
   private Part part(int shard) {

@@ -125,6 +125,7 @@ public final class ParkedFeeds {
    * @param woken receives the feeds that are unparked because their replica was replaced
    * @return false if newer records have arrived, so the feed must advance again
    */
+  @SuppressWarnings("ReferenceEquality") // identity is meant
   public boolean park(ShardFeed feed, Consumer<ShardFeed> woken) {
     FeedSource its = Invariant.checkPresent(feed.sourceOrNull(), "a feed that is parked has read");
     if (its != source) {
@@ -157,6 +158,7 @@ public final class ParkedFeeds {
    *
    * @param woken takes the feeds that have to advance
    */
+  @SuppressWarnings("ReferenceEquality") // identity is meant
   public void advance(FeedSource replica, Consumer<ShardFeed> woken) {
     if (replica != source) {
       wakeAll(woken);

@@ -206,6 +206,7 @@ public final class ShardFeed {
    * @throws RuntimeException if the log or the store throws it. The position covers whatever the
    *     sink received before the exception.
    */
+  @SuppressWarnings("ReferenceEquality") // identity is meant
   public Progress advance(FeedSource replica, Sink sink) {
     obstacle = replica == source ? null : attachOrNull(replica);
     if (obstacle != null) {

@@ -310,7 +310,7 @@ public final class Adoption {
         host.delete(shard);
       } else if (!role.isOver() && (leaving.containsKey(shard) || isLeft(shard))) {
         // Repeated until it has withdrawn, because a replica that is being copied ignores it.
-        host.tell(shard, leaving.computeIfAbsent(shard, unused -> routed));
+        host.tell(shard, leaving.computeIfAbsent(shard, _ -> routed));
         host.report(shard, new Input.Withdraw());
         areAllWithdrawn = false;
       }

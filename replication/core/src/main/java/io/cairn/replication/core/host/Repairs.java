@@ -124,7 +124,7 @@ public final class Repairs {
     }
     if (isRegistered) {
       for (int shard : adoption.suspended()) {
-        Repair repair = repairs.computeIfAbsent(shard, unused -> new Repair(nowNanos));
+        Repair repair = repairs.computeIfAbsent(shard, _ -> new Repair(nowNanos));
         maybeStep(shard, repair, metadata, nowNanos);
       }
     }
@@ -318,7 +318,7 @@ public final class Repairs {
       case DISCARD -> {}
     }
     if (job == Job.COPY && outcome == Outcome.DAMAGED) {
-      Map<Integer, Long> found = alsoDamaged.computeIfAbsent(shard, unused -> new TreeMap<>());
+      Map<Integer, Long> found = alsoDamaged.computeIfAbsent(shard, _ -> new TreeMap<>());
       ShardMetadata asked = Invariant.checkPresent(repair.asked, "a copy was asked for");
       repair.damagedEpoch = asked.epoch();
       if (found.put(asked.leader(), nowNanos) != null) {

@@ -203,7 +203,7 @@ final class BadLinks {
     List<Integer> preferred =
         nodes.stream()
             .sorted(
-                Comparator.comparing((Integer node) -> metadata.isAlive(node) ? 0 : 1)
+                Comparator.comparingInt((Integer node) -> metadata.isAlive(node) ? 0 : 1)
                     .thenComparing(node -> delays.getOrDefault(node, best) - best >= limit / 5))
             .toList();
     return choose(
@@ -233,7 +233,7 @@ final class BadLinks {
     for (Integer node : nodes) {
       if (!best.contains(node) && !disks.isAtFault(node) && stranded(best, metadata) > 0) {
         List<Integer> reordered = new ArrayList<>(nodes);
-        reordered.remove(node);
+        reordered.remove(/* element */ node);
         reordered.add(0, node);
         SortedSet<Integer> other = HealthySet.of(reordered, members, isBad);
         best = stranded(other, metadata) < stranded(best, metadata) ? other : best;

@@ -23,7 +23,7 @@ public record LogEnd(int shard, int nodeId, long lastEpoch, long durableEndOffse
    */
   static Function<ShardMetadata, List<LogEnd>> byShard(List<LogEnd> all) {
     Map<Integer, List<LogEnd>> ends = new TreeMap<>();
-    all.forEach(end -> ends.computeIfAbsent(end.shard, unused -> new ArrayList<>()).add(end));
+    all.forEach(end -> ends.computeIfAbsent(end.shard, _ -> new ArrayList<>()).add(end));
     return shard -> ends.getOrDefault(shard.shard(), List.of());
   }
 }

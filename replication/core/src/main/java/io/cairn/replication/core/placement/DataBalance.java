@@ -28,7 +28,7 @@ record DataBalance(ClusterMetadata metadata, ReplicaLayout layout) {
 
   private @Nullable Move bestOrNull(List<ShardMetadata> movable, double maxFill, boolean ofLeader) {
     List<Integer> emptiestFirst = new ArrayList<>(metadata.nodes().keySet());
-    emptiestFirst.sort(Comparator.comparing(layout::share));
+    emptiestFirst.sort(Comparator.comparingDouble(layout::share));
     Move best = null;
     for (ShardMetadata shard : movable) {
       for (int from : shard.replicas()) {

@@ -60,7 +60,7 @@ record Merges(ClusterMetadata metadata, Placement.Facts facts) {
             inOrder.subList(Math.max(0, i - 1), Math.min(inOrder.size(), i + 2)).stream()
                 .filter(
                     other -> !other.equals(shard) && isReady.test(other) && canTake(other, shard))
-                .min(Comparator.comparing(other -> facts.usage(other).bytes()))
+                .min(Comparator.comparingLong(other -> facts.usage(other).bytes()))
                 .orElse(null);
         if (heir != null) {
           return new PlanMerge(

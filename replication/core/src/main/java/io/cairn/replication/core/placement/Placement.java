@@ -276,7 +276,7 @@ public final class Placement {
     }
     metadata.shards().values().stream()
         .filter(shard -> shard.pending() == null)
-        .sorted(Comparator.comparing(shard -> shard.isr().size()))
+        .sorted(Comparator.comparingInt(shard -> shard.isr().size()))
         .forEach(shard -> {
           Integer lost = anyOf(shard.replicas(), facts.lost);
           if (lost != null) {
@@ -339,7 +339,7 @@ public final class Placement {
             .filter(nodeId -> nodeId != shard.leader())
             .max(
                 Comparator.<Integer, Boolean>comparing(nodeId -> layout.sharesZone(shard, nodeId))
-                    .thenComparing(layout::fill))
+                    .thenComparingDouble(layout::fill))
             .ifPresent(nodeId -> changes.add(new RemoveReplica(shard.shard(), nodeId)));
       }
     }
@@ -367,7 +367,7 @@ public final class Placement {
         List<ShardMetadata> largestFirst = new ArrayList<>(movable(false));
         largestFirst.removeIf(
             shard -> !shard.replicas().contains(nodeId) || shard.leader() == nodeId);
-        largestFirst.sort(Comparator.comparing(layout::weight).reversed());
+        largestFirst.sort(Comparator.comparingLong(layout::weight).reversed());
         boolean moved = false;
         for (ShardMetadata shard : largestFirst) {
           Integer target = layout.bestOrNull(shard, nodeId, TARGET_FULL, new ArrayList<>());

@@ -108,7 +108,8 @@ final class ReplicaLayout {
         candidates.stream().mapToInt(nodeId -> zones(shard, removing, nodeId)).max().orElse(0);
     return candidates.stream()
         .filter(nodeId -> !isReceiving(nodeId) && zones(shard, removing, nodeId) == mostZones)
-        .min(Comparator.comparing(nodeId -> (weightOf(nodeId) + weight(shard)) / size(nodeId)))
+        .min(
+            Comparator.comparingDouble(nodeId -> (weightOf(nodeId) + weight(shard)) / size(nodeId)))
         .orElse(null);
   }
 

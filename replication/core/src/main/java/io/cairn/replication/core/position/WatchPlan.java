@@ -188,7 +188,7 @@ public final class WatchPlan<N> {
       if (!chosen.contains(node)) {
         chosen.add(node);
       }
-      byNode.computeIfAbsent(chosen.indexOf(node), unused -> new TreeSet<>()).add(shard);
+      byNode.computeIfAbsent(chosen.indexOf(node), _ -> new TreeSet<>()).add(shard);
     }
     if (isNew && !withoutNode.isEmpty()) {
       return withoutNode; // its first streams must all be chosen by one map

@@ -135,7 +135,7 @@ class ContinuationProperties {
       world.nodes.forEach(Node::catchUp);
       watch.map = new ModelWatch.ShardMap(world.metadata);
       for (int i = 0; i < 100 && isHit(watch.plan.cursor(), shard); i++) {
-        watch.step(unused -> world.nodes.get(0));
+        watch.step(_ -> world.nodes.get(0));
         onTrimmed();
       }
     }

@@ -198,23 +198,20 @@ final class Scenario {
   }
 
   private void print(Effect effect) {
-    if (effect instanceof Effect.Append append) {
-      log.add(LogRecord.parse(append.record().bytes()));
-      output.add("append " + text(append.record()));
-    } else if (effect instanceof Effect.Apply apply) {
-      output.add("apply " + text(apply.record()));
-    } else if (effect instanceof Effect.TrimLog trim) {
-      output.add("trim below " + trim.beforeOffset());
-    } else if (effect instanceof Effect.CompleteWrite complete) {
-      output.add(complete.proposal().context() + " " + text(complete.result()));
-    } else if (effect instanceof Effect.CompleteRead complete) {
-      output.add(complete.barrier().context() + " may answer");
-    } else if (effect instanceof Effect.FailRead fail) {
-      output.add(fail.barrier().context() + " refused " + fail.reason());
-    } else if (effect instanceof Effect.Halt halt) {
-      output.add("halt: " + halt.reason());
-    } else {
-      throw new IllegalArgumentException("unknown effect " + effect);
+    switch (effect) {
+      case Effect.Append append -> {
+        log.add(LogRecord.parse(append.record().bytes()));
+        output.add("append " + text(append.record()));
+      }
+      case Effect.Apply apply -> output.add("apply " + text(apply.record()));
+      case Effect.TrimLog trim -> output.add("trim below " + trim.beforeOffset());
+      case Effect.CompleteWrite complete ->
+          output.add(complete.proposal().context() + " " + text(complete.result()));
+      case Effect.CompleteRead complete -> output.add(complete.barrier().context() + " may answer");
+      case Effect.FailRead fail ->
+          output.add(fail.barrier().context() + " refused " + fail.reason());
+      case Effect.Halt halt -> output.add("halt: " + halt.reason());
+      default -> throw new IllegalArgumentException("unknown effect " + effect);
     }
   }
 

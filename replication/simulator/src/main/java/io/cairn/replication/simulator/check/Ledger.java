@@ -190,7 +190,7 @@ public final class Ledger {
 
   /** Returns the changes of a key by their offsets. */
   public NavigableMap<Long, Change> of(String key) {
-    return changes.computeIfAbsent(key, unused -> new TreeMap<>());
+    return changes.computeIfAbsent(key, _ -> new TreeMap<>());
   }
 
   int groups() {

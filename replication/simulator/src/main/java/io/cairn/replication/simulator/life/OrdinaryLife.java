@@ -100,7 +100,7 @@ public final class OrdinaryLife {
 
   /** Starts the cluster, and waits until it is healthy. */
   public OrdinaryLife(Setup setup, Parts parts, Transcript transcript) {
-    world = new World(setup.seed, unused -> Shape.ordinary(setup.nodes, setup.shards), transcript);
+    world = new World(setup.seed, _ -> Shape.ordinary(setup.nodes, setup.shards), transcript);
     chance = world.chance;
     service = new Service(world, setup);
     cluster = new Cluster(world, parts, service);

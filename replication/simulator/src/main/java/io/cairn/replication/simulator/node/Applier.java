@@ -59,7 +59,7 @@ final class Applier {
 
   /** Runs the task right after the first record that reaches the offset. */
   void haltAt(long offset, Runnable task) {
-    halts.computeIfAbsent(offset, unused -> new ArrayList<>()).add(task);
+    halts.computeIfAbsent(offset, _ -> new ArrayList<>()).add(task);
     runHalts();
   }
 

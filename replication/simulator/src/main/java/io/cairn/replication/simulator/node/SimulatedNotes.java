@@ -36,7 +36,7 @@ public final class SimulatedNotes implements NoteRounds.Host {
   /** Begins a restore. The callbacks are those of {@link NoteRounds#gather}. */
   public void grant(long lease, IntConsumer then, Runnable otherwise) {
     rounds.gather(
-        unused -> {
+        _ -> {
           merge(lease);
           save();
           rounds.persist(true, then, otherwise);

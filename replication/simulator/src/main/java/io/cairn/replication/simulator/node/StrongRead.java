@@ -44,7 +44,7 @@ final class StrongRead {
 
   /** Replaces the value that a committed transaction has yet to write; null for none. */
   void owesOnly(String key, @Nullable String due) {
-    sights.computeIfPresent(key, (unused, now) -> new Ledger.Sight(now.endOffset(), due));
+    sights.computeIfPresent(key, (_, now) -> new Ledger.Sight(now.endOffset(), due));
   }
 
   /** Asks the followers before the store is read, unless the replica could answer without them. */

@@ -37,7 +37,7 @@ final class ClientHistory {
   }
 
   void see(String key, @Nullable String value) {
-    lastSeen.compute(key, (unused, old) -> value);
+    lastSeen.compute(key, (_, old) -> value);
   }
 
   void begin(String key, Action action, Consistency level) {

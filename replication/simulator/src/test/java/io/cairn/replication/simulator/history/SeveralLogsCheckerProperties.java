@@ -80,7 +80,7 @@ class SeveralLogsCheckerProperties {
           if (hasAnOrder(order, after)) {
             return true;
           }
-          order.remove(order.size() - 1);
+          order.removeLast();
         }
       }
       return false;

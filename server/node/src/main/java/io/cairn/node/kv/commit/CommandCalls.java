@@ -356,7 +356,7 @@ public final class CommandCalls {
     void answer(R response) {
       int answerBytes = ((MessageLite) response).getSerializedSize();
       if (answerBytes > Admission.CALL_BYTES) { // its values take memory until the client has read
-        var unused = share.tryCover(answerBytes); // tryHold has charged all but its framing
+        var _ = share.tryCover(answerBytes); // tryHold has charged all but its framing
         caller.whenEnded(share::end);
         caller.answer(response);
         return;

@@ -80,7 +80,7 @@ final class CommitCalls {
     if (gathered.isEmpty()) {
       thread.execute(this::sendAll); // after the tasks that wait now
     }
-    Outgoing outgoing = gathered.computeIfAbsent(nodeId, unused -> new Outgoing());
+    Outgoing outgoing = gathered.computeIfAbsent(nodeId, _ -> new Outgoing());
     if (outgoing.bytes > 0 && outgoing.bytes + bytes > LARGE_BYTES) {
       send(nodeId, outgoing);
       outgoing = new Outgoing();

@@ -109,7 +109,7 @@ public final class Commits implements AutoCloseable {
   private void onHeld(Shard shard) {
     nodeId = shard.nodeId();
     shards.computeIfAbsent(
-        shard.number(), unused -> new ShardCommit(shard, around.shards(), diskReads, lane, this));
+        shard.number(), _ -> new ShardCommit(shard, around.shards(), diskReads, lane, this));
   }
 
   private void tick() {

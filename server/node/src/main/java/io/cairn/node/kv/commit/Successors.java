@@ -40,7 +40,7 @@ final class Successors {
             put.run();
           }
         };
-    var unused = timer.schedule(giveUp, Math.min(millis, MAX_WAIT_MILLIS), TimeUnit.MILLISECONDS);
+    var _ = timer.schedule(giveUp, Math.min(millis, MAX_WAIT_MILLIS), TimeUnit.MILLISECONDS);
   }
 
   void onFoundTaken(ByteString key) {

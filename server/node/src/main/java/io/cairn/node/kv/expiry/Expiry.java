@@ -43,7 +43,7 @@ public final class Expiry implements AutoCloseable {
         thread.execute(() ->
             sweeps.computeIfAbsent(
                 shard.number(),
-                unused -> new ShardExpiry(shard, lane, metrics, prefetch, this::hurry))));
+                _ -> new ShardExpiry(shard, lane, metrics, prefetch, this::hurry))));
     nodeRest.every(thread, PERIOD_MILLIS, PERIODS_AT_REST, periods -> turn());
   }
 

@@ -140,7 +140,7 @@ final class HoldCall implements StreamObserver<HoldRequest>, PauseTurns.Waiter {
     CompletableFuture<@Nullable StoreCursor> wanted = shard.cursorAt(read.getOffset(), range);
     unopenedCursors++;
     atEnd.add(() -> wanted.cancel(false));
-    var unused =
+    var _ =
         wanted.whenCompleteAsync((cursor, failed) -> onCursor(shard, range, read, cursor), events);
     bounds.add(read);
     countDown();
