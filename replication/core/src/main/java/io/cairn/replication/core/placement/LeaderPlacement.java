@@ -54,7 +54,8 @@ record LeaderPlacement(
    * A difference of up to a node's measured load divided by this may be noise. Without that margin,
    * the fluctuations of busy shards would send a quieter one back and forth. A move that also evens
    * out the number of leaders needs no margin, because the way back does. That is enough only if
-   * the shard is quiet, or has at least half the load of the busiest one on either node.
+   * the shard has at least half the load of the busiest one on either node, or is quiet: a quiet
+   * one needs both margins for the way back.
    */
   private static final int NOISE_DIVISOR = 8;
 
@@ -172,7 +173,7 @@ record LeaderPlacement(
           shard,
           nodeId ->
               Placement.WORTH * load(shard)
-                  + (evensOut(shard, nodeId) ? 0 : margin(shard.leader(), nodeId)),
+                  + margins(shard, nodeId) * margin(shard.leader(), nodeId),
           led);
     }
 
@@ -189,11 +190,14 @@ record LeaderPlacement(
       return load == MIN_LOAD ? 0 : load / NOISE_DIVISOR;
     }
 
-    private boolean evensOut(ShardMetadata shard, int target) {
+    private int margins(ShardMetadata shard, int target) {
+      int surplus = counts.getOrDefault(shard.leader(), 0) - counts.getOrDefault(target, 0);
+      if (load(shard) == MIN_LOAD) {
+        return Math.clamp(2 - surplus, 0, 2);
+      }
       long most =
           Math.max(busiest.getOrDefault(shard.leader(), 0L), busiest.getOrDefault(target, 0L));
-      return counts.getOrDefault(shard.leader(), 0) > counts.getOrDefault(target, 0) + 1
-          && (load(shard) == MIN_LOAD || 2 * load(shard) >= most);
+      return surplus > 1 && 2 * load(shard) >= most ? 0 : 1;
     }
 
     void move(ShardMetadata shard, int target) {
@@ -215,10 +219,10 @@ record LeaderPlacement(
   private List<ShardMetadata> busiestFirst() {
     return metadata.shards().values().stream()
         .sorted(
-            Comparator.comparing(
+            Comparator.comparingLong(
                     (ShardMetadata shard) -> -Long.highestOneBit(load(shard) / MIN_LOAD))
                 .thenComparing(shard -> facts.ledSince().getOrDefault(shard.shard(), 0L))
-                .thenComparing(ShardMetadata::epoch))
+                .thenComparingLong(ShardMetadata::epoch))
         .toList();
   }
 
@@ -255,7 +259,7 @@ record LeaderPlacement(
     }
     Tally tally = new Tally();
     List<ShardMetadata> quietestFirst = new ArrayList<>(metadata.shards().values());
-    quietestFirst.sort(Comparator.comparing(this::load));
+    quietestFirst.sort(Comparator.comparingLong(this::load));
     for (ShardMetadata shard : quietestFirst) {
       Key middle = facts.usage(shard).middle();
       if (middle == null || shard.pending() != null || !needsDivision(shard, tally)) {

@@ -569,6 +569,29 @@ class PlacementProperties {
   }
 
   @Test
+  void noiseBetweenFewLargeAndManySmallShardsSendsNoQuietOneBack() {
+    for (int nodeId = 1; nodeId <= 3; nodeId++) {
+      start(nodeId, "");
+    }
+    List<Integer> leaders = List.of(1, 1, 2, 2, 2, 2, 2, 3);
+    for (int number = 0; number < leaders.size(); number++) {
+      Key start = number == 0 ? Key.EMPTY : Key.of(new byte[] {(byte) number});
+      apply(new ReplicaChange.CreateShard(number, start, List.of(1, 2, 3), 0));
+      if (shard(number).leader() != leaders.get(number)) {
+        apply(new IsrChange.Transfer(number, shard(number).epoch(), leaders.get(number)));
+      }
+    }
+    for (long percent : List.of(10L, -10L)) {
+      List.of(0, 1).forEach(number -> shardLoad.put(number, 4_250 * (100 - percent) / 100));
+      List.of(2, 3, 4, 5).forEach(number -> shardLoad.put(number, 2_000 * (100 + percent) / 100));
+      shardLoad.put(7, 10_000L);
+      settle();
+
+      assertThat(shard(6).leader()).as("the quiet shard evens out the numbers").isEqualTo(1);
+    }
+  }
+
+  @Test
   void aBusyShardWithoutAMiddleStaysWhole() {
     for (int nodeId = 1; nodeId <= 3; nodeId++) {
       start(nodeId, "");
