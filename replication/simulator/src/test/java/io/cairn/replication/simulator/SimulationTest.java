@@ -143,6 +143,7 @@ class SimulationTest {
     "2001546, a copy is newer than the metadata of the node that was damaged at its start",
     "4018808, a node crashes after it has repaired the parent of a shard that it has yet to make",
     "7003041, placement gives the lead back to a replica that cannot be opened",
+    "7103849, a repaired replica hears the time before it has joined, and then leads",
     "7001900, a repaired leader is deposed for a copy that has merely failed",
     "6559044191870, a damaged follower has records that its leader loses in a crash",
     "23977978947904, a damaged shard is merged while the sound replicas are still there",

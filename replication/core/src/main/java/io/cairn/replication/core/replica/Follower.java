@@ -250,14 +250,17 @@ final class Follower {
   }
 
   void onAppend(ProcessId from, PeerMessage.Append append, Consumer<Effect> effects) {
-    if (!from.equals(leader) || !joined) {
-      return; // the sender is not known to lead yet, or this replica has not joined it
+    if (!from.equals(leader)) {
+      return; // the sender is not known to lead yet
+    }
+    context.clock().onHeard(append.clockMillis()); // better than a guess, also before the join
+    if (!joined) {
+      return;
     }
     onLeaderHeard();
     restTicks = append.restTicks();
     boolean answer = append.records().isEmpty() || append.round() > round;
     round = Math.max(round, append.round());
-    context.clock().onHeard(append.clockMillis());
     List<LogRecord> records = append.records();
     for (int i = 0; i < records.size(); i++) {
       if (!hasAppended && contradictsLog(records.get(i))) {
