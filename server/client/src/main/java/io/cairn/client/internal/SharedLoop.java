@@ -26,10 +26,12 @@ final class SharedLoop {
   @SuppressWarnings("deprecation") // the successor needs Netty 4.2, which older gRPC lacks
   private SharedLoop() {
     ThreadFactory threads = new DefaultThreadFactory("cairn-shared", true);
-    group =
-        Epoll.isAvailable()
-            ? new EpollEventLoopGroup(1, threads)
-            : new NioEventLoopGroup(1, threads);
+    // With ?: the class file would name their common superclass, which older gRPC lacks too.
+    if (Epoll.isAvailable()) {
+      group = new EpollEventLoopGroup(1, threads);
+    } else {
+      group = new NioEventLoopGroup(1, threads);
+    }
   }
 
   /** Returns the loop with the fewest clients. The caller must {@link #leave} it. */

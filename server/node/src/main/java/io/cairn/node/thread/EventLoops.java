@@ -19,14 +19,17 @@ public final class EventLoops implements AutoCloseable {
   private final EventLoopGroup group;
 
   /** Uses epoll where it is available. */
-  @SuppressWarnings("deprecation") // the successor needs Netty 4.2, which older gRPC lacks
   public EventLoops(String name, int threads, FailStop failStop) {
-    this(
-        name,
-        failStop,
-        Epoll.isAvailable()
-            ? new EpollEventLoopGroup(threads, new DefaultThreadFactory(name, true))
-            : new NioEventLoopGroup(threads, new DefaultThreadFactory(name, true)));
+    this(name, failStop, newGroup(name, threads));
+  }
+
+  @SuppressWarnings("deprecation") // the successor needs Netty 4.2, which older gRPC lacks
+  private static EventLoopGroup newGroup(String name, int threads) {
+    // With ?: the class file would name their common superclass, which older gRPC lacks too.
+    if (Epoll.isAvailable()) {
+      return new EpollEventLoopGroup(threads, new DefaultThreadFactory(name, true));
+    }
+    return new NioEventLoopGroup(threads, new DefaultThreadFactory(name, true));
   }
 
   @SuppressWarnings("FutureReturnValueIgnored") // the listener handles both endings
