@@ -155,9 +155,11 @@ def typescript_module(messages: list[Message]) -> Iterator[str]:
     yield "\nexport interface Calls {"
     for call in READS + WRITES:
         yield f"  {call}: {{ request: {call}Request; response: {call}Response }};"
-    yield "}\n\n// prettier-ignore\nexport const schema = {"
+    yield "}\n\n// Else protobufjs 8 omits a zero, which in a oneof differs from an absent field."
+    yield "const options = { features: { field_presence: 'EXPLICIT' } };"
+    yield "\n// prettier-ignore\nexport const schema = {"
     for message in messages:
-        yield f"  {message.name}: {{ fields: {{"
+        yield f"  {message.name}: {{ options, fields: {{"
         yield from (f"    {f.json_name}: {json.dumps(protobufjs_field(f))}," for f in message.field)
         yield "  } },"
     yield "};"

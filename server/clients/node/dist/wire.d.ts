@@ -362,6 +362,11 @@ export interface Calls {
 }
 export declare const schema: {
     ErrorInfo: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             reason: {
                 id: number;
@@ -370,9 +375,19 @@ export declare const schema: {
         };
     };
     DescribeRequest: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {};
     };
     DescribeResponse: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             header: {
                 id: number;
@@ -395,6 +410,11 @@ export declare const schema: {
         };
     };
     GetRequest: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             key: {
                 id: number;
@@ -419,6 +439,11 @@ export declare const schema: {
         };
     };
     GetResponse: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             header: {
                 id: number;
@@ -431,6 +456,11 @@ export declare const schema: {
         };
     };
     MultiGetRequest: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             keys: {
                 id: number;
@@ -453,6 +483,11 @@ export declare const schema: {
         };
     };
     MultiGetResponse: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             header: {
                 id: number;
@@ -471,6 +506,11 @@ export declare const schema: {
         };
     };
     ExistsRequest: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             key: {
                 id: number;
@@ -495,6 +535,11 @@ export declare const schema: {
         };
     };
     ExistsResponse: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             header: {
                 id: number;
@@ -507,6 +552,11 @@ export declare const schema: {
         };
     };
     ScanRequest: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             range: {
                 id: number;
@@ -556,6 +606,11 @@ export declare const schema: {
         };
     };
     ScanResponse: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             header: {
                 id: number;
@@ -581,6 +636,11 @@ export declare const schema: {
         };
     };
     KeysRequest: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             range: {
                 id: number;
@@ -630,6 +690,11 @@ export declare const schema: {
         };
     };
     KeysResponse: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             header: {
                 id: number;
@@ -651,6 +716,11 @@ export declare const schema: {
         };
     };
     WatchRequest: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             ranges: {
                 id: number;
@@ -701,6 +771,11 @@ export declare const schema: {
         };
     };
     WatchResponse: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             header: {
                 id: number;
@@ -730,6 +805,11 @@ export declare const schema: {
         };
     };
     PutRequest: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             key: {
                 id: number;
@@ -776,6 +856,11 @@ export declare const schema: {
         };
     };
     PutResponse: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             header: {
                 id: number;
@@ -796,6 +881,11 @@ export declare const schema: {
         };
     };
     DeleteRequest: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             key: {
                 id: number;
@@ -823,6 +913,11 @@ export declare const schema: {
         };
     };
     DeleteResponse: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             header: {
                 id: number;
@@ -847,6 +942,11 @@ export declare const schema: {
         };
     };
     IncrementRequest: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             key: {
                 id: number;
@@ -870,6 +970,11 @@ export declare const schema: {
         };
     };
     IncrementResponse: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             header: {
                 id: number;
@@ -886,6 +991,11 @@ export declare const schema: {
         };
     };
     SetExpiryRequest: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             key: {
                 id: number;
@@ -913,6 +1023,11 @@ export declare const schema: {
         };
     };
     SetExpiryResponse: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             header: {
                 id: number;
@@ -933,6 +1048,11 @@ export declare const schema: {
         };
     };
     TxnRequest: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             checks: {
                 id: number;
@@ -971,6 +1091,11 @@ export declare const schema: {
         };
     };
     TxnResponse: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             header: {
                 id: number;
@@ -1007,6 +1132,11 @@ export declare const schema: {
         };
     };
     ClearRequest: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             range: {
                 id: number;
@@ -1028,6 +1158,11 @@ export declare const schema: {
         };
     };
     ClearResponse: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             header: {
                 id: number;
@@ -1045,6 +1180,11 @@ export declare const schema: {
         };
     };
     PipelineRequest: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             operations: {
                 id: number;
@@ -1054,6 +1194,11 @@ export declare const schema: {
         };
     };
     PipelineResponse: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             answers: {
                 id: number;
@@ -1063,6 +1208,11 @@ export declare const schema: {
         };
     };
     WriteFailure: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             outcome: {
                 id: number;
@@ -1071,6 +1221,11 @@ export declare const schema: {
         };
     };
     ResponseHeader: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             clusterId: {
                 id: number;
@@ -1095,6 +1250,11 @@ export declare const schema: {
         };
     };
     ShardDescription: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             shard: {
                 id: number;
@@ -1114,6 +1274,11 @@ export declare const schema: {
         };
     };
     Limits: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             maxKeyBytes: {
                 id: number;
@@ -1134,6 +1299,11 @@ export declare const schema: {
         };
     };
     Seen: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             shard: {
                 id: number;
@@ -1164,6 +1334,11 @@ export declare const schema: {
         };
     };
     Value: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             data: {
                 id: number;
@@ -1187,6 +1362,11 @@ export declare const schema: {
         };
     };
     OptionalValue: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             value: {
                 id: number;
@@ -1195,6 +1375,11 @@ export declare const schema: {
         };
     };
     KeyRange: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             start: {
                 id: number;
@@ -1220,6 +1405,11 @@ export declare const schema: {
         };
     };
     Entry: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             key: {
                 id: number;
@@ -1235,6 +1425,11 @@ export declare const schema: {
         };
     };
     Change: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             type: {
                 id: number;
@@ -1261,6 +1456,11 @@ export declare const schema: {
         };
     };
     ChangeGroup: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             shard: {
                 id: number;
@@ -1273,6 +1473,11 @@ export declare const schema: {
         };
     };
     WriteId: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             clientId: {
                 id: number;
@@ -1293,6 +1498,11 @@ export declare const schema: {
         };
     };
     Condition: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             version: {
                 id: number;
@@ -1316,6 +1526,11 @@ export declare const schema: {
         };
     };
     TxnCheck: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             key: {
                 id: number;
@@ -1331,6 +1546,11 @@ export declare const schema: {
         };
     };
     TxnWrite: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             put: {
                 id: number;
@@ -1354,6 +1574,11 @@ export declare const schema: {
         };
     };
     PipelineOperation: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             id: {
                 id: number;
@@ -1401,6 +1626,11 @@ export declare const schema: {
         };
     };
     PipelineAnswer: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             id: {
                 id: number;
@@ -1448,6 +1678,11 @@ export declare const schema: {
         };
     };
     TxnPut: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             key: {
                 id: number;
@@ -1474,6 +1709,11 @@ export declare const schema: {
         };
     };
     TxnIncrement: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             key: {
                 id: number;
@@ -1493,6 +1733,11 @@ export declare const schema: {
         };
     };
     PipelineFailure: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             code: {
                 id: number;
@@ -1510,6 +1755,11 @@ export declare const schema: {
         };
     };
     Any: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
         fields: {
             typeUrl: {
                 id: number;

@@ -1,50 +1,52 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.schema = void 0;
+// Else protobufjs 8 omits a zero, which in a oneof differs from an absent field.
+const options = { features: { field_presence: 'EXPLICIT' } };
 // prettier-ignore
 exports.schema = {
-    ErrorInfo: { fields: {
+    ErrorInfo: { options, fields: {
             reason: { "id": 1, "type": "string" },
         } },
-    DescribeRequest: { fields: {} },
-    DescribeResponse: { fields: {
+    DescribeRequest: { options, fields: {} },
+    DescribeResponse: { options, fields: {
             header: { "id": 1, "type": "ResponseHeader" },
             shards: { "id": 6, "type": "ShardDescription", "rule": "repeated" },
             limits: { "id": 7, "type": "Limits" },
             capabilities: { "id": 16, "type": "string", "rule": "repeated" },
         } },
-    GetRequest: { fields: {
+    GetRequest: { options, fields: {
             key: { "id": 1, "type": "bytes", "options": { "default": "" } },
             consistency: { "id": 2, "type": "int32" },
             seen: { "id": 3, "type": "Seen", "rule": "repeated" },
             maxStalenessMillis: { "id": 4, "type": "uint32" },
         } },
-    GetResponse: { fields: {
+    GetResponse: { options, fields: {
             header: { "id": 1, "type": "ResponseHeader" },
             value: { "id": 2, "type": "Value" },
         } },
-    MultiGetRequest: { fields: {
+    MultiGetRequest: { options, fields: {
             keys: { "id": 1, "type": "bytes", "rule": "repeated" },
             consistency: { "id": 2, "type": "int32" },
             seen: { "id": 3, "type": "Seen", "rule": "repeated" },
             maxStalenessMillis: { "id": 4, "type": "uint32" },
         } },
-    MultiGetResponse: { fields: {
+    MultiGetResponse: { options, fields: {
             header: { "id": 1, "type": "ResponseHeader" },
             values: { "id": 2, "type": "OptionalValue", "rule": "repeated" },
             seen: { "id": 3, "type": "Seen", "rule": "repeated" },
         } },
-    ExistsRequest: { fields: {
+    ExistsRequest: { options, fields: {
             key: { "id": 1, "type": "bytes", "options": { "default": "" } },
             consistency: { "id": 2, "type": "int32" },
             seen: { "id": 3, "type": "Seen", "rule": "repeated" },
             maxStalenessMillis: { "id": 4, "type": "uint32" },
         } },
-    ExistsResponse: { fields: {
+    ExistsResponse: { options, fields: {
             header: { "id": 1, "type": "ResponseHeader" },
             exists: { "id": 2, "type": "bool" },
         } },
-    ScanRequest: { fields: {
+    ScanRequest: { options, fields: {
             range: { "id": 1, "type": "KeyRange" },
             reverse: { "id": 2, "type": "bool" },
             limit: { "id": 3, "type": "uint64" },
@@ -56,14 +58,14 @@ exports.schema = {
             partial: { "id": 9, "type": "bool" },
             moment: { "id": 10, "type": "fixed64" },
         } },
-    ScanResponse: { fields: {
+    ScanResponse: { options, fields: {
             header: { "id": 1, "type": "ResponseHeader" },
             entries: { "id": 2, "type": "Entry", "rule": "repeated" },
             readOffset: { "id": 3, "type": "uint64" },
             rest: { "id": 5, "type": "KeyRange" },
             read: { "id": 6, "type": "Seen" },
         } },
-    KeysRequest: { fields: {
+    KeysRequest: { options, fields: {
             range: { "id": 1, "type": "KeyRange" },
             reverse: { "id": 2, "type": "bool" },
             limit: { "id": 3, "type": "uint64" },
@@ -75,13 +77,13 @@ exports.schema = {
             partial: { "id": 9, "type": "bool" },
             moment: { "id": 10, "type": "fixed64" },
         } },
-    KeysResponse: { fields: {
+    KeysResponse: { options, fields: {
             header: { "id": 1, "type": "ResponseHeader" },
             keys: { "id": 2, "type": "bytes", "rule": "repeated" },
             rest: { "id": 3, "type": "KeyRange" },
             read: { "id": 4, "type": "Seen" },
         } },
-    WatchRequest: { fields: {
+    WatchRequest: { options, fields: {
             ranges: { "id": 1, "type": "KeyRange", "rule": "repeated" },
             now: { "id": 2, "type": "bool" },
             snapshot: { "id": 3, "type": "bool" },
@@ -93,14 +95,14 @@ exports.schema = {
             maxChanges: { "id": 11, "type": "uint32" },
             grouped: { "id": 12, "type": "bool" },
         } },
-    WatchResponse: { fields: {
+    WatchResponse: { options, fields: {
             header: { "id": 1, "type": "ResponseHeader" },
             cursor: { "id": 2, "type": "bytes", "options": { "default": "" } },
             changes: { "id": 3, "type": "Change", "rule": "repeated" },
             copying: { "id": 6, "type": "bool" },
             groups: { "id": 7, "type": "ChangeGroup", "rule": "repeated" },
         } },
-    PutRequest: { fields: {
+    PutRequest: { options, fields: {
             key: { "id": 1, "type": "bytes", "options": { "default": "" } },
             value: { "id": 2, "type": "bytes", "options": { "default": "" } },
             consistency: { "id": 3, "type": "int32" },
@@ -111,51 +113,51 @@ exports.schema = {
             keepExpiry: { "id": 8, "type": "bool" },
             awaitDeleteMillis: { "id": 9, "type": "uint32" },
         } },
-    PutResponse: { fields: {
+    PutResponse: { options, fields: {
             header: { "id": 1, "type": "ResponseHeader" },
             version: { "id": 2, "type": "uint64" },
             notMet: { "id": 3, "type": "bool" },
             found: { "id": 4, "type": "Value" },
         } },
-    DeleteRequest: { fields: {
+    DeleteRequest: { options, fields: {
             key: { "id": 1, "type": "bytes", "options": { "default": "" } },
             consistency: { "id": 2, "type": "int32" },
             writeId: { "id": 3, "type": "WriteId" },
             condition: { "id": 4, "type": "Condition" },
             returnFound: { "id": 5, "type": "bool" },
         } },
-    DeleteResponse: { fields: {
+    DeleteResponse: { options, fields: {
             header: { "id": 1, "type": "ResponseHeader" },
             version: { "id": 2, "type": "uint64" },
             notMet: { "id": 3, "type": "bool" },
             found: { "id": 4, "type": "Value" },
             uncontended: { "id": 5, "type": "bool" },
         } },
-    IncrementRequest: { fields: {
+    IncrementRequest: { options, fields: {
             key: { "id": 1, "type": "bytes", "options": { "default": "" } },
             delta: { "id": 2, "type": "sint64" },
             writeId: { "id": 3, "type": "WriteId" },
             ttlMillis: { "id": 4, "type": "uint64" },
         } },
-    IncrementResponse: { fields: {
+    IncrementResponse: { options, fields: {
             header: { "id": 1, "type": "ResponseHeader" },
             version: { "id": 2, "type": "uint64" },
             value: { "id": 3, "type": "sint64" },
         } },
-    SetExpiryRequest: { fields: {
+    SetExpiryRequest: { options, fields: {
             key: { "id": 1, "type": "bytes", "options": { "default": "" } },
             ttlMillis: { "id": 2, "type": "uint64" },
             writeId: { "id": 3, "type": "WriteId" },
             condition: { "id": 4, "type": "Condition" },
             onlyExtend: { "id": 5, "type": "bool" },
         } },
-    SetExpiryResponse: { fields: {
+    SetExpiryResponse: { options, fields: {
             header: { "id": 1, "type": "ResponseHeader" },
             version: { "id": 2, "type": "uint64" },
             notMet: { "id": 3, "type": "bool" },
             livesLonger: { "id": 4, "type": "bool" },
         } },
-    TxnRequest: { fields: {
+    TxnRequest: { options, fields: {
             checks: { "id": 1, "type": "TxnCheck", "rule": "repeated" },
             unchanged: { "id": 2, "type": "KeyRange", "rule": "repeated" },
             read: { "id": 8, "type": "Seen", "rule": "repeated" },
@@ -164,7 +166,7 @@ exports.schema = {
             gets: { "id": 5, "type": "bytes", "rule": "repeated" },
             writeId: { "id": 6, "type": "WriteId" },
         } },
-    TxnResponse: { fields: {
+    TxnResponse: { options, fields: {
             header: { "id": 1, "type": "ResponseHeader" },
             notMet: { "id": 2, "type": "bool" },
             failedCheck: { "id": 3, "type": "uint32" },
@@ -173,102 +175,102 @@ exports.schema = {
             checked: { "id": 6, "type": "OptionalValue", "rule": "repeated" },
             seen: { "id": 7, "type": "Seen", "rule": "repeated" },
         } },
-    ClearRequest: { fields: {
+    ClearRequest: { options, fields: {
             range: { "id": 1, "type": "KeyRange" },
             consistency: { "id": 2, "type": "int32" },
             shards: { "id": 3, "type": "uint32", "rule": "repeated" },
             partial: { "id": 4, "type": "bool" },
         } },
-    ClearResponse: { fields: {
+    ClearResponse: { options, fields: {
             header: { "id": 1, "type": "ResponseHeader" },
             rest: { "id": 2, "type": "KeyRange" },
             seen: { "id": 3, "type": "Seen", "rule": "repeated" },
         } },
-    PipelineRequest: { fields: {
+    PipelineRequest: { options, fields: {
             operations: { "id": 1, "type": "PipelineOperation", "rule": "repeated" },
         } },
-    PipelineResponse: { fields: {
+    PipelineResponse: { options, fields: {
             answers: { "id": 2, "type": "PipelineAnswer", "rule": "repeated" },
         } },
-    WriteFailure: { fields: {
+    WriteFailure: { options, fields: {
             outcome: { "id": 1, "type": "int32" },
         } },
-    ResponseHeader: { fields: {
+    ResponseHeader: { options, fields: {
             clusterId: { "id": 1, "type": "string" },
             nodeId: { "id": 2, "type": "string" },
             shard: { "id": 3, "type": "uint32" },
             epoch: { "id": 4, "type": "uint64" },
             offset: { "id": 5, "type": "uint64" },
         } },
-    ShardDescription: { fields: {
+    ShardDescription: { options, fields: {
             shard: { "id": 1, "type": "uint32" },
             epoch: { "id": 3, "type": "uint64" },
             start: { "id": 11, "type": "bytes", "options": { "default": "" } },
         } },
-    Limits: { fields: {
+    Limits: { options, fields: {
             maxKeyBytes: { "id": 1, "type": "uint32" },
             maxKeysPerRequest: { "id": 3, "type": "uint32" },
             maxMessageBytes: { "id": 4, "type": "uint32" },
             maxCallsPerConnection: { "id": 20, "type": "uint32" },
         } },
-    Seen: { fields: {
+    Seen: { options, fields: {
             shard: { "id": 1, "type": "uint32" },
             epoch: { "id": 2, "type": "uint64" },
             offset: { "id": 3, "type": "uint64" },
             start: { "id": 4, "type": "bytes", "options": { "default": "" } },
             end: { "id": 5, "type": "bytes", "options": { "default": "" } },
         } },
-    Value: { fields: {
+    Value: { options, fields: {
             data: { "id": 1, "type": "bytes", "options": { "default": "" } },
             version: { "id": 2, "type": "uint64" },
             modifiedMillis: { "id": 3, "type": "uint64" },
             ttlMillis: { "id": 4, "type": "uint64" },
         } },
-    OptionalValue: { fields: {
+    OptionalValue: { options, fields: {
             value: { "id": 1, "type": "Value" },
         } },
-    KeyRange: { fields: {
+    KeyRange: { options, fields: {
             start: { "id": 1, "type": "bytes", "options": { "default": "" } },
             end: { "id": 2, "type": "bytes", "options": { "default": "" } },
             prefix: { "id": 3, "type": "bytes", "options": { "default": "" } },
         } },
-    Entry: { fields: {
+    Entry: { options, fields: {
             key: { "id": 1, "type": "bytes", "options": { "default": "" } },
             value: { "id": 2, "type": "Value" },
         } },
-    Change: { fields: {
+    Change: { options, fields: {
             type: { "id": 1, "type": "int32" },
             key: { "id": 2, "type": "bytes", "options": { "default": "" } },
             end: { "id": 3, "type": "bytes", "options": { "default": "" } },
             value: { "id": 4, "type": "Value" },
         } },
-    ChangeGroup: { fields: {
+    ChangeGroup: { options, fields: {
             shard: { "id": 1, "type": "uint32" },
             count: { "id": 2, "type": "uint32" },
         } },
-    WriteId: { fields: {
+    WriteId: { options, fields: {
             clientId: { "id": 1, "type": "fixed64" },
             sequence: { "id": 2, "type": "uint64" },
             seenOffset: { "id": 3, "type": "uint64" },
             attempt: { "id": 4, "type": "uint32" },
         } },
-    Condition: { fields: {
+    Condition: { options, fields: {
             version: { "id": 1, "type": "uint64" },
             absent: { "id": 2, "type": "bool" },
             present: { "id": 3, "type": "bool" },
             value: { "id": 4, "type": "bytes", "options": { "default": "" } },
         } },
-    TxnCheck: { fields: {
+    TxnCheck: { options, fields: {
             key: { "id": 1, "type": "bytes", "options": { "default": "" } },
             condition: { "id": 2, "type": "Condition" },
         } },
-    TxnWrite: { fields: {
+    TxnWrite: { options, fields: {
             put: { "id": 1, "type": "TxnPut" },
             delete: { "id": 2, "type": "bytes", "options": { "default": "" } },
             increment: { "id": 3, "type": "TxnIncrement" },
             clear: { "id": 4, "type": "KeyRange" },
         } },
-    PipelineOperation: { fields: {
+    PipelineOperation: { options, fields: {
             id: { "id": 1, "type": "uint64" },
             timeoutMillis: { "id": 2, "type": "uint32" },
             get: { "id": 3, "type": "bytes", "options": { "default": "" } },
@@ -277,7 +279,7 @@ exports.schema = {
             delete: { "id": 7, "type": "bytes", "options": { "default": "" } },
             increment: { "id": 9, "type": "bytes", "options": { "default": "" } },
         } },
-    PipelineAnswer: { fields: {
+    PipelineAnswer: { options, fields: {
             id: { "id": 1, "type": "uint64" },
             failure: { "id": 2, "type": "PipelineFailure" },
             get: { "id": 3, "type": "bytes", "options": { "default": "" } },
@@ -286,23 +288,23 @@ exports.schema = {
             delete: { "id": 7, "type": "bytes", "options": { "default": "" } },
             increment: { "id": 9, "type": "bytes", "options": { "default": "" } },
         } },
-    TxnPut: { fields: {
+    TxnPut: { options, fields: {
             key: { "id": 1, "type": "bytes", "options": { "default": "" } },
             value: { "id": 2, "type": "bytes", "options": { "default": "" } },
             ttlMillis: { "id": 3, "type": "uint64" },
             keepExpiry: { "id": 4, "type": "bool" },
         } },
-    TxnIncrement: { fields: {
+    TxnIncrement: { options, fields: {
             key: { "id": 1, "type": "bytes", "options": { "default": "" } },
             delta: { "id": 2, "type": "sint64" },
             ttlMillis: { "id": 3, "type": "uint64" },
         } },
-    PipelineFailure: { fields: {
+    PipelineFailure: { options, fields: {
             code: { "id": 1, "type": "int32" },
             message: { "id": 2, "type": "string" },
             details: { "id": 3, "type": "Any", "rule": "repeated" },
         } },
-    Any: { fields: {
+    Any: { options, fields: {
             typeUrl: { "id": 1, "type": "string" },
             value: { "id": 2, "type": "bytes", "options": { "default": "" } },
         } },
