@@ -52,7 +52,7 @@ final class Session implements AutoCloseable {
     if (limits != null) {
       // A client could wait for ever for a node that has run out of memory.
       for (ProcessHandle node : processes()) {
-        var unused = node.onExit().thenRun(this::killClients);
+        var _ = node.onExit().thenRun(this::killClients);
       }
     }
   }

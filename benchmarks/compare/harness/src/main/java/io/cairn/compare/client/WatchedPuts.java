@@ -18,7 +18,7 @@ public final class WatchedPuts {
   public Call call(Call put) {
     return (key, value, answer) -> {
       Queue<Answer> ofKey =
-          waiting.computeIfAbsent(ByteBuffer.wrap(key), unused -> new ConcurrentLinkedQueue<>());
+          waiting.computeIfAbsent(ByteBuffer.wrap(key), _ -> new ConcurrentLinkedQueue<>());
       ofKey.add(answer);
       put.start(
           key,

@@ -57,7 +57,7 @@ final class Batches implements Call, GroupCall {
     if (batch.isEmpty()) {
       return;
     }
-    var unused =
+    var _ =
         command
             .send(connection, batch.stream().map(Waiting::entries).toList())
             .whenComplete((isRight, failure) -> {
