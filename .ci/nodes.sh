@@ -42,7 +42,9 @@ built() { # COMMIT: prints the folder of its built checkout
     (
       flock 9 # .ci/nightly builds them beside its other parts
       [ ! -e "$tree/.built" ] || exit 0
+      # A newer compiler has warnings that the release could not know.
       rm -rf "$tree" && mkdir "$tree" && git archive "$1" | tar -x -C "$tree" &&
+        sed -i 's/<failOnWarning>true/<failOnWarning>false/' "$tree/pom.xml" &&
         cd -P "$tree" && MAVEN_OPTS="-XX:TieredStopAtLevel=1 ${MAVEN_OPTS:-}" ./mvnw -B -ntp -q -DskipTests package &&
         build=$tree CAIRN_CDS=wait cairn version && touch .built
     ) 9>"$tree.lock" >&2 || return
