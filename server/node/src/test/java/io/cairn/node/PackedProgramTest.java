@@ -30,7 +30,10 @@ class PackedProgramTest {
   @Test
   void itRunsAndLeavesNoClassLoaderBehind(@TempDir Path folder) throws Exception {
     Path hosts = Files.writeString(folder.resolve("hosts"), "127.0.0.1 localhost cairn_node_1\n");
-    List<String> flags = TestJvm.ownFlags("-Djdk.net.hosts.file=" + hosts);
+    // The JDK keeps the last record that it has linked in a soft reference, which is no leak: it is
+    // cleared after a while, or when memory is short. Here each collection clears it.
+    List<String> flags =
+        TestJvm.ownFlags("-Djdk.net.hosts.file=" + hosts, "-XX:SoftRefLRUPolicyMSPerMB=0");
     TestJvm.run(TestJvm.command(flags, Host.class, folder.toString()), 240).assertSucceeded();
   }
 
