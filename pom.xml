@@ -4,7 +4,7 @@
 
   <groupId>io.cairn</groupId>
   <artifactId>cairn-parent</artifactId>
-  <version>0.7.0</version>
+  <version>0.8.0</version>
   <packaging>pom</packaging>
   <name>Cairn</name>
   <description>A durable, replicated key-value store</description>

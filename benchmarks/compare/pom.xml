@@ -6,7 +6,7 @@
        is neither in Cairn's tests nor in its list of parts, and Cairn's own versions do not reach the peers' clients. -->
   <groupId>io.cairn.compare</groupId>
   <artifactId>compare</artifactId>
-  <version>0.7.0</version>
+  <version>0.8.0</version>
   <packaging>pom</packaging>
   <name>Cairn compared</name>
   <description>Cairn, etcd and Redis at the same work</description>
@@ -38,7 +38,7 @@
   <dependencyManagement>
     <dependencies>
       <dependency><groupId>io.cairn.compare</groupId><artifactId>compare-harness</artifactId><version>${project.version}</version></dependency>
-      <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-client</artifactId><version>0.7.0</version></dependency>
+      <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-client</artifactId><version>0.8.0</version></dependency>
       <dependency><groupId>io.etcd</groupId><artifactId>jetcd-core</artifactId><version>${jetcd.version}</version></dependency>
       <dependency><groupId>io.lettuce</groupId><artifactId>lettuce-core</artifactId><version>${lettuce.version}</version></dependency>
       <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId><version>${hdrhistogram.version}</version></dependency>

@@ -4,7 +4,7 @@
   <parent>
     <groupId>io.cairn</groupId>
     <artifactId>cairn-replication</artifactId>
-    <version>0.7.0</version>
+    <version>0.8.0</version>
   </parent>
   <artifactId>cairn-replication-simulator</artifactId>
   <name>Cairn simulator</name>

@@ -5,7 +5,7 @@
   <!-- No parent: a program that imports this gets the versions of Cairn's own artifacts and of nothing else. -->
   <groupId>io.cairn</groupId>
   <artifactId>cairn-bom</artifactId>
-  <version>0.7.0</version>
+  <version>0.8.0</version>
   <packaging>pom</packaging>
   <name>Cairn BOM</name>
   <description>The versions of Cairn's artifacts, which belong together</description>

@@ -4,7 +4,7 @@
   <parent>
     <groupId>io.cairn</groupId>
     <artifactId>cairn-server</artifactId>
-    <version>0.7.0</version>
+    <version>0.8.0</version>
   </parent>
   <artifactId>cairn-server-client</artifactId>
   <name>Cairn Java client</name>

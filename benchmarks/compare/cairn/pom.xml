@@ -4,7 +4,7 @@
   <parent>
     <groupId>io.cairn.compare</groupId>
     <artifactId>compare</artifactId>
-    <version>0.7.0</version>
+    <version>0.8.0</version>
   </parent>
   <artifactId>compare-cairn</artifactId>
   <name>Cairn compared: the Java client of Cairn, and a gRPC echo</name>

@@ -4,7 +4,7 @@
   <parent>
     <groupId>io.cairn.compare</groupId>
     <artifactId>compare</artifactId>
-    <version>0.7.0</version>
+    <version>0.8.0</version>
   </parent>
   <artifactId>compare-harness</artifactId>
   <name>Cairn compared: the load, the rounds, the report</name>
@@ -12,10 +12,10 @@
   <dependencies>
     <dependency>
       <!-- Only for the package io.cairn.rig.load. A peer's client must not get Cairn's libraries. -->
-      <groupId>io.cairn</groupId><artifactId>cairn-server-rig</artifactId><version>0.7.0</version>
+      <groupId>io.cairn</groupId><artifactId>cairn-server-rig</artifactId><version>0.8.0</version>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
-    <dependency><groupId>io.cairn</groupId><artifactId>cairn-timing</artifactId><version>0.7.0</version></dependency>
+    <dependency><groupId>io.cairn</groupId><artifactId>cairn-timing</artifactId><version>0.8.0</version></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>${picocli.version}</version><optional>true</optional></dependency>
     <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId></dependency>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>

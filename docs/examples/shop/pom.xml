@@ -25,7 +25,7 @@
       <dependency>
         <groupId>io.cairn</groupId>
         <artifactId>cairn-bom</artifactId>
-        <version>0.7.0</version>
+        <version>0.8.0</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>

@@ -6,7 +6,7 @@
        chooses the versions of all libraries that it knows, Cairn's among them, as in a user's program. -->
   <groupId>io.cairn.program</groupId>
   <artifactId>spring-boot</artifactId>
-  <version>0.7.0</version>
+  <version>0.8.0</version>
   <packaging>pom</packaging>
   <name>Cairn in Spring Boot</name>
 
@@ -20,7 +20,7 @@
   <properties>
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <cairn.version>0.7.0</cairn.version>
+    <cairn.version>0.8.0</cairn.version>
     <!-- Each module has its own. -->
     <spring-boot.version>4.2.1</spring-boot.version>
   </properties>

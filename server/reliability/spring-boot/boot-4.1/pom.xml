@@ -4,7 +4,7 @@
   <parent>
     <groupId>io.cairn.program</groupId>
     <artifactId>spring-boot</artifactId>
-    <version>0.7.0</version>
+    <version>0.8.0</version>
   </parent>
   <artifactId>boot-4.1</artifactId>
   <name>Cairn in Spring Boot 4.1</name>
