@@ -1,10 +1,11 @@
 package io.cairn.client;
 
+import io.cairn.client.internal.DecimalText;
 import java.util.function.Function;
 
 /**
  * Turns the keys or values of a {@link DistributedKVStore#map} into bytes and back. Equal keys must
- * give equal bytes. Any JSON library makes a codec:
+ * give equal bytes, in every program and on every version of Java. Any JSON library makes a codec:
  *
  * <pre>{@code
  * Codec<Cart> carts = Codec.ofText(gson::toJson, json -> gson.fromJson(json, Cart.class));
@@ -26,8 +27,11 @@ public interface Codec<T> {
   /** Decimal text. Keys sort as text. */
   Codec<Integer> INTEGER = ofText(number -> Integer.toString(number), Integer::valueOf);
 
-  /** The text of {@link Double#toString(double)}. */
-  Codec<Double> DOUBLE = ofText(number -> Double.toString(number), Double::valueOf);
+  /**
+   * The shortest decimal text that identifies the number, such as {@code 0.25} or {@code 1.7E18},
+   * on every version of Java. Keys sort as text.
+   */
+  Codec<Double> DOUBLE = ofText(number -> DecimalText.of(number), Double::valueOf);
 
   byte[] encode(T value);
 

@@ -1,8 +1,11 @@
 package io.cairn.client;
 
+import com.google.common.cache.CacheBuilder;
+import com.google.protobuf.ByteString;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -10,6 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -33,6 +37,11 @@ public final class DistributedKVStore implements AutoCloseable {
   private final CairnClient client;
   private final Runnable onClose;
   private final AtomicBoolean closed = new AtomicBoolean();
+
+  /** The prefixes of maps in which {@link DoubleKeys} has found no old key. */
+  private final Set<ByteString> checkedPrefixes =
+      Collections.newSetFromMap(
+          CacheBuilder.newBuilder().maximumSize(10_000).<ByteString, Boolean>build().asMap());
 
   /**
    * Opens the store in the default directory. That is the environment variable CAIRN_DATA_DIR, else
@@ -464,7 +473,33 @@ public final class DistributedKVStore implements AutoCloseable {
    */
   public <K, V> ConcurrentMap<K, V> map(
       String prefix, Codec<K> keys, Codec<V> values, WriteOption... options) {
-    return new PrefixMap<>(client, notEmpty(prefix), keys, values, options);
+    byte[] start = notEmpty(prefix);
+    @SuppressWarnings("unchecked") // K is Double then
+    Codec<K> checked =
+        Codec.DOUBLE.equals(keys)
+            ? (Codec<K>) new DoubleKeys(client, start, checkedPrefixes)
+            : keys;
+    return new PrefixMap<>(client, start, checked, values, options);
+  }
+
+  /**
+   * Moves each entry of a {@link #map} to the key that the codec writes for it today, and returns
+   * how many entries it has moved. Use it after a codec's encoding has changed, as that of {@link
+   * Codec#DOUBLE} did between Java 17 and 25:
+   *
+   * <pre>{@code
+   * store.reencodeKeys("readings/", Codec.DOUBLE, Codec.TEXT, (old, current) -> current);
+   * }</pre>
+   *
+   * <p>Each entry moves atomically, with the time to live that it has left. Keys that the codec
+   * cannot decode stay as they are. The call is safe to repeat, and to run beside other writers.
+   *
+   * @param merge gets the old entry's value and the current one if the map has both keys, and may
+   *     run more than once. The result expires when the current entry would have.
+   */
+  public <K, V> long reencodeKeys(
+      String prefix, Codec<K> keys, Codec<V> values, BinaryOperator<V> merge) {
+    return new KeyReencoding<>(client, notEmpty(prefix), keys, values, merge).run();
   }
 
   /**
@@ -493,7 +528,11 @@ public final class DistributedKVStore implements AutoCloseable {
    *     copies.
    */
   public <K, V> Mirror<K, V> mirror(String prefix, Codec<K> keys, Codec<V> values, long maxBytes) {
-    return client.mirror(notEmpty(prefix), keys, values, maxBytes);
+    byte[] start = notEmpty(prefix);
+    if (Codec.DOUBLE.equals(keys)) {
+      new DoubleKeys(client, start, checkedPrefixes).requireNoOldKeys();
+    }
+    return client.mirror(start, keys, values, maxBytes);
   }
 
   private static ScanOptions allStrong() {

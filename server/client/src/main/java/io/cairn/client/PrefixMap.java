@@ -131,6 +131,9 @@ final class PrefixMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K
 
   @Override
   public int size() {
+    if (keys instanceof DoubleKeys doubles) {
+      doubles.requireNoOldKeys(); // one key may be stored twice
+    }
     return call(() -> count(all));
   }
 
