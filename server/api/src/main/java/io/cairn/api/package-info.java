@@ -1,4 +1,7 @@
-/** Definitions that client and node share besides the protos. */
+/**
+ * Internal, except for {@link io.cairn.api.Failure}: definitions that client and node share besides
+ * the protos.
+ */
 @NullMarked
 package io.cairn.api;
 

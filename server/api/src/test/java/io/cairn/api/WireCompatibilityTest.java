@@ -4,69 +4,29 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
 import com.google.protobuf.Descriptors.FileDescriptor;
-import io.cairn.v1.ChangeFeedGrpc;
-import io.cairn.v1.ClusterGrpc;
 import io.cairn.v1.GetRequest;
-import io.cairn.v1.KvGrpc;
-import io.cairn.v1.ResponseHeader;
-import io.grpc.protobuf.ProtoFileDescriptorSupplier;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.UnaryOperator;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks the protos against the promised lines, one for every field, enum value and method: those
- * of each release in {@code server/reliability/interfaces}, and the newer ones in {@code
- * wire-v1.txt}. Nothing there may disappear or change its number, type or name. Additions must be
- * added to {@code wire-v1.txt}, and must stay compatible from then on:
- *
- * <pre>./mvnw -pl server/api test -Dtest=WireCompatibilityTest -Dcairn.wire.accept=true</pre>
+ * Checks the protos against those of the last release, which {@code server/reliability/interfaces}
+ * lists with one line for every field, enum value and method. None of them may disappear, or change
+ * its number, type or name.
  */
 class WireCompatibilityTest {
 
-  private static final Path UNRELEASED = Path.of("src/test/resources/io/cairn/api/wire-v1.txt");
-
-  private static final List<FileDescriptor> FILES =
-      List.of(
-          ResponseHeader.getDescriptor().getFile(),
-          fileOf(Objects.requireNonNull(KvGrpc.getServiceDescriptor().getSchemaDescriptor())),
-          fileOf(Objects.requireNonNull(ClusterGrpc.getServiceDescriptor().getSchemaDescriptor())),
-          fileOf(
-              Objects.requireNonNull(ChangeFeedGrpc.getServiceDescriptor().getSchemaDescriptor())));
-
-  private static FileDescriptor fileOf(Object schema) {
-    return ((ProtoFileDescriptorSupplier) schema).getFileDescriptor();
-  }
-
   @Test
-  void nothingPromisedIsGoneAndNothingNewIsUnpromised() throws IOException {
-    List<String> present = WireFormat.describe(FILES);
-    List<String> released = new ArrayList<>();
-    try (Stream<Path> releases = Files.list(Path.of("../reliability/interfaces"))) {
-      for (Path release : releases.toList()) {
-        released.addAll(Files.readAllLines(release.resolve("wire.txt")));
-      }
-    }
-    assertThat(released).isNotEmpty();
-    List<String> promised = new ArrayList<>(released);
-    promised.addAll(Files.readAllLines(UNRELEASED));
+  void nothingReleasedIsGone() throws IOException {
+    List<String> released = Files.readAllLines(Path.of("../reliability/interfaces/wire.txt"));
 
-    assertThat(WireFormat.broken(promised, present))
+    assertThat(released).isNotEmpty();
+    assertThat(WireFormat.broken(released, WireFormat.describe(WireFormat.FILES)))
         .as("removed, renumbered, retyped or renamed: other programs would break")
         .isEmpty();
-    if (Boolean.getBoolean("cairn.wire.accept")) {
-      Files.write(UNRELEASED, present.stream().filter(line -> !released.contains(line)).toList());
-    } else {
-      assertThat(WireFormat.broken(present, promised))
-          .as("new on the wire: promise it by running this test with -Dcairn.wire.accept=true")
-          .isEmpty();
-    }
   }
 
   @Test

@@ -7,10 +7,17 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.Descriptors.MethodDescriptor;
 import com.google.protobuf.Descriptors.ServiceDescriptor;
+import io.cairn.v1.ChangeFeedGrpc;
+import io.cairn.v1.ClusterGrpc;
+import io.cairn.v1.KvGrpc;
+import io.cairn.v1.ResponseHeader;
+import io.grpc.protobuf.ProtoFileDescriptorSupplier;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Describes protos as lines of text, one for each thing that another program may rely on. A missing
@@ -18,7 +25,24 @@ import java.util.TreeSet;
  */
 final class WireFormat {
 
+  /** The protos for programs, as opposed to those that nodes use among themselves. */
+  static final List<FileDescriptor> FILES =
+      List.of(
+          ResponseHeader.getDescriptor().getFile(),
+          fileOf(KvGrpc.getServiceDescriptor().getSchemaDescriptor()),
+          fileOf(ClusterGrpc.getServiceDescriptor().getSchemaDescriptor()),
+          fileOf(ChangeFeedGrpc.getServiceDescriptor().getSchemaDescriptor()));
+
   private WireFormat() {}
+
+  /** Prints the lines of the release on the class path, for {@code .ci/record-interfaces}. */
+  static void main() {
+    describe(FILES).forEach(IO::println);
+  }
+
+  private static FileDescriptor fileOf(@Nullable Object schema) {
+    return ((ProtoFileDescriptorSupplier) Objects.requireNonNull(schema)).getFileDescriptor();
+  }
 
   static List<String> describe(Collection<FileDescriptor> files) {
     TreeSet<String> lines = new TreeSet<>();

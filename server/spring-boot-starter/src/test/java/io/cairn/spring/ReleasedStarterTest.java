@@ -8,25 +8,41 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
+import java.util.regex.Pattern;
 import java.util.spi.ToolProvider;
-import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** No public class, method or property of a released starter is gone. */
+/** No class, method or property of the starter is gone that the last release's user docs show. */
 class ReleasedStarterTest {
-  static List<Path> recordings() throws IOException {
-    try (Stream<Path> files = Files.walk(Path.of("../reliability/interfaces"))) {
-      return files.filter(file -> file.endsWith("spring.txt")).toList();
+  private static final Path LIST = Path.of("../reliability/interfaces");
+
+  static List<String> properties() throws IOException {
+    return Files.readAllLines(LIST.resolve("spring-properties.txt"));
+  }
+
+  @ParameterizedTest
+  @MethodSource("properties")
+  void propertyIsKept(String property) throws NoSuchMethodException {
+    Class<?> owner = CairnProperties.class;
+    for (String name : property.substring("cairn.".length()).split("\\.", -1)) {
+      String component =
+          Pattern.compile("-(.)")
+              .matcher(name)
+              .replaceAll(word -> word.group(1).toUpperCase(Locale.ROOT));
+      owner = owner.getMethod(component).getReturnType();
     }
   }
 
-  /** A recording has the name of each class, and below it the indented members. */
-  @ParameterizedTest
-  @MethodSource("recordings")
-  void signaturesAreKept(Path recording) throws IOException {
+  /** The file has the name of each class, and below it the indented members. */
+  @Test
+  void signaturesAreKept() throws IOException {
+    List<String> lines = Files.readAllLines(LIST.resolve("spring.txt"));
+    assertThat(lines).isNotEmpty();
     String today = "";
-    for (String line : Files.readAllLines(recording)) {
+    for (String line : lines) {
       if (line.startsWith(" ")) {
         assertThat(today).contains(line);
       } else {

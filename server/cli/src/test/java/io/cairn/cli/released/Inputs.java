@@ -1,10 +1,10 @@
 package io.cairn.cli.released;
 
 import io.cairn.cli.Main;
+import io.cairn.cli.shell.Shell;
 import io.cairn.node.config.Setting;
 import io.cairn.node.config.Settings;
 import java.lang.reflect.Method;
-import java.util.Arrays;
 import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
@@ -18,23 +18,11 @@ final class Inputs {
   private Inputs() {}
 
   static Set<String> commands() throws ReflectiveOperationException {
-    Method parser = methodOfMain("commandLine");
-    Method shell = parser.getParameterTypes()[0].getDeclaredMethod("ofProcess");
-    shell.setAccessible(true);
+    Method parser = Main.class.getDeclaredMethod("commandLine", Shell.class, String.class);
+    parser.setAccessible(true);
     Set<String> promises = new TreeSet<>();
-    add("cairn", (CommandLine) parser.invoke(null, shell.invoke(null), ""), promises);
+    add("cairn", (CommandLine) parser.invoke(null, Shell.ofProcess(), ""), promises);
     return promises;
-  }
-
-  /** Reflection is needed because the class Shell has moved between releases. */
-  static Method methodOfMain(String name) {
-    Method found =
-        Arrays.stream(Main.class.getDeclaredMethods())
-            .filter(method -> method.getName().equals(name))
-            .findFirst()
-            .orElseThrow();
-    found.setAccessible(true);
-    return found;
   }
 
   private static void add(String words, CommandLine command, Set<String> promises) {

@@ -1,11 +1,8 @@
 package io.cairn.cli.released;
 
-import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.lang.reflect.Modifier;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -14,33 +11,9 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.spi.ToolProvider;
-import java.util.stream.Stream;
 
-/**
- * The signatures of the supported classes, as the JDK's javap prints them. The classes that protoc
- * generates follow from the protos, which have their own guard.
- */
+/** The signatures of classes, as the JDK's javap prints them. */
 final class JavaSignatures {
-  static final Set<String> SUPPORTED_PACKAGES =
-      Set.of(
-          "io.cairn.api",
-          "io.cairn.client",
-          "io.cairn.client.spi",
-          "io.cairn.spring",
-          "io.cairn.storage",
-          "io.cairn.test");
-
-  /** The supported classes of packages that are otherwise internal. */
-  private static final Set<String> SUPPORTED_CLASSES =
-      Set.of(
-          "io.cairn.node.CairnMember",
-          "io.cairn.node.config.ConfigException",
-          "io.cairn.node.data.NodeStartException");
-
-  /** The Javadoc of a class that is public only because Cairn's own modules share it. */
-  private static final Pattern INTERNAL = Pattern.compile("(?m)^(/\\*| )\\*.*\\bInternal:");
-
-  private static final Pattern SOURCE = Pattern.compile(".*/src/main/java/(.*)\\.java");
   private static final Pattern TYPE = Pattern.compile("(.*(?:class|interface)) ([\\w.$]+).* \\{");
 
   /** No caller depends on these modifiers. */
@@ -49,38 +22,7 @@ final class JavaSignatures {
 
   private JavaSignatures() {}
 
-  /** Returns the classes of a checkout whose Javadoc says "Internal:". */
-  static Set<String> internalClasses(Path checkout) throws IOException {
-    Set<String> names = new TreeSet<>();
-    try (Stream<Path> files = Files.walk(checkout)) {
-      for (Path file : files.toList()) {
-        Matcher source = SOURCE.matcher(file.toString());
-        if (source.matches() && INTERNAL.matcher(Files.readString(file)).find()) {
-          names.add(source.group(1).replace('/', '.'));
-        }
-      }
-    }
-    return names;
-  }
-
-  static boolean isSupported(String name, Set<String> internalClasses)
-      throws ClassNotFoundException {
-    String outermost = name.replaceFirst("\\$.*", "");
-    boolean isListed =
-        SUPPORTED_CLASSES.contains(outermost)
-            || SUPPORTED_PACKAGES.contains(name.substring(0, name.lastIndexOf('.')));
-    if (!isListed || internalClasses.contains(outermost)) {
-      return false;
-    }
-    for (Class<?> type = load(name); type != null; type = type.getEnclosingClass()) {
-      if (!Modifier.isPublic(type.getModifiers())) {
-        return false;
-      }
-    }
-    return true;
-  }
-
-  private static Class<?> load(String name) throws ClassNotFoundException {
+  static Class<?> load(String name) throws ClassNotFoundException {
     return Class.forName(name, false, JavaSignatures.class.getClassLoader());
   }
 

@@ -24,7 +24,7 @@ import java.util.regex.Pattern;
 final class Outputs implements AutoCloseable {
   static final int PORTS = 6;
 
-  /** Each runs in this order. A release that lacks one promises nothing for it. */
+  /** They run in this order. */
   private static final List<String> COMMANDS =
       List.of(
           "put a 1",

@@ -20,7 +20,7 @@ class PackagesTest {
   void eachPackageIsSupportedOrSaysThatItIsInternal() throws IOException {
     for (Path jar : jars(Path.of("../.."))) {
       for (String name : packages(jar)) {
-        if (!JavaSignatures.SUPPORTED_PACKAGES.contains(name)) {
+        if (!ShownClasses.PUBLIC_PACKAGES.contains(name)) {
           assertThat(jar.resolve("src/main/java/" + name.replace('.', '/') + "/package-info.java"))
               .content()
               .as("%s is not supported, so its Javadoc begins with \"Internal: \"", name)
@@ -37,7 +37,7 @@ class PackagesTest {
       assertThat(jar.resolve("pom.xml")).content().contains("<cairn.module>io.cairn.");
       packages.addAll(packages(jar));
     }
-    assertThat(packages).containsAll(JavaSignatures.SUPPORTED_PACKAGES).doesNotHaveDuplicates();
+    assertThat(packages).containsAll(ShownClasses.PUBLIC_PACKAGES).doesNotHaveDuplicates();
   }
 
   /** Returns the folders of the Maven modules that have main code. */

@@ -2,6 +2,9 @@ package io.cairn.cli.released;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.cairn.cli.Main;
+import io.cairn.cli.shell.DataOut;
+import io.cairn.cli.shell.Shell;
 import io.cairn.replication.core.TestPorts;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
@@ -9,14 +12,16 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintStream;
-import java.lang.reflect.Constructor;
 import java.lang.reflect.Method;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 
@@ -25,17 +30,23 @@ final class Recorder {
   private Recorder() {}
 
   /**
-   * @param arguments the folder of all releases, this one's name, a folder for nodes, its checkout
+   * @param arguments the folder of the list, the release's checkout, and a working folder with the
+   *     files "manual" and "not-shown"
    */
   public static void main(String[] arguments) throws Exception {
-    Path releases = Path.of(arguments[0]);
-    String release = arguments[1];
-    new Baseline(releases, "java.txt")
-        .write(release, JavaSignatures.of(supportedClasses(Path.of(arguments[3]))));
-    new Baseline(releases, "commands.txt").write(release, Inputs.commands());
-    new Baseline(releases, "settings.txt").write(release, Inputs.settings());
-    try (Outputs outputs =
-        new Outputs(Path.of(arguments[2]), TestPorts.take(Outputs.PORTS), Recorder::run)) {
+    Path list = Path.of(arguments[0]);
+    Path work = Path.of(arguments[2]);
+    Predicate<String> isHidden =
+        Pattern.compile(String.join("|", Files.readAllLines(work.resolve("not-shown"))))
+            .asPredicate();
+    ShownClasses classes = new ShownClasses(classesOfCairn(), Path.of(arguments[1]).toRealPath());
+    write(
+        list.resolve("java.txt"),
+        classes.promises(Files.readString(work.resolve("manual")), isHidden),
+        isHidden);
+    write(list.resolve("commands.txt"), Inputs.commands(), isHidden);
+    write(list.resolve("settings.txt"), Inputs.settings(), isHidden);
+    try (Outputs outputs = new Outputs(work, TestPorts.take(Outputs.PORTS), Recorder::run)) {
       long endNanos = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
       while (outputs.run("cluster status").isEmpty()) {
         if (System.nanoTime() - endNanos > 0) {
@@ -43,20 +54,23 @@ final class Recorder {
         }
         TimeUnit.MILLISECONDS.sleep(500);
       }
-      new Baseline(releases, "outputs.txt").write(release, outputs.read());
+      write(list.resolve("outputs.txt"), outputs.read(), isHidden);
     }
   }
 
-  private static List<String> supportedClasses(Path checkout)
-      throws IOException, ClassNotFoundException {
-    Set<String> internal = JavaSignatures.internalClasses(checkout.toRealPath());
+  private static void write(Path file, Set<String> promises, Predicate<String> isHidden)
+      throws IOException {
+    new Baseline(file).write(promises.stream().filter(isHidden.negate()).toList());
+  }
+
+  private static List<String> classesOfCairn() throws IOException {
     List<String> names = new ArrayList<>();
     for (String jar : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
       if (jar.matches(".*/cairn-[^/]*\\.jar")) {
         try (ZipFile zip = new ZipFile(jar)) {
           for (String entry : zip.stream().map(ZipEntry::getName).toList()) {
             String name = entry.replaceFirst("\\.class$", "").replace('/', '.');
-            if (entry.endsWith(".class") && JavaSignatures.isSupported(name, internal)) {
+            if (entry.endsWith(".class") && name.startsWith("io.cairn.")) {
               names.add(name);
             }
           }
@@ -69,26 +83,21 @@ final class Recorder {
   /** Runs a command in this process. */
   private static String run(List<String> words) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
+    Shell shell =
+        new Shell(
+            InputStream.nullInputStream(),
+            new DataOut(out),
+            new PrintStream(OutputStream.nullOutputStream(), true, UTF_8),
+            "",
+            Map.of());
     try {
-      Method run = Inputs.methodOfMain("run");
-      Constructor<?> shell = run.getParameterTypes()[0].getDeclaredConstructors()[0];
-      Constructor<?> dataOut =
-          shell.getParameterTypes()[1].getDeclaredConstructor(OutputStream.class);
-      shell.setAccessible(true);
-      dataOut.setAccessible(true);
-      Object exitCode =
-          run.invoke(
-              null,
-              shell.newInstance(
-                  InputStream.nullInputStream(),
-                  dataOut.newInstance(out),
-                  new PrintStream(OutputStream.nullOutputStream(), true, UTF_8),
-                  "",
-                  Map.of()),
-              words.toArray(String[]::new));
-      return exitCode.equals(0) ? out.toString(UTF_8) : "";
+      Method run = Main.class.getDeclaredMethod("run", Shell.class, String[].class);
+      run.setAccessible(true);
+      return run.invoke(null, shell, words.toArray(String[]::new)).equals(0)
+          ? out.toString(UTF_8)
+          : "";
     } catch (ReflectiveOperationException failed) {
-      throw new LinkageError("The release makes its Shell in another way.", failed);
+      throw new LinkageError("The release runs its commands in another way.", failed);
     }
   }
 }

@@ -9,36 +9,42 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Nothing that a release has offered is gone. If a test here fails, bring the old form back and
- * deprecate it. The files in {@code server/reliability/interfaces} are recorded once, and never
- * edited.
+ * Nothing is gone that the user docs of the last release show. Break such a program only where
+ * users gain: then delete the entry from {@code server/reliability/interfaces}, and put the upgrade
+ * step into the changelog.
  */
 class ReleasedInterfacesTest {
-  private static final Path RELEASES = Path.of("../reliability/interfaces");
+  private static final Path LIST = Path.of("../reliability/interfaces");
 
   @Test
   void javaSignatures() throws Exception {
     List<String> classes =
-        new Baseline(RELEASES, "java.txt")
-            .read().keySet().stream().map(Baseline::ownerOf).distinct().toList();
+        new Baseline(LIST.resolve("java.txt"))
+            .read().stream().map(Baseline::ownerOf).distinct().toList();
 
     assertKept("java.txt", JavaSignatures.of(classes)::contains);
   }
 
   @Test
-  void aClassThatCallsItselfInternalIsNotRecorded() throws Exception {
-    Set<String> internal = JavaSignatures.internalClasses(Path.of("../client/src"));
+  void aClassIsRecordedIfTheManualNamesItOrASignatureLeadsToIt() throws Exception {
+    ShownClasses classes =
+        new ShownClasses(
+            Stream.of("CairnClient", "AsyncCairnClient", "Relay", "MicrometerListener")
+                .map("io.cairn.client."::concat)
+                .toList(),
+            Path.of("../client/src"));
 
-    assertThat(JavaSignatures.isSupported("io.cairn.client.Relay", internal)).isFalse();
-    assertThat(JavaSignatures.isSupported("io.cairn.client.CairnClient", internal)).isTrue();
+    assertThat(classes.promises("`CairnClient` and the internal `Relay`", _ -> false))
+        .map(Baseline::ownerOf)
+        .containsOnly("io.cairn.client.CairnClient", "io.cairn.client.AsyncCairnClient");
   }
 
   @Test
@@ -73,13 +79,10 @@ class ReleasedInterfacesTest {
   }
 
   private static void assertKept(String fileName, Predicate<String> isKept) throws IOException {
-    Map<String, String> promises = new Baseline(RELEASES, fileName).read();
-    assertThat(promises).isNotEmpty();
-    assertThat(
-            promises.keySet().stream()
-                .filter(isKept.negate())
-                .map(gone -> gone + " (release " + promises.get(gone) + ")"))
-        .as("released and now gone: bring it back, and deprecate it")
+    assertThat(new Baseline(LIST.resolve(fileName)).read())
+        .isNotEmpty()
+        .filteredOn(isKept.negate())
+        .as("shown by the user docs of the last release, and now gone")
         .isEmpty();
   }
 }

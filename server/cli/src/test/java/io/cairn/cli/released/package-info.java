@@ -1,6 +1,6 @@
 /**
- * The guard of the released interfaces. {@code .ci/record-interfaces} compiles everything here but
- * the tests against a release, so those classes use only what every release has.
+ * The guard of what the last release's user docs show. {@code .ci/record-interfaces} compiles
+ * everything here but the tests against that release.
  */
 @NullMarked
 package io.cairn.cli.released;
