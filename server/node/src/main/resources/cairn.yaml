@@ -24,7 +24,7 @@
 # HTTP address of /metrics, /livez, /servez and /readyz, or off to disable them. It has no TLS, so expose it only to trusted networks.
 #metrics-listen: 127.0.0.1:7480
 
-# Allows listening without TLS on an address that other machines can reach. Anyone who can connect may then read and change all data.
+# Lets the node be open: reachable from other machines without TLS or without authentication, or without the access.file or tls.client-ca that it or its cluster had. Anyone who can connect may then read and change all data.
 #insecure: false
 
 # The node's certificate chain, PEM. Empty: no TLS.
@@ -36,16 +36,16 @@
 # Certificate authorities for client certificates, PEM. Setting this requires mTLS from clients. Empty: clients need no certificate.
 #tls.client-ca: ""
 
-# With tls.client-ca, also admits clients without a certificate, such as users with a token. Requires access.file.
+# With tls.client-ca, also admits clients without a certificate, such as users with a token. Also lets a node drop its tls.client-ca. Requires access.file.
 #tls.client-certificate-optional: false
 
 # Certificate authorities for mTLS between nodes, PEM. Each node's tls.certificate must be signed by one of them. Required in a cluster with TLS.
 #tls.peer-ca: ""
 
-# Comma-separated names, one of which a node's certificate must have as its common name or subject alternative name. Accepts wildcards such as *.example.org. Empty: any name.
+# Comma-separated names, one of which a node's certificate must have as its common name or subject alternative name. Accepts wildcards such as *.example.org. Empty: with access.file or tls.client-ca, the hosts of the cluster's nodes and the subject of this node's certificate; otherwise any name.
 #tls.peer-names: ""
 
-# File that defines users and their permissions. Must be the same on all nodes. Empty: every client has full access.
+# File that defines users and their permissions. Must be the same on all nodes. Empty: every admitted client has full access.
 #access.file: ""
 
 # The cluster's name. Must be the same on all its nodes, and unique among your clusters.
@@ -210,9 +210,9 @@
 # 0ms to 1h
 #slow-call: 1s
 
-# How many bytes of its key the log shows for a slow call. 0: no keys, neither there nor in the audit log.
+# How many bytes of a key the slow-call log and the audit log show in clear. 0: no keys. Empty: the key's first part, such as sessions/, and a hash of the rest.
 # 0 to 1024
-#shown-key-bytes: 32
+#shown-key-bytes: ""
 
 # Time allowed for a graceful shutdown: handing over leaderships, finishing calls and closing the stores. After that, the node exits anyway.
 # 0ms to 10m

@@ -6,6 +6,7 @@ import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -16,7 +17,12 @@ import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
@@ -28,6 +34,8 @@ import java.util.stream.Stream;
 public final class DurableFiles {
   /** The pauses between attempts double up to this one, so they add up to about a second. */
   private static final long LONGEST_PAUSE_MILLIS = 512;
+
+  private static final int MAX_SMALL_BYTES = 16 << 20;
 
   /** Only tests replace it. */
   static volatile FileCalls system = new FileCalls();
@@ -92,6 +100,37 @@ public final class DurableFiles {
   /** Creates a directory that must not exist. */
   public static void createNewDirectory(Path directory) throws IOException {
     Files.createDirectory(directory);
+  }
+
+  /**
+   * Takes all permissions on a file or directory away from its group and from other users. Does
+   * nothing on a file system without POSIX permissions.
+   *
+   * @throws IOException if there are such permissions, and this user may not change them
+   */
+  public static void makePrivate(Path path) throws IOException {
+    PosixFileAttributeView view = Files.getFileAttributeView(path, PosixFileAttributeView.class);
+    if (view != null) {
+      Set<PosixFilePermission> permissions = new HashSet<>(view.readAttributes().permissions());
+      if (permissions.retainAll(PosixFilePermissions.fromString("rwx------"))) {
+        view.setPermissions(permissions);
+      }
+    }
+  }
+
+  /**
+   * Reads a whole file of bookkeeping, such as a manifest.
+   *
+   * @throws IOException also if it is larger than any that Cairn writes
+   */
+  public static byte[] readSmall(Path file) throws IOException {
+    try (InputStream in = Files.newInputStream(file)) {
+      byte[] bytes = in.readNBytes(MAX_SMALL_BYTES + 1);
+      if (bytes.length > MAX_SMALL_BYTES) {
+        throw new CheckedText.DamagedException(file, "it is larger than the limit of 16 MiB");
+      }
+      return bytes;
+    }
   }
 
   /** Renames a file or a directory atomically. When this returns, the new name is on disk. */

@@ -29,7 +29,7 @@ class TlsTest {
   private static final Path FILES = Path.of("src/test/resources/tls");
   private static final Map<String, String> TLS =
       Map.of(
-          "listen", "0.0.0.0:0",
+          "listen", "127.0.0.1:0",
           "tls.certificate", FILES.resolve("server.pem").toString(),
           "tls.key", FILES.resolve("server.key").toString());
 

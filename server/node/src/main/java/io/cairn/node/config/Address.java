@@ -39,7 +39,7 @@ public record Address(String host, int port) {
 
   /** True if only this machine can reach it. Names other than localhost count as reachable. */
   public boolean isLoopback() {
-    return host.equals("localhost") || host.startsWith("127.") || host.equals("::1");
+    return host.equals("localhost") || host.matches("127\\.[0-9.]+") || host.equals("::1");
   }
 
   /** True if it stands for all addresses of this machine. Others cannot call such an address. */

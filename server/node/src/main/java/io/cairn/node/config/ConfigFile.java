@@ -2,8 +2,7 @@ package io.cairn.node.config;
 
 import io.cairn.node.config.Setting.Kind;
 import java.io.IOException;
-import java.io.StringReader;
-import java.nio.charset.StandardCharsets;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -29,28 +28,34 @@ import org.yaml.snakeyaml.nodes.Tag;
  */
 final class ConfigFile {
 
-  /** Deeper than any setting. An alias can make the nesting endless. */
-  private static final int MAX_DEPTH = 5;
+  private static final int MAX_BYTES = 1 << 20;
+  private static final int MAX_VALUES = 10_000;
+
+  /** Longer than any setting's name, and than any number or date. */
+  private static final int MAX_WORD_CHARS = 200;
 
   private static final List<Setting> LISTS = List.of(Settings.CLUSTER_MEMBERS, Settings.SPLIT_KEYS);
 
   private final Path file;
   private final List<String> problems;
-  private final List<String> warnings;
   private final Map<String, String> texts = new HashMap<>();
   private final Map<String, String> yamlValues = new HashMap<>();
   private final Map<String, Integer> lines = new HashMap<>();
 
-  /** Reads the file, and adds what is wrong or odd to the lists. */
-  ConfigFile(Path file, List<String> problems, List<String> warnings) {
+  /** Reads the file, and adds what is wrong to the list. */
+  ConfigFile(Path file, List<String> problems) {
     this.file = file;
     this.problems = problems;
-    this.warnings = warnings;
     String text = "";
-    try {
-      text = decode(Files.readAllBytes(file));
-      for (Node document : yaml().composeAll(new StringReader(text))) {
-        add("", document, 0);
+    try (InputStream in = Files.newInputStream(file)) {
+      byte[] bytes = in.readNBytes(MAX_BYTES + 1);
+      if (bytes.length > MAX_BYTES) {
+        problems.add("The configuration file " + file + " is larger than the limit of 1 MiB.");
+        return;
+      }
+      text = BoundedYaml.decode(bytes);
+      for (Node document : BoundedYaml.documents(text, MAX_VALUES)) {
+        add("", document);
       }
     } catch (NoSuchFileException absent) {
       problems.add("The configuration file " + file + " does not exist.");
@@ -58,7 +63,7 @@ final class ConfigFile {
       problems.add(
           "The configuration file " + file + " cannot be read: " + unreadable.getMessage());
     } catch (YAMLException malformed) {
-      String why = String.valueOf(malformed.getMessage()).replace("in 'reader', ", "in ");
+      String why = String.valueOf(malformed.getMessage()).replace("in 'string', ", "in ");
       if (text.contains("\u00a0")) {
         why += " The file has no-break spaces, as web pages do; replace them by plain ones.";
       }
@@ -70,22 +75,15 @@ final class ConfigFile {
     }
   }
 
-  private static Yaml yaml() {
-    return new Yaml(new SafeConstructor(new LoaderOptions()));
-  }
-
-  /** Bytes that are not text become U+FFFD, which is harmless in a comment. */
-  private static String decode(byte[] bytes) {
-    boolean marked = bytes.length > 1 && (bytes[0] & bytes[1] & 0xfe) == 0xfe;
-    return new String(bytes, marked ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8);
-  }
-
-  private void add(String key, Node node, int depth) {
-    if (node.getTag().equals(Tag.NULL)) {
-      return;
-    }
-    if (node instanceof MappingNode mapping && depth < MAX_DEPTH) {
-      addAll(key, mapping, depth);
+  private void add(String key, Node node) {
+    if (key.length() > MAX_WORD_CHARS) {
+      problem(node, "a name is longer than " + MAX_WORD_CHARS + " characters");
+    } else if (node.getTag().equals(Tag.NULL)) {
+      if (settingOrNull(key) != null) {
+        checkOnce(key, node);
+      }
+    } else if (node instanceof MappingNode mapping) {
+      addAll(key, mapping);
     } else if (key.isEmpty()) {
       problem(node, "expected `name: value`, with a space after the colon");
     } else if (node instanceof ScalarNode scalar) {
@@ -101,20 +99,14 @@ final class ConfigFile {
     }
   }
 
-  private void addAll(String prefix, MappingNode mapping, int depth) {
-    for (NodeTuple entry : mapping.getValue()) {
-      if (entry.getKeyNode().getTag().equals(Tag.MERGE)) {
-        add(prefix, entry.getValueNode(), depth + 1); // first, because the others override it
-      }
-    }
+  private void addAll(String prefix, MappingNode mapping) {
     for (NodeTuple entry : mapping.getValue()) {
       if (!(entry.getKeyNode() instanceof ScalarNode name)) {
         problem(entry.getKeyNode(), "expected the name of a setting");
-      } else if (!name.getTag().equals(Tag.MERGE)) {
-        add(
-            (prefix.isEmpty() ? "" : prefix + ".") + name.getValue(),
-            entry.getValueNode(),
-            depth + 1);
+      } else if (name.getTag().equals(Tag.MERGE)) {
+        add(prefix, entry.getValueNode());
+      } else {
+        add((prefix.isEmpty() ? "" : prefix + ".") + name.getValue(), entry.getValueNode());
       }
     }
   }
@@ -135,22 +127,26 @@ final class ConfigFile {
     if (text.indexOf('\uFFFD') >= 0) {
       problem(node, key + " is not UTF-8; save the file as UTF-8");
     }
+    checkOnce(key, node);
+    texts.put(key, text);
+  }
+
+  private void checkOnce(String key, Node node) {
     Integer earlier = lines.put(key, line(node));
     if (earlier != null) {
-      warnings.add(
-          "%s sets %s twice, in lines %s and %s; the last one counts."
-              .formatted(file, key, earlier, line(node)));
+      problem(node, key + " is also set in line " + earlier + "; remove one of the two");
     }
-    texts.put(key, text);
   }
 
   /** Returns what YAML makes of a value without quotes: true for yes, 1000 for 1_000. */
   private String yamlValue(ScalarNode scalar) {
-    if (!List.of(Tag.BOOL, Tag.INT, Tag.FLOAT, Tag.TIMESTAMP).contains(scalar.getTag())) {
+    if (!List.of(Tag.BOOL, Tag.INT, Tag.FLOAT, Tag.TIMESTAMP).contains(scalar.getTag())
+        || scalar.getValue().length() > MAX_WORD_CHARS
+        || scalar.getValue().contains("*")) { // an alias behind a tag would escape the limits
       return scalar.getValue();
     }
     try {
-      Object value = yaml().load(scalar.getValue());
+      Object value = new Yaml(new SafeConstructor(new LoaderOptions())).load(scalar.getValue());
       return String.valueOf(value);
     } catch (YAMLException | NumberFormatException noValue) {
       return scalar.getValue();

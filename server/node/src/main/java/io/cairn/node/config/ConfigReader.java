@@ -23,7 +23,7 @@ record ConfigReader(Map<String, LoadedConfig.Value> values, List<String> problem
             tlsOrNull(),
             pathOrNull(Settings.ACCESS_FILE),
             number(Settings.SLOW_CALL),
-            integer(Settings.SHOWN_KEY_BYTES));
+            text(Settings.SHOWN_KEY_BYTES).isEmpty() ? -1 : integer(Settings.SHOWN_KEY_BYTES));
     NodeConfig.Limits limits =
         new NodeConfig.Limits(
             integer(Settings.MAX_KEY),
@@ -210,7 +210,9 @@ record ConfigReader(Map<String, LoadedConfig.Value> values, List<String> problem
     } catch (IllegalArgumentException malformed) {
       problem(setting, Objects.requireNonNull(malformed.getMessage()));
     }
-    return Values.parse(kind, setting.defaultText());
+    return setting.defaultText().isEmpty()
+        ? setting.min()
+        : Values.parse(kind, setting.defaultText());
   }
 
   void problem(Setting setting, String what) {

@@ -40,7 +40,8 @@ public record NodeConfig(
    * @param tls null for none
    * @param accessFile null if every caller may do everything
    * @param slowCallMillis 0 to log no slow calls
-   * @param shownKeyBytes 0 to log no keys
+   * @param shownKeyBytes 0 to log no keys; negative to log each key's first part and a hash of the
+   *     rest
    */
   public record Network(
       Address listen,
@@ -50,12 +51,23 @@ public record NodeConfig(
       @Nullable Tls tls,
       @Nullable Path accessFile,
       long slowCallMillis,
-      int shownKeyBytes) {}
+      int shownKeyBytes) {
+
+    /** True if a client must show a certificate to connect. */
+    public boolean requiresCertificate() {
+      return tls != null && tls.clientCa() != null && !tls.isClientOptional();
+    }
+
+    /** True if clients must prove who they are, with a token or a certificate. */
+    public boolean authenticatesClients() {
+      return accessFile != null || requiresCertificate();
+    }
+  }
 
   /**
    * @param clientCa null when any client may call
    * @param peerCa null when there are no other nodes
-   * @param peerNames the names of which a node's certificate must have one; empty for any
+   * @param peerNames the names of which a node's certificate must have one; empty for the default
    * @param isClientOptional true if a client may also call without a certificate
    */
   public record Tls(
@@ -215,12 +227,23 @@ public record NodeConfig(
           "tls.client-certificate-optional needs access.file: without it, callers with no"
               + " certificate would have all rights.");
     }
-    if (!network.listen().isLoopback() && network.tls() == null && !network.insecure()) {
+    if (network.listen().isLoopback() || network.insecure()) {
+      return;
+    }
+    if (network.tls() == null) {
       problems.add(
           "listen ("
               + network.listen()
-              + ") can be reached from other machines without TLS: set tls.certificate and tls.key,"
-              + " or insecure: true if everybody who reaches it may read and change everything.");
+              + ") can be reached from other machines without TLS: set tls.certificate, tls.key and"
+              + " access.file, or insecure: true if everybody who reaches it may read and change"
+              + " everything.");
+    } else if (!network.authenticatesClients()) {
+      problems.add(
+          "listen ("
+              + network.listen()
+              + ") can be reached from other machines, and TLS alone keeps nobody out: set"
+              + " access.file or tls.client-ca, or insecure: true if everybody who reaches it may"
+              + " read and change everything.");
     }
   }
 
@@ -250,8 +273,9 @@ public record NodeConfig(
     }
     if (network.insecure()) {
       problems.add(
-          "access.file cannot be used with insecure: true, because tokens would cross the network"
-              + " in the clear: set up TLS instead.");
+          "access.file cannot be used with insecure: true, which lets a node be open and tokens"
+              + " cross the network in the clear: remove insecure, and set up TLS if other machines"
+              + " can reach the node.");
     } else if (cluster != null && network.tls() == null) {
       problems.add(
           "access.file needs TLS in a cluster, because nodes know each other by their certificates:"

@@ -1,8 +1,8 @@
 package io.cairn.node.config;
 
+import io.cairn.files.CheckedText;
 import io.cairn.node.config.LoadedConfig.Value;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -28,6 +28,7 @@ public final class NodeConfigLoader {
   private static final Set<String> FOREIGN_VARIABLES =
       Set.of(
           "CAIRN_ENDPOINTS",
+          "CAIRN_CLIENT_INSECURE",
           "CAIRN_CLIENT_ONLY_ENDPOINTS",
           "CAIRN_CLIENT_TLS_CA",
           "CAIRN_CLIENT_TLS_CERTIFICATE",
@@ -82,7 +83,7 @@ public final class NodeConfigLoader {
     }
     String named = environment.getOrDefault("CAIRN_CONFIG", "");
     Path yaml = file == null && !named.isEmpty() ? Path.of(named) : file;
-    ConfigFile content = yaml == null ? null : new ConfigFile(yaml, problems, warnings);
+    ConfigFile content = yaml == null ? null : new ConfigFile(yaml, problems);
     if (content != null) {
       checkKeys(content.texts().keySet(), " in " + yaml, problems);
       override(values, content.texts(), String.valueOf(yaml));
@@ -90,9 +91,16 @@ public final class NodeConfigLoader {
     override(values, fromEnvironment(environment, problems, warnings), ENVIRONMENT);
     checkKeys(flags.keySet(), "", problems);
     override(values, flags, FLAG);
-    if (content != null) {
+    if (content != null && yaml != null) {
       keepFormerName(values, content, warnings);
-      warnOfOtherFolder(values, content, usualFolder, warnings);
+      Value used = value(values, Settings.DATA_DIR);
+      String inFile = content.texts().getOrDefault(used.setting().key(), used.value());
+      if (used.source().equals(ENVIRONMENT) && !inFile.equals(used.value())) {
+        warnings.add(
+            "CAIRN_DATA_DIR (%s) overrides data-dir (%s) of the configuration file."
+                .formatted(used.value(), inFile));
+      }
+      checkNotAmiss(used, List.of(usualFolder, inFile, besideFile(yaml, inFile)), problems);
     }
     for (LoadedConfig.Value value : values.values()) {
       Setting setting = value.setting();
@@ -133,28 +141,38 @@ public final class NodeConfigLoader {
     }
   }
 
-  /** A node that starts on another folder than its operator thinks looks as if it had lost all. */
-  private static void warnOfOtherFolder(
-      Map<String, Value> values, ConfigFile content, String usualFolder, List<String> warnings) {
-    Value used = value(values, Settings.DATA_DIR);
-    String inFile = content.texts().getOrDefault(used.setting().key(), used.value());
-    if (used.source().equals(ENVIRONMENT) && !inFile.equals(used.value())) {
-      warnings.add(
-          "CAIRN_DATA_DIR (%s) overrides data-dir (%s) of the configuration file."
-              .formatted(used.value(), inFile));
-    } else if (!usualFolder.isEmpty()
-        && identityIn(used.value()).isEmpty()
-        && !identityIn(usualFolder).isEmpty()) {
-      warnings.add(
-          "data-dir (%s) is new, but %s has the data of a node."
-              .formatted(used.value(), usualFolder));
+  /**
+   * Refuses a new data directory if another one that the operator may have meant has data. The node
+   * would look as if it had lost everything. A flag is taken at its word.
+   */
+  private static void checkNotAmiss(Value used, List<String> others, List<String> problems) {
+    if (used.source().equals(FLAG) || !identityIn(used.value()).isEmpty()) {
+      return;
+    }
+    others.stream()
+        .filter(other -> !other.isEmpty() && !identityIn(other).isEmpty())
+        .findFirst()
+        .ifPresent(other ->
+            problems.add(
+                ("data-dir (%s, from %s) is new, but %s has the data of a node: set data-dir to"
+                        + " that absolute path. To start empty, move that directory away, or give"
+                        + " the new one with --data-dir.")
+                    .formatted(used.value(), used.source(), other)));
+  }
+
+  /** Returns where a relative path leads for a node that is started next to its file. */
+  private static String besideFile(Path yaml, String path) {
+    try {
+      return yaml.toAbsolutePath().resolveSibling(path.trim()).toString();
+    } catch (InvalidPathException reportedElsewhere) {
+      return "";
     }
   }
 
   /** Returns the lines of a data directory's identity; none if it cannot be read. */
   private static List<String> identityIn(String dataDirectory) {
     try {
-      return Files.readAllLines(Path.of(dataDirectory.trim(), "node.properties"));
+      return CheckedText.read(Path.of(dataDirectory.trim(), "node.properties")).lines().toList();
     } catch (IOException | InvalidPathException absent) {
       return List.of();
     }

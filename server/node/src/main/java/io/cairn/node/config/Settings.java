@@ -68,8 +68,9 @@ public final class Settings {
           "insecure",
           Kind.SWITCH,
           "false",
-          "Allows listening without TLS on an address that other machines can reach. Anyone"
-              + " who can connect may then read and change all data.");
+          "Lets the node be open: reachable from other machines without TLS or without"
+              + " authentication, or without the access.file or tls.client-ca that it or its cluster"
+              + " had. Anyone who can connect may then read and change all data.");
   public static final Setting TLS_CERTIFICATE =
       text("tls.certificate", Kind.PATH, "", "The node's certificate chain, PEM. Empty: no TLS.");
   public static final Setting TLS_KEY =
@@ -89,7 +90,7 @@ public final class Settings {
           Kind.SWITCH,
           "false",
           "With tls.client-ca, also admits clients without a certificate, such as users"
-              + " with a token. Requires access.file.");
+              + " with a token. Also lets a node drop its tls.client-ca. Requires access.file.");
 
   public static final Setting TLS_PEER_CA =
       text(
@@ -106,7 +107,8 @@ public final class Settings {
           "",
           "Comma-separated names, one of which a node's certificate must have as its common"
               + " name or subject alternative name. Accepts wildcards such as *.example.org."
-              + " Empty: any name.");
+              + " Empty: with access.file or tls.client-ca, the hosts of the cluster's nodes and"
+              + " the subject of this node's certificate; otherwise any name.");
 
   public static final Setting ACCESS_FILE =
       text(
@@ -114,7 +116,7 @@ public final class Settings {
           Kind.PATH,
           "",
           "File that defines users and their permissions. Must be the same on all nodes."
-              + " Empty: every client has full access.");
+              + " Empty: every admitted client has full access.");
 
   public static final Setting CLUSTER_NAME =
       text(
@@ -407,13 +409,15 @@ public final class Settings {
           "Calls that take at least this long are logged with the stages that took the time, at"
               + " most one per second for each stage. 0s: disabled.");
   public static final Setting SHOWN_KEY_BYTES =
-      number(
-          "shown-key-bytes",
-          32,
-          0,
-          1_024,
-          "How many bytes of its key the log shows for a slow call. 0: no keys, neither there"
-              + " nor in the audit log.");
+      add(
+          new Setting(
+              "shown-key-bytes",
+              Kind.NUMBER,
+              "",
+              0,
+              1_024,
+              "How many bytes of a key the slow-call log and the audit log show in clear. 0: no keys."
+                  + " Empty: the key's first part, such as sessions/, and a hash of the rest."));
   public static final Setting DRAIN_TIMEOUT =
       duration(
           "drain-timeout",

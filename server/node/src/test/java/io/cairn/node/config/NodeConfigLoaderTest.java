@@ -1,22 +1,31 @@
 package io.cairn.node.config;
 
+import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.assertj.core.api.InstanceOfAssertFactories.LIST;
+import static org.junit.jupiter.api.Named.named;
+import static org.junit.jupiter.api.Timeout.ThreadMode.SEPARATE_THREAD;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import io.cairn.replication.core.link.LinkReport.Distant;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -191,24 +200,19 @@ class NodeConfigLoaderTest {
   }
 
   @Test
-  void aPublicAddressNeedsTlsOrTheWord() {
-    assertThat(
-            NodeConfigLoader.load(
-                    Map.of("listen", "0.0.0.0:7400", "insecure", "true"), Map.of(), null)
-                .config()
-                .network()
-                .listen()
-                .port())
-        .isEqualTo(7400);
-    assertThat(
-            NodeConfigLoader.load(
-                    Map.of("listen", "[::]:7400", "tls.certificate", "c.pem", "tls.key", "k.pem"),
-                    Map.of(),
-                    null)
-                .config()
-                .network()
-                .tls())
-        .isNotNull();
+  void aPublicAddressNeedsTlsAndAuthenticationOrTheWord() {
+    Map<String, String> tls = Map.of("listen", "[::]:7400", "tls.certificate", "c", "tls.key", "k");
+    assertThat(problems(tls, Map.of(), null))
+        .singleElement()
+        .asString()
+        .contains("access.file", "tls.client-ca", "insecure: true");
+    assertThat(problems(Map.of("listen", "127.example.org:7400"), Map.of(), null)).hasSize(1);
+
+    for (String cure : List.of("CAIRN_ACCESS_FILE", "CAIRN_TLS_CLIENT_CA", "CAIRN_INSECURE")) {
+      assertThat(NodeConfigLoader.load(tls, Map.of(cure, "true"), null).warnings()).isEmpty();
+    }
+    Map<String, String> plain = Map.of("listen", "0.0.0.0:7400", "insecure", "true");
+    assertThat(NodeConfigLoader.load(plain, Map.of(), null).warnings()).isEmpty();
   }
 
   private static final String MEMBERS =
@@ -348,14 +352,70 @@ class NodeConfigLoaderTest {
     assertThat(loaded.warnings()).singleElement().asString().contains("\"false\"");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "'access.file: a\naccess.file: b', access.file",
+    "'access.file: a\naccess.file:', access.file",
+    "'access: {file: a}\naccess.file: \"\"', access.file",
+    "'data-dir: a\n--- {data-dir: b}', data-dir",
+  })
+  void aSettingThatIsGivenTwiceIsRefused(String text, String key) throws IOException {
+    assertThat(problems(Map.of(), Map.of(), yaml(text)))
+        .singleElement()
+        .asString()
+        .contains(key + " is also set in line 1", "line 2");
+  }
+
   @Test
-  void aSettingThatIsGivenTwiceIsNamed() throws IOException {
-    Path file = yaml("limits:\n  max-keys: 1\nlimits:\n  max-scans: 3\nlimits.max-keys: 2\n");
+  void aGroupMayBeGivenTwice() throws IOException {
+    Path file = yaml("limits:\nlimits:\nlimits:\n  max-keys: 1\nlimits:\n  max-scans: 3\n");
 
-    LoadedConfig loaded = NodeConfigLoader.load(Map.of(), Map.of(), file);
+    assertThat(NodeConfigLoader.load(Map.of(), Map.of(), file).warnings()).isEmpty();
+  }
 
-    assertThat(loaded.config().limits().maxKeysPerRequest()).isEqualTo(2);
-    assertThat(loaded.warnings()).singleElement().asString().contains("limits.max-keys", "2 and 5");
+  static Stream<Arguments> oversizedFiles() {
+    String aliases = "a0: &a0 {" + entries(500, "k%d: 1") + "}\n";
+    for (int i = 1; i <= 3; i++) {
+      aliases += "a%s: &a%s {%s}\n".formatted(i, i, entries(16, "x%d: *a" + (i - 1)));
+    }
+    return Stream.of(
+        arguments(named("48 aliases", aliases), "more than 10000 values"),
+        arguments(named("a cycle", "&a {a: *a}"), "more than 10000 values"),
+        arguments(named("a long list", "a: [" + "b,".repeat(400_000) + "]"), "10000 values"),
+        arguments(
+            named(
+                "aliases of a long text",
+                "a: &a " + "x".repeat(99_000) + "\nb: [" + "*a,".repeat(5_000) + "]"),
+            "4194304 characters"),
+        arguments(named("nesting", "a: " + "[".repeat(100_000)), "max 50"),
+        arguments(
+            named("a long name", "? " + "x".repeat(99_000) + "\n: {" + entries(99, "k%d: 1") + "}"),
+            "200 characters"),
+        arguments(named("many mistakes", "{" + entries(4_000, "k%d: 1") + "}"), "3950 more"),
+        arguments(named("a long value", "listen: " + "x".repeat(200_000)), "not an address"));
+  }
+
+  private static String entries(int count, String format) {
+    return IntStream.range(0, count).mapToObj(format::formatted).collect(joining(", "));
+  }
+
+  @ParameterizedTest
+  @MethodSource("oversizedFiles")
+  @Timeout(value = 30, threadMode = SEPARATE_THREAD)
+  void anOversizedFileGetsAShortRefusalThatNamesTheLimit(String text, String limit)
+      throws IOException {
+    String refusal = String.join("\n", problems(Map.of(), Map.of(), yaml(text)));
+    assertThat(refusal.length()).isLessThan(20_000);
+    assertThat(refusal).contains(limit);
+  }
+
+  @Test
+  void aFileOf300MiBIsNotRead() throws IOException {
+    Path file = yaml("");
+    try (RandomAccessFile sparse = new RandomAccessFile(file.toFile(), "rw")) {
+      sparse.setLength(300 << 20);
+    }
+    assertThat(problems(Map.of(), Map.of(), file)).singleElement().asString().contains("1 MiB");
   }
 
   @ParameterizedTest
@@ -373,7 +433,6 @@ class NodeConfigLoaderTest {
     "'listen:\u00a0a\nnode-id: 1', no-break spaces",
     "'listen: [a, b]', listen takes one value",
     "'split-keys: [\"a,b\"]', without a comma",
-    "'&a {a: *a}', Unknown setting a.a",
     "data-dir: /srv/📦/data, the character 📦",
     "'data-dir: \"a\\0b\"', is no path",
   })
@@ -400,16 +459,49 @@ class NodeConfigLoaderTest {
     Map<String, String> ofUnit = Map.of("CAIRN_DEFAULT_DATA_DIR", directory.toString());
     Path file = yaml("data-dir: elsewhere");
 
-    LoadedConfig loaded = NodeConfigLoader.load(Map.of(), ofUnit, file);
-
-    assertThat(loaded.config().dataDirectory()).hasToString("elsewhere");
-    assertThat(loaded.warnings()).singleElement().asString().contains("has the data of a node");
+    assertThat(problems(Map.of(), ofUnit, file))
+        .singleElement()
+        .asString()
+        .contains("has the data of a node");
+    Path empty = directory.resolve("empty");
+    assertThat(
+            NodeConfigLoader.load(Map.of(), Map.of("CAIRN_DEFAULT_DATA_DIR", "" + empty), file)
+                .config()
+                .dataDirectory())
+        .hasToString("elsewhere");
     assertThat(NodeConfigLoader.load(Map.of(), ofUnit, null).config().dataDirectory())
         .isEqualTo(directory);
     assertThat(NodeConfigLoader.load(Map.of(), Map.of("CAIRN_DATA_DIR", "here"), file).warnings())
         .singleElement()
         .asString()
         .contains("overrides data-dir (elsewhere)");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"data-dir: data, data", "'', cairn-data"})
+  void anotherWorkingDirectoryStartsNoEmptyStore(String text, String name) throws IOException {
+    Path file = yaml(text);
+    assertThat(NodeConfigLoader.load(Map.of(), Map.of(), file).warnings()).isEmpty();
+
+    Path data = Files.createDirectory(directory.resolve(name));
+    Files.writeString(data.resolve("node.properties"), "node-id=1\n");
+
+    assertThat(problems(Map.of(), Map.of(), file))
+        .singleElement()
+        .asString()
+        .contains(data + " has the data of a node", "--data-dir");
+    assertThat(NodeConfigLoader.load(Map.of("data-dir", name), Map.of(), file).warnings())
+        .isEmpty();
+  }
+
+  @Test
+  void aStrayVariableStartsNoEmptyStore() throws IOException {
+    Files.writeString(directory.resolve("node.properties"), "node-id=1\n");
+
+    assertThat(problems(Map.of(), Map.of("CAIRN_DATA_DIR", "new"), yaml("data-dir: " + directory)))
+        .singleElement()
+        .asString()
+        .contains(directory + " has the data of a node");
   }
 
   private Path yaml(String text) throws IOException {

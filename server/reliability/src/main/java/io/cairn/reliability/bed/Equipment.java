@@ -86,10 +86,10 @@ public record Equipment(Installation installation, Path cairn, Path folder, Stri
       environment.put("CAIRN_HEAP", installation.actualHeapMib() + "m");
     }
     environment.put("CAIRN_SPLIT_KEYS", String.join(",", installation.splitKeys()));
-    environment.putAll(
-        installation.hasTls()
-            ? Certificates.newCertificate(host)
-            : Map.of("CAIRN_INSECURE", "true"));
+    environment.put("CAIRN_INSECURE", "true"); // the load has no users
+    if (installation.hasTls()) {
+      environment.putAll(Certificates.newCertificate(host));
+    }
     if (installation.nodes() == 1) {
       environment.put("CAIRN_ADVERTISE", Hosts.name(host) + ":" + Member.CLIENT_PORT);
     } else {
