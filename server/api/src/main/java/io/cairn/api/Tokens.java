@@ -2,18 +2,13 @@ package io.cairn.api;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.grpc.Attributes;
-import io.grpc.CallCredentials;
 import io.grpc.ChannelCredentials;
-import io.grpc.CompositeChannelCredentials;
 import io.grpc.Metadata;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.util.Base64;
 import java.util.HexFormat;
-import java.util.concurrent.Executor;
-import java.util.function.Function;
 import java.util.regex.Pattern;
 
 /** The tokens by which nodes know their users. Internal: for Cairn's own modules only. */
@@ -54,14 +49,14 @@ public final class Tokens {
   }
 
   /**
-   * Returns credentials that also send the token with each call.
+   * Returns credentials that also send the token with each call; without TLS, only to loopback.
    *
    * @param token may have white space around it, as the contents of a file do
    * @throws IllegalArgumentException if this is no token; the message does not quote it
    */
   public static ChannelCredentials add(ChannelCredentials credentials, String token) {
     String value = header(token);
-    return addHeader(credentials, connection -> value);
+    return new TokenCredentials(_ -> value, false).addTo(credentials);
   }
 
   /** Returns the value of {@link #HEADER} for a token. Checks it as {@link #add} does. */
@@ -74,21 +69,5 @@ public final class Tokens {
               : "A token is one word of letters, digits, - and _, as `cairn token new` makes it.");
     }
     return SCHEME + bare;
-  }
-
-  /** Returns credentials that ask for the header of each call, given the call's connection. */
-  public static ChannelCredentials addHeader(
-      ChannelCredentials credentials, Function<Attributes, String> header) {
-    return CompositeChannelCredentials.create(
-        credentials,
-        new CallCredentials() {
-          @Override
-          public void applyRequestMetadata(
-              RequestInfo call, Executor executor, MetadataApplier applier) {
-            Metadata headers = new Metadata();
-            headers.put(HEADER, header.apply(call.getTransportAttrs()));
-            applier.apply(headers);
-          }
-        });
   }
 }

@@ -1,6 +1,7 @@
 package io.cairn.client;
 
 import io.cairn.api.FailureStatus;
+import io.cairn.api.TokenCredentials;
 import io.cairn.api.Tokens;
 import io.cairn.client.internal.Deadlines;
 import io.cairn.client.internal.Endpoints;
@@ -45,6 +46,7 @@ public final class CairnClientBuilder {
   private boolean pipelining = true;
   private Duration maxStaleness = Duration.ZERO;
   private boolean onlyEndpoints;
+  private boolean insecure;
   private boolean ownThread;
   private boolean isOfRelay;
   private @Nullable CallListener listener;
@@ -120,17 +122,31 @@ public final class CairnClientBuilder {
   }
 
   /**
-   * The token of a user, for nodes that have an access file. It is sent with each call, so use TLS
-   * unless the node is on this machine. White space around it is ignored. Default: none.
+   * The token of a user, for nodes that have an access file. Without TLS it is sent only to
+   * loopback addresses, unless you set {@link #insecure}. White space around it is ignored.
+   * Default: none.
    */
   public CairnClientBuilder token(String newToken) {
-    token = newToken == null ? null : plain -> Tokens.add(plain, newToken);
+    token = newToken == null ? null : plain -> withToken(plain, Tokens.header(newToken));
     return this;
+  }
+
+  private ChannelCredentials withToken(ChannelCredentials plain, String header) {
+    return new TokenCredentials(_ -> header, insecure).addTo(plain);
   }
 
   /** The file with the {@link #token}. {@link #build} reads it, and each new connection again. */
   public CairnClientBuilder tokenFile(Path file) {
-    token = plain -> FileCredentials.withToken(plain, file);
+    token = plain -> FileCredentials.withToken(plain, file, insecure);
+    return this;
+  }
+
+  /**
+   * True to send the {@link #token} without TLS to any address, for a network that protects the
+   * traffic itself, such as a service mesh. Default: false.
+   */
+  public CairnClientBuilder insecure(boolean allowed) {
+    insecure = allowed;
     return this;
   }
 
@@ -237,8 +253,8 @@ public final class CairnClientBuilder {
   /**
    * Makes the client. It connects with its first call.
    *
-   * @throws IllegalArgumentException if there is no endpoint, an endpoint is malformed, or the
-   *     credentials or the token cannot be used
+   * @throws IllegalArgumentException if there is no endpoint, an endpoint is malformed, the
+   *     credentials or the token cannot be used, or the token would travel in clear
    * @throws java.io.UncheckedIOException if the token file cannot be read
    * @throws IllegalStateException if the program's versions of gRPC or protobuf do not fit
    */
@@ -303,6 +319,7 @@ public final class CairnClientBuilder {
     EmbeddedNode here = embedded;
     List<Endpoints.Endpoint> parsed = here == null ? Endpoints.parse(endpoints) : List.of();
     ChannelCredentials shown = token == null ? credentials : token.apply(credentials);
+    parsed.forEach(endpoint -> TokenCredentials.checkAddress(shown, endpoint.toString()));
     Network network = ownThread ? Network.withOwnThread() : Network.shared();
     network.setOfRelay(isOfRelay);
     try {

@@ -50,6 +50,14 @@ final class TlsOptions {
               + " $CAIRN_CLIENT_TOKEN_FILE, else none.")
   @Nullable String tokenFile;
 
+  @Option(
+      names = "--insecure",
+      order = 96,
+      description =
+          "Send the token without TLS, also to other machines. Default: $CAIRN_CLIENT_INSECURE,"
+              + " else false.")
+  boolean insecure;
+
   /** Made only once, because a file may be a pipe. */
   private @Nullable ChannelCredentials credentials;
 
@@ -61,15 +69,17 @@ final class TlsOptions {
   synchronized ChannelCredentials credentials(Map<String, String> environment) {
     if (credentials == null) {
       String file = given(tokenFile, environment, "CAIRN_CLIENT_TOKEN_FILE");
-      credentials = file.isEmpty() ? tls(environment) : withToken(tls(environment), file);
+      boolean inClear = insecure || Boolean.parseBoolean(environment.get("CAIRN_CLIENT_INSECURE"));
+      credentials = file.isEmpty() ? tls(environment) : withToken(tls(environment), file, inClear);
     }
     return credentials;
   }
 
   /** A failure does not name the file: its name may be the token, given by mistake. */
-  private static ChannelCredentials withToken(ChannelCredentials tls, String file) {
+  private static ChannelCredentials withToken(
+      ChannelCredentials tls, String file, boolean insecure) {
     try {
-      return FileCredentials.withToken(tls, Path.of(file));
+      return FileCredentials.withToken(tls, Path.of(file), insecure);
     } catch (UncheckedIOException | InvalidPathException e) {
       throw CliException.usage(
           "The file of --token-file or CAIRN_CLIENT_TOKEN_FILE does not exist or cannot be read.");

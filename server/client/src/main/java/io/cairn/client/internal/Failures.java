@@ -2,6 +2,7 @@ package io.cairn.client.internal;
 
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.api.TokenCredentials;
 import io.cairn.client.tls.Handshakes;
 import io.cairn.v1.WriteOutcome;
 import io.grpc.Metadata;
@@ -20,6 +21,9 @@ public final class Failures {
   public static FailureStatus read(Status status, @Nullable Metadata trailers, String node) {
     if (status.getCause() instanceof Handshake.OlderNodeException older) {
       return FailureStatus.ofRead(Failure.UNIMPLEMENTED, String.valueOf(older.getMessage()));
+    }
+    if (status.getCause() instanceof TokenCredentials.ExposedTokenException exposed) {
+      return FailureStatus.ofRead(Failure.UNAUTHENTICATED, String.valueOf(exposed.getMessage()));
     }
     if (status.getCause() instanceof LinkageError mismatch) {
       return FailureStatus.ofRead(Failure.UNRECOGNISED, LibraryVersions.explain(mismatch));

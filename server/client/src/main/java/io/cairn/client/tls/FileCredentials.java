@@ -3,6 +3,7 @@ package io.cairn.client.tls;
 import com.google.common.cache.CacheBuilder;
 import com.google.common.cache.CacheLoader;
 import com.google.common.cache.LoadingCache;
+import io.cairn.api.TokenCredentials;
 import io.cairn.api.Tokens;
 import io.grpc.Attributes;
 import io.grpc.ChannelCredentials;
@@ -77,7 +78,8 @@ public final class FileCredentials {
 
   /** Adds the token in a file. On an open connection, new calls see a new token within a second. */
   @SuppressWarnings("deprecation") // older Guava for Android has no overload with a Duration
-  public static ChannelCredentials withToken(ChannelCredentials credentials, Path path) {
+  public static ChannelCredentials withToken(
+      ChannelCredentials credentials, Path path, boolean insecure) {
     CredentialFile file = new CredentialFile(path, "The token file");
     Newest<String> header =
         new Newest<>(() -> file.parse(contents -> Tokens.header(Pem.text(contents))), file);
@@ -86,7 +88,7 @@ public final class FileCredentials {
             .weakKeys()
             .expireAfterWrite(1, TimeUnit.SECONDS)
             .build(CacheLoader.from(header::get));
-    return Tokens.addHeader(credentials, byConnection::getUnchecked);
+    return new TokenCredentials(byConnection::getUnchecked, insecure).addTo(credentials);
   }
 
   /** The value of the newest files that could be used. Thread-safe. */
