@@ -25,7 +25,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Reads never use the network. If the watch loses its place, the mirror loads a new copy in the
  * background, and answers from the old copy until the new one is complete. It also keeps answering
- * during an outage and after it is closed, so check {@link #age} where stale data would do harm.
+ * during an outage, and {@link #age} tells how old the copy may be. Reads throw an {@link
+ * IllegalStateException} once the mirror is closed, and while it cannot be updated for another
+ * reason than an outage, for example because it has outgrown its limit.
  *
  * <p>Changes appear one key at a time, also those of a transaction. Iterators go in the order of
  * the encoded keys, and may or may not show changes made meanwhile. Each read decodes its value

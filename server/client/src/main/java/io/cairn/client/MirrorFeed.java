@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import io.cairn.api.Failure;
+import io.cairn.api.FeedCursors;
 import io.cairn.api.Printable;
 import io.cairn.client.internal.Backoff;
 import java.time.Duration;
@@ -54,6 +55,9 @@ final class MirrorFeed {
   private volatile long currentAtNanos;
   private volatile @Nullable RuntimeException failure;
 
+  /** A failure that no reload can mend, such as too many entries; null once a load succeeds. */
+  private volatile @Nullable RuntimeException stoppedBy;
+
   /** The failures since the mirror was last current. Only for the feed's thread. */
   private int failures;
 
@@ -81,7 +85,16 @@ final class MirrorFeed {
     }
   }
 
+  /** Returns the entries, or throws if they are no longer updated. */
   NavigableMap<byte[], byte[]> entries() {
+    if (task.isCancelled()) {
+      throw new IllegalStateException(
+          name + " is closed: read it before you close it or its store.");
+    }
+    RuntimeException cause = stoppedBy;
+    if (cause != null) {
+      throw new IllegalStateException(name + " is no longer updated. " + cause.getMessage(), cause);
+    }
     return published.map();
   }
 
@@ -118,6 +131,10 @@ final class MirrorFeed {
       close();
       return;
     }
+    boolean isOutage = reason.isRetryable() || reason == Failure.OTHER_CLUSTER;
+    if (!isOutage && !FeedCursors.isLost(reason)) {
+      stoppedBy = failed;
+    }
     note(failed);
     if (!loaded.isDone() && (reason != Failure.FEED_TRIMMED || failures >= FIRST_LOAD_RETRIES)) {
       loaded.complete(false);
@@ -145,6 +162,7 @@ final class MirrorFeed {
   private void publish(MirrorEntries entries, long atNanos) {
     published = entries; // before the age, which must never be that of a newer copy
     currentAtNanos = atNanos;
+    stoppedBy = null;
     if (failure != null) {
       LOG.info("{} is current again.", name);
     }

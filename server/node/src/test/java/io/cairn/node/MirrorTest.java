@@ -112,11 +112,24 @@ class MirrorTest {
     store.put("m/2", "later");
     assertThatThrownBy(() -> store.mirror("m/", Codec.TEXT, Codec.TEXT, 1_000))
         .hasMessageContaining("'m/' needs more than 1000 bytes");
-    assertThat(mirror).doesNotContainKey("2");
+    assertThatThrownBy(() -> mirror.get("2")).hasMessageContaining("needs more than 1000 bytes");
+    assertThatThrownBy(mirror::size).hasMessageContaining("needs more than 1000 bytes");
 
     store.delete("m/1");
     await().until(() -> mirror.failureOrNull() == null);
     assertThat(mirror).containsExactly(entry("2", "later"));
+  }
+
+  @Test
+  void itAnswersNothingOnceItOrItsStoreIsClosed() {
+    Mirror<String, String> first = mirror();
+    Mirror<String, String> second = mirror();
+    first.close();
+    assertThatThrownBy(() -> first.get("1")).hasMessageContaining("is closed");
+    assertThat(second).isEmpty();
+    store.close();
+    assertThatThrownBy(() -> second.keySet().iterator().hasNext())
+        .hasMessageContaining("is closed");
   }
 
   /** With the same folder the log is trimmed, and with another the cursor is of another cluster. */
