@@ -46,7 +46,7 @@ public record LockHolder(
     if (value.ttlMillis() == 0) {
       return null;
     }
-    Matcher parts = VALUE.matcher(value.text());
+    Matcher parts = VALUE.matcher(new String(value.value(), UTF_8));
     if (!parts.matches()) {
       return null;
     }

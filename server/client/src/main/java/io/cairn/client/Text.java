@@ -4,13 +4,11 @@ import io.cairn.api.Failure;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
-import java.util.HexFormat;
 
 /** Converts strings to UTF-8 and back. Refuses input that the conversion would corrupt. */
 final class Text {
 
   private static final char REPLACEMENT = '\uFFFD';
-  private static final int SHOWN_BYTES = 32;
 
   private Text() {}
 
@@ -53,15 +51,10 @@ final class Text {
       throw notText(
           "The store holds a "
               + what
-              + " that is not UTF-8 text (0x"
-              + shown(bytes)
-              + "): read it with CairnClient.");
+              + " of "
+              + bytes.length
+              + " bytes that is not UTF-8 text: read it as bytes.");
     }
-  }
-
-  private static String shown(byte[] bytes) {
-    int length = Math.min(bytes.length, SHOWN_BYTES);
-    return HexFormat.of().formatHex(bytes, 0, length) + (length < bytes.length ? "..." : "");
   }
 
   private static CairnException notText(String message) {

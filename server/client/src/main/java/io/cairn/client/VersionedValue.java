@@ -1,6 +1,5 @@
 package io.cairn.client;
 
-import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
@@ -20,9 +19,13 @@ public record VersionedValue(byte[] value, long version, long modifiedMillis, lo
     this(value, version, modifiedMillis, 0);
   }
 
-  /** Returns the value as text. Bytes that are not UTF-8 become U+FFFD. */
+  /**
+   * Returns the value as text.
+   *
+   * @throws InvalidRequestException if the value is not UTF-8
+   */
   public String text() {
-    return new String(value, StandardCharsets.UTF_8);
+    return Text.decode("value", value);
   }
 
   @Override

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNullElse;
 
-import com.google.common.base.CharMatcher;
 import com.google.common.primitives.Bytes;
 import io.cairn.cli.rows.JsonLinesCodec;
 import io.cairn.cli.shell.BytesOption;
@@ -24,6 +23,7 @@ import io.cairn.client.VersionedValue;
 import io.cairn.replication.core.record.Key;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -96,7 +96,8 @@ public final class LocksCommand extends ClientCommand {
       queues.put(queueOf(entry.key()), 0);
     } else {
       queues.computeIfPresent(
-          Key.of(entry.key()), (key, none) -> CharMatcher.is(' ').countIn(value.text()) + 1);
+          Key.of(entry.key()),
+          (key, none) -> Collections.frequency(Bytes.asList(value.value()), (byte) ' ') + 1);
     }
   }
 
