@@ -299,7 +299,8 @@ public final class CairnClient implements AutoCloseable {
    * @throws CairnException with the reason TRANSACTION_CONFLICT if the transaction keeps
    *     conflicting with other writers until the client's deadline
    * @throws IllegalStateException if the function leaves a read unfinished on another thread, or
-   *     leaves its work to a future that it returns
+   *     returns work that would miss the commit, such as a future that has not succeeded or a lazy
+   *     stream. Nothing is written then.
    */
   public <T extends @Nullable Object> T transact(Function<Transaction, T> work) {
     return transactions.run(work);

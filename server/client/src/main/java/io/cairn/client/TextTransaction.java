@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
  * store and the transaction's own writes. Its writes happen together when the function has
  * returned.
  *
- * <p>Only for the thread that runs the function, and only until it returns.
+ * <p>Thread-safe, so the function may read in parallel. It must wait for its threads, because the
+ * transaction ends when the function returns.
  */
 public final class TextTransaction {
   private final Transaction transaction;
@@ -71,8 +72,17 @@ public final class TextTransaction {
     transaction.delete(Text.encode("key", key));
   }
 
-  /** Deletes all keys that start with a prefix. */
+  /**
+   * Deletes all keys that start with a prefix.
+   *
+   * @throws IllegalArgumentException if the prefix is empty
+   */
   public void clear(String prefix) {
+    if (prefix.isEmpty()) {
+      throw new IllegalArgumentException(
+          "the prefix is empty, which would mean every key: for that, clear KeyRange.all() in a"
+              + " transaction of CairnClient");
+    }
     transaction.clear(KeyRange.prefix(Text.encode("prefix", prefix)));
   }
 

@@ -2,6 +2,7 @@ package io.cairn.client;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import com.google.common.collect.Maps;
 import com.google.common.collect.ObjectArrays;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
@@ -15,14 +16,19 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The transaction that {@link CairnClient#transact} passes to its function. Reads see the store and
  * the transaction's own writes. Its writes are buffered until the function has returned.
  *
- * <p>Only for the thread that runs the function, and only until it returns.
+ * <p>Thread-safe, so the function may read in parallel. It must wait for its threads, because the
+ * transaction ends when the function returns.
  */
 public final class Transaction {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Transaction.class);
 
   /** A write that is not sent yet. */
   private sealed interface Pending {}
@@ -39,16 +45,17 @@ public final class Transaction {
   /** The current values of the keys that the function read in its previous run. */
   private final NavigableMap<byte[], Found> known;
 
+  /** Held for a whole scan, because the commit checks a key from its first scan on. */
+  private final Object scanTurn = new Object();
+
+  // Guarded by this, which is never held while a node is asked
   private final NavigableMap<byte[], Found> read = new TreeMap<>(Arrays::compareUnsigned);
   private final NavigableMap<byte[], Pending> writes = new TreeMap<>(Arrays::compareUnsigned);
   private final List<KeyRange> cleared = new ArrayList<>();
   private final List<Lock> locks = new ArrayList<>();
   private final ScannedRanges scanned = new ScannedRanges();
-  private final Thread owner = Thread.currentThread();
-
-  // Guarded by this, because the function may have left work to other threads
   private boolean ended;
-  private boolean isShared;
+  private boolean isUsedLate;
   private int unfinishedReads;
 
   /**
@@ -67,11 +74,17 @@ public final class Transaction {
   }
 
   private byte @Nullable [] currentOrNull(byte[] key) {
-    Pending own = writes.get(key);
+    Pending own;
+    boolean isCleared;
+    synchronized (this) {
+      own = writes.get(key);
+      isCleared = isIn(cleared, key);
+    }
     if (own instanceof Set set) {
       return set.value == null ? null : set.value.clone();
     }
-    byte[] stored = isCleared(key) ? null : read(key);
+    VersionedValue found = isCleared ? null : read(key).value;
+    byte[] stored = found == null ? null : found.value().clone();
     return own instanceof Add add ? sum(stored, add.delta) : stored;
   }
 
@@ -80,14 +93,20 @@ public final class Transaction {
     return get(key) != null;
   }
 
-  private byte @Nullable [] read(byte[] key) {
-    Found found = read.get(key);
-    if (found == null) {
-      Found before = known.get(key);
-      found = before == null ? new Found(client.get(key, ConsistencyLevel.STRONG)) : before;
-      read.put(key.clone(), found);
+  /** Of concurrent reads of a key, all return what the first to finish has found. */
+  private Found read(byte[] key) {
+    synchronized (this) {
+      Found earlier = read.get(key);
+      if (earlier != null) {
+        return earlier;
+      }
     }
-    return found.value == null ? null : found.value.value().clone();
+    Found before = known.get(key);
+    Found found = before == null ? new Found(client.get(key, ConsistencyLevel.STRONG)) : before;
+    synchronized (this) {
+      requireOpen();
+      return Objects.requireNonNullElse(read.putIfAbsent(key.clone(), found), found);
+    }
   }
 
   /** Adds to a decimal value. Throws if the value is not a whole number or the sum overflows. */
@@ -130,24 +149,34 @@ public final class Transaction {
    * @param limit at least 1
    */
   public SortedMap<byte[], byte[]> scan(KeyRange range, int limit) {
-    return asRead(() -> firstEntries(range, limit));
+    ScanOptions.requirePositive(limit);
+    return asRead(() -> {
+      synchronized (scanTurn) {
+        return firstEntries(range, limit);
+      }
+    });
   }
 
   private SortedMap<byte[], byte[]> firstEntries(KeyRange range, int limit) {
-    ScanOptions.requirePositive(limit);
+    NavigableMap<byte[], Pending> own = new TreeMap<>(Arrays::compareUnsigned);
+    List<KeyRange> hidden;
+    synchronized (this) {
+      own.putAll(Maps.filterKeys(writes, range::contains));
+      hidden = List.copyOf(cleared);
+    }
     // Each own write may hide one stored entry, and a clear any number.
-    long fetched = cleared.isEmpty() ? (long) limit + writes.size() : 0;
+    long fetched = hidden.isEmpty() ? (long) limit + own.size() : 0;
     ScanOptions first = ScanOptions.in(range).at(ConsistencyLevel.STRONG).limit(fetched);
     NavigableMap<byte[], byte[]> entries = new TreeMap<>(Arrays::compareUnsigned);
     try (ResumingScan<?, ?, KeyValue> scan = client.openScan(first)) {
       ShardMap before = scan.map();
       while (entries.size() < limit && scan.hasNext()) {
         KeyValue entry = scan.next();
-        if (!isCleared(entry.key()) && !(writes.get(entry.key()) instanceof Set)) {
+        if (!isIn(hidden, entry.key()) && !(own.get(entry.key()) instanceof Set)) {
           entries.put(entry.key(), entry.value().value());
         }
       }
-      writes.keySet().stream().filter(range::contains).forEach(key -> overlay(key, entries));
+      own.forEach((key, write) -> overlay(key, write, entries));
       while (entries.size() > limit) {
         entries.pollLastEntry();
       }
@@ -155,17 +184,20 @@ public final class Transaction {
           entries.size() < limit
               ? range
               : range.through(entries.lastKey(), before.limits().getMaxKeyBytes());
-      scanned.add(seen, before, scan.read(), scan.readOffsets());
+      synchronized (this) {
+        requireOpen();
+        scanned.add(seen, before, scan.read(), scan.readOffsets());
+      }
     }
     // Last, because a sum may throw, and that counts only if the scan was consistent.
     entries.replaceAll(
-        (key, value) -> writes.get(key) instanceof Add add ? sum(value, add.delta) : value);
+        (key, value) -> own.get(key) instanceof Add add ? sum(value, add.delta) : value);
     return entries;
   }
 
   /** Adds the key of an own put, or of an own increment with the number that it starts from. */
-  private void overlay(byte[] key, SortedMap<byte[], byte[]> entries) {
-    if (!(writes.get(key) instanceof Set set)) {
+  private static void overlay(byte[] key, Pending write, SortedMap<byte[], byte[]> entries) {
+    if (!(write instanceof Set set)) {
       entries.putIfAbsent(key.clone(), sum(null, 0));
     } else if (set.value != null) {
       entries.put(key.clone(), set.value.clone());
@@ -177,7 +209,7 @@ public final class Transaction {
    *
    * @param options a time to live, or none
    */
-  public void put(byte[] key, byte[] value, WriteOption... options) {
+  public synchronized void put(byte[] key, byte[] value, WriteOption... options) {
     boolean keeps = WriteOptions.ofStrong(options).keepsExpiry();
     write(key, new Set(value.clone(), keeps ? keeping(writes.get(key), options) : options));
   }
@@ -210,7 +242,7 @@ public final class Transaction {
    *
    * @param options a time to live applies only if the key does not exist yet
    */
-  public void increment(byte[] key, long delta, WriteOption... options) {
+  public synchronized void increment(byte[] key, long delta, WriteOption... options) {
     requireOpen();
     Pending own = writes.get(key);
     if (own instanceof Add add) {
@@ -219,7 +251,7 @@ public final class Transaction {
       write(
           key,
           new Set(sum(set.value, delta), set.value == null ? notKeeping(options) : set.options));
-    } else if (isCleared(key)) {
+    } else if (isIn(cleared, key)) {
       write(key, new Set(sum(null, delta), options));
     } else {
       write(key, new Add(delta, options));
@@ -238,15 +270,15 @@ public final class Transaction {
     cleared.add(range);
   }
 
-  private boolean isCleared(byte[] key) {
-    return cleared.stream().anyMatch(range -> range.contains(key));
+  private static boolean isIn(List<KeyRange> ranges, byte[] key) {
+    return ranges.stream().anyMatch(range -> range.contains(key));
   }
 
   /**
    * Writes only if the lock is still held at the commit. Otherwise the transaction writes nothing
    * and fails with the reason LOCK_LOST.
    */
-  public void guardedBy(Lock lock) {
+  public synchronized void guardedBy(Lock lock) {
     requireOpen();
     locks.add(lock);
   }
@@ -266,31 +298,34 @@ public final class Transaction {
   }
 
   private synchronized void requireOpen() {
-    isShared |= !Thread.currentThread().equals(owner);
     if (ended) {
-      throw new IllegalStateException(
-          "The transaction has ended: use it only inside the function, and on its thread.");
+      IllegalStateException late =
+          new IllegalStateException(
+              "The transaction has ended: its function must wait for all work that uses it.");
+      if (!isUsedLate) { // a future that nobody joins would swallow the exception
+        LOG.error("Work was left out of a transaction.", late);
+      }
+      isUsedLate = true;
+      throw late;
     }
   }
 
   /** Returns the time that a key has left, as it was read; 0 if it is absent or never expires. */
   long ttlMillis(byte[] key) {
-    read(key);
-    VersionedValue found = Objects.requireNonNull(read.get(key)).value;
+    VersionedValue found = read(key).value;
     return found == null ? 0 : found.ttlMillis();
   }
 
-  // Committing; used by Transactions
+  // Committing; used by Transactions. Nothing changes the reads and writes after the end.
 
-  /** Returns true if a read is still under way, on another thread. */
-  synchronized boolean end() {
+  synchronized void end() {
     ended = true;
-    return unfinishedReads > 0;
+    isUsedLate |= unfinishedReads > 0;
   }
 
-  /** True if another thread than the function's has used the transaction. */
-  synchronized boolean isShared() {
-    return isShared;
+  /** True if another thread was reading at the end, or has used the transaction since. */
+  synchronized boolean isUsedLate() {
+    return isUsedLate;
   }
 
   boolean onlyReads() {

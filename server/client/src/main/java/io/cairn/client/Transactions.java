@@ -1,14 +1,10 @@
 package io.cairn.client;
 
-import com.google.common.util.concurrent.Futures;
 import io.cairn.api.Failure;
 import io.cairn.client.internal.Backoff;
 import java.util.Arrays;
 import java.util.NavigableMap;
 import java.util.TreeMap;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -102,34 +98,18 @@ final class Transactions {
     }
   }
 
-  /**
-   * Refuses a run whose work would miss the commit, or has failed halfway. A future may as well be
-   * meant for after the commit, so it counts only if the transaction's work seems to be in it.
-   */
+  /** Refuses a run whose work would miss the commit, or has failed halfway. */
   private static void requireDone(Transaction transaction, @Nullable Object result) {
-    boolean isReading = transaction.end();
-    // The caller can run a task itself, so a function that has found nothing to write may return
-    // one.
-    boolean isIdle = result instanceof Runnable ? transaction.isUnused() : transaction.onlyReads();
-    if (isReading || ((isIdle || transaction.isShared()) && isOpenFuture(result))) {
+    transaction.end();
+    // After a function that has only read, a stream is most likely a view of what it has read.
+    boolean allowsLazy = transaction.onlyReads() && !transaction.isUnused();
+    String work = UnfinishedWork.findOrNull(result, allowsLazy);
+    if (work != null || transaction.isUsedLate()) {
       throw new IllegalStateException(
           "The transaction's function has "
-              + (isReading ? "left a read unfinished" : "returned a future that has not succeeded")
-              + ", so nothing was written: do all the work inside the function, on its thread.");
-    }
-  }
-
-  private static boolean isOpenFuture(@Nullable Object result) {
-    Object work = result instanceof CompletionStage<?> stage ? stage.toCompletableFuture() : result;
-    return work instanceof Future<?> future && !hasSucceeded(future);
-  }
-
-  private static boolean hasSucceeded(Future<?> future) {
-    try {
-      var _ = Futures.getDone(future);
-      return true;
-    } catch (ExecutionException | IllegalStateException failedOrRunning) {
-      return false;
+              + (work == null ? "left work to another thread" : "returned " + work)
+              + ", so nothing was written. Join futures and threads and collect streams inside the"
+              + " function, and start work for after the commit when transact has returned.");
     }
   }
 

@@ -30,7 +30,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.FutureTask;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -293,39 +292,6 @@ class TransactionsTest extends OwnNodeTest {
     });
     assertThat(runs).hasValue(5);
     assertThat(store.get("copy")).isEqualTo(store.get("hot"));
-  }
-
-  @Test
-  void aFutureThatHasNotSucceededIsAnErrorOnlyIfItMayHoldTheWork() {
-    start();
-    Consumer<TextTransaction> put = tx -> tx.put("half", "of the work");
-    Consumer<TextTransaction> putElsewhere =
-        tx -> CompletableFuture.runAsync(() -> put.accept(tx)).join();
-    for (Object future :
-        List.of(
-            new CompletableFuture<>(),
-            new CompletableFuture<>().minimalCompletionStage(),
-            new FutureTask<>(() -> "never run"),
-            CompletableFuture.failedFuture(new ArithmeticException()))) {
-      assertThatThrownBy(() -> runAndReturn(tx -> {}, future)).hasMessageContaining("a future");
-      assertThatThrownBy(() -> runAndReturn(putElsewhere, future)).hasMessageContaining("a future");
-      assertThat(store.exists("half")).isFalse();
-
-      runAndReturn(put, future);
-      assertThat(store.exists("half")).isTrue();
-      store.delete("half");
-    }
-    assertThatThrownBy(() -> runAndReturn(tx -> tx.get("half"), new CompletableFuture<>()))
-        .hasMessageContaining("a future");
-    runAndReturn(putElsewhere, CompletableFuture.completedStage("done"));
-    assertThat(store.exists("half")).isTrue();
-  }
-
-  private void runAndReturn(Consumer<TextTransaction> work, Object result) {
-    store.transact(tx -> {
-      work.accept(tx);
-      return result;
-    });
   }
 
   @Test
