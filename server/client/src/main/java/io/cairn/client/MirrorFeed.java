@@ -1,12 +1,11 @@
 package io.cairn.client;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import io.cairn.api.Failure;
 import io.cairn.api.FeedCursors;
-import io.cairn.api.Printable;
 import io.cairn.client.internal.Backoff;
+import io.cairn.replication.core.record.Key;
 import java.time.Duration;
 import java.util.NavigableMap;
 import java.util.concurrent.CompletableFuture;
@@ -65,7 +64,7 @@ final class MirrorFeed {
     this.client = client;
     this.maxBytes = maxBytes;
     options = WatchOptions.prefix(prefix).at(ConsistencyLevel.STRONG);
-    name = "The mirror of '" + Printable.line(new String(prefix, UTF_8)) + "'";
+    name = "The mirror of '" + Key.of(prefix) + "'";
   }
 
   /** Returns when the first copy is published, or throws why it could not be loaded. */

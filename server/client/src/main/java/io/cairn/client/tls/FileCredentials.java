@@ -3,6 +3,7 @@ package io.cairn.client.tls;
 import com.google.common.cache.CacheBuilder;
 import com.google.common.cache.CacheLoader;
 import com.google.common.cache.LoadingCache;
+import io.cairn.api.GrpcProviders;
 import io.cairn.api.TokenCredentials;
 import io.cairn.api.Tokens;
 import io.grpc.Attributes;
@@ -39,6 +40,7 @@ public final class FileCredentials {
    */
   public static ChannelCredentials tls(
       @Nullable Path authorities, @Nullable Path certificate, @Nullable Path key) {
+    GrpcProviders.complete();
     if ((certificate == null) != (key == null)) {
       throw new IllegalArgumentException("A certificate and its key must be given together.");
     }
