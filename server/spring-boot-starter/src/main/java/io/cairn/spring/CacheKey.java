@@ -43,8 +43,8 @@ record CacheKey(String entry, String type) {
     if (key instanceof Enum<?> constant && SHARED.matcher(constant.name()).matches()) {
       return new CacheKey(prefix + constant.name(), constant.getDeclaringClass().getName());
     } else if ((PRINTED.contains(type) || KeyForms.NUMBERS.contains(type))
-        && SHARED.matcher(key.toString()).matches()) {
-      return new CacheKey(prefix + key, type.getSimpleName());
+        && SHARED.matcher(KeyForms.textOf(key)).matches()) {
+      return new CacheKey(prefix + KeyForms.textOf(key), type.getSimpleName());
     } else if (key instanceof String text && isPlain(text)) {
       return new CacheKey(prefix + text, "");
     }

@@ -7,6 +7,9 @@ import java.lang.reflect.Modifier;
 import java.lang.reflect.RecordComponent;
 import java.math.BigDecimal;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -28,6 +31,10 @@ import org.springframework.objenesis.instantiator.ObjectInstantiator;
  * or given a simpler value, if the key with that change still equals the original. Two keys that
  * are reduced to the same fields both equal one copy, and therefore each other. The key itself is
  * never changed.
+ *
+ * <p>If the reduced key still equals a copy with a {@linkplain NearValues near value}, or with two
+ * fields swapped, then equal keys could get different forms, and an eviction could miss an entry.
+ * Such a key has no form.
  */
 final class KeyFields {
 
@@ -50,6 +57,9 @@ final class KeyFields {
   private final Shape shape;
   private final @Nullable Object[] values;
   private final Predicate<@Nullable Object> keepsKeyEqual;
+
+  /** The fields that have no say in the form: those that are blank, or that equals ignores. */
+  private final BitSet cleared = new BitSet();
 
   private KeyFields(Shape shape, Object part, Predicate<@Nullable Object> keepsKeyEqual) {
     this.shape = shape;
@@ -101,6 +111,9 @@ final class KeyFields {
         .boxed()
         .sorted(Comparator.comparing(index -> anotherOrNull(values[index]) == null))
         .forEachOrdered(this::simplify);
+    if (IntStream.range(0, values.length).anyMatch(this::isLenientAbout)) {
+      throw new UncacheableKeyException(shape.type);
+    }
     StringBuilder forms = new StringBuilder();
     for (int i = 0; i < values.length; i++) {
       int index = i;
@@ -128,6 +141,8 @@ final class KeyFields {
     Object value = values[index];
     Object blank = blankOf(field);
     if (value == null || Objects.equals(blank, value)) {
+      // An ignored field may be blank from the start, and would pass for a lenient one.
+      cleared.set(index);
       return;
     }
     Predicate<@Nullable Object> replace = other -> tryReplace(index, other);
@@ -136,15 +151,38 @@ final class KeyFields {
     Object other = isHash ? null : anotherOrNull(value);
     if (other == null || replace.test(other)) {
       if (replace.test(blank) || (value instanceof String && replace.test(""))) {
+        cleared.set(index);
         return;
       }
       var _ = other != null && replace.test(value);
     }
     if (value instanceof String text) {
-      var _ = tryIfOther(text, text.toLowerCase(Locale.ROOT), replace);
+      String stripped = tryIfOther(text, text.strip(), replace) ? text.strip() : text;
+      var _ = tryIfOther(stripped, stripped.toLowerCase(Locale.ROOT), replace);
     } else if (value instanceof BigDecimal number) {
       var _ = tryIfOther(number, number.stripTrailingZeros(), replace);
     }
+  }
+
+  private boolean isLenientAbout(int index) {
+    if (cleared.get(index)) {
+      return false;
+    }
+    return NearValues.of(values[index]).stream().anyMatch(near -> tryReplace(index, near))
+        || IntStream.range(0, index).anyMatch(other -> isEqualIfSwapped(index, other));
+  }
+
+  private boolean isEqualIfSwapped(int left, int right) {
+    if (cleared.get(right)
+        || shape.fields.get(left).getType() != shape.fields.get(right).getType()
+        || Objects.deepEquals(values[left], values[right])) {
+      return false;
+    }
+    List<@Nullable Object> all = Arrays.asList(values);
+    Collections.swap(all, left, right);
+    boolean isEqual = isEqual();
+    Collections.swap(all, left, right);
+    return isEqual;
   }
 
   private static boolean tryIfOther(

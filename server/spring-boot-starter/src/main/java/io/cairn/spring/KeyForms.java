@@ -3,19 +3,25 @@ package io.cairn.spring;
 import static java.util.stream.Collectors.joining;
 
 import com.google.common.collect.Lists;
+import io.cairn.client.internal.DecimalText;
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.reflect.Array;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.time.ZoneId;
+import java.time.ZoneOffset;
 import java.time.temporal.TemporalAccessor;
 import java.time.temporal.TemporalAmount;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.Currency;
 import java.util.Date;
+import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -80,7 +86,7 @@ final class KeyForms {
 
   private KeyForms() {}
 
-  /** Throws an {@link IllegalArgumentException} that names the part of the key that has no form. */
+  /** Throws an {@link UncacheableKeyException} if a part of the key has no form. */
   static String of(Object key) {
     return of(key, 0);
   }
@@ -103,9 +109,11 @@ final class KeyForms {
     Class<?> type = part.getClass();
     String name = type.getName();
     if (depth > MAX_DEPTH) {
-      throw unknown(type);
+      throw new UncacheableKeyException(type);
+    } else if (part instanceof ZoneId zone && !(zone instanceof ZoneOffset)) {
+      return tagged("java.time.ZoneRegion", zone.getId());
     } else if (NUMBERS.contains(type) || TEXTS.contains(type) || isTime(part)) {
-      return tagged(name, part.toString());
+      return tagged(name, textOf(part));
     } else if (part instanceof Enum<?> constant) {
       return tagged(constant.getDeclaringClass().getName(), constant.name());
     } else if (part instanceof Locale locale) {
@@ -132,16 +140,18 @@ final class KeyForms {
           Stream.of(type.getRecordComponents()).map(each -> field(part, each.getName()));
       return tagged(name, each(fields, depth));
     } else if (type.isArray()) {
-      throw unknown(type);
+      throw new UncacheableKeyException(type);
     } else if (part instanceof Collection<?> collection && isOfJdk(type)) {
-      return tagged(name, each(collection.stream(), depth));
+      String tag = Modifier.isPublic(type.getModifiers()) ? name : "collection";
+      return tagged(tag, each(collection.stream(), depth));
     }
     return ofObject(part, keepsKeyEqual, depth);
   }
 
   /**
    * An object that is compared by identity has no equal in another process. If it has a {@code
-   * toString}, as release 0.3 asked of a key, then its text and all of its content stand for it.
+   * toString}, it is meant as a value, and all of its content stands for it. The text does not,
+   * because it may depend on the locale, the time zone and the JDK of the process.
    */
   private static String ofObject(
       Object part, Predicate<@Nullable Object> keepsKeyEqual, int depth) {
@@ -152,22 +162,15 @@ final class KeyForms {
           compared.type().getName(),
           compared.forms((value, replace) -> ofField(value, replace, depth + 1)));
     }
-    boolean hasText = overrides(type, "toString");
-    KeyFields all = KeyFields.allOrNull(part);
-    if (all != null && hasText) {
-      return tagged(
-          type.getName(),
-          tagged("text", part.toString())
-              + all.forms((value, replace) -> ofContent(value, depth + 1)));
+    KeyFields all = overrides(type, "toString") ? KeyFields.allOrNull(part) : null;
+    String form =
+        all == null
+            ? ClosedParts.formOrNull(part)
+            : tagged(type.getName(), all.forms((value, replace) -> ofContent(value, depth + 1)));
+    if (form == null) {
+      throw new UncacheableKeyException(type);
     }
-    String content =
-        all == null && (hasText || overrides(type, "equals", Object.class))
-            ? ClosedParts.contentOrNull(part)
-            : null;
-    if (content == null) {
-      throw unknown(type);
-    }
-    return tagged(type.getName(), content);
+    return form;
   }
 
   /** A field of an object that only has a text. Its value needs neither a text nor an equals. */
@@ -185,7 +188,15 @@ final class KeyForms {
   /** The owner of a field may compare more of its value than the value's own equals does. */
   private static String ofField(Object value, Predicate<@Nullable Object> replace, int depth) {
     if (value.getClass().isArray()) {
-      return ofArgument(value, depth);
+      List<?> elements = Arrays.asList(ObjectUtils.toObjectArray(value));
+      return tagged(
+          tagOfArray(value),
+          inSimplestOrder(
+              elements,
+              each -> ofArgument(each, depth + 1),
+              order -> replace.test(arrayLike(value, order))));
+    } else if (value instanceof List<?> list) {
+      return tagged("list", inSimplestOrder(list, each -> of(each, depth + 1), replace::test));
     } else if (value instanceof Set<?> set && hasOrder(set, LinkedHashSet::new, replace)) {
       return tagged("ordered set", each(set.stream(), depth));
     } else if (value instanceof Map<?, ?> map
@@ -193,6 +204,38 @@ final class KeyForms {
       return tagged("ordered map", each(map.entrySet().stream(), depth));
     }
     return of(value, replace, depth);
+  }
+
+  /** Returns the forms of elements: sorted, and without duplicates, as far as the key allows. */
+  private static Stream<String> inSimplestOrder(
+      List<?> elements, Function<@Nullable Object, String> form, Predicate<List<?>> replace) {
+    Map<String, @Nullable Object> byForm = new HashMap<>();
+    List<String> given = new ArrayList<>();
+    for (Object element : elements) {
+      given.add(form.apply(element));
+      byForm.put(given.getLast(), element);
+    }
+    List<String> sorted = given.stream().sorted().toList();
+    return Stream.of(sorted.stream().distinct().toList(), sorted)
+        .distinct()
+        .filter(order ->
+            order.equals(given)
+                || replace.test(new ArrayList<>(order.stream().map(byForm::get).toList())))
+        .findFirst()
+        .orElse(given)
+        .stream();
+  }
+
+  private static Object arrayLike(Object array, List<?> elements) {
+    Object copy = Array.newInstance(array.getClass().componentType(), elements.size());
+    for (int i = 0; i < elements.size(); i++) {
+      Array.set(copy, i, elements.get(i));
+    }
+    return copy;
+  }
+
+  private static String tagOfArray(Object array) {
+    return array instanceof Object[] ? "array" : array.getClass().getName();
   }
 
   private static boolean hasOrder(
@@ -209,6 +252,15 @@ final class KeyForms {
     return copy;
   }
 
+  /** Returns the text of a single value. The JDK's specification fixes it, but for fractions. */
+  static String textOf(Object value) {
+    return switch (value) {
+      case Double number -> DecimalText.of(number.doubleValue());
+      case Float number -> DecimalText.of(number.floatValue());
+      default -> value.toString();
+    };
+  }
+
   static boolean overrides(Class<?> type, String method, Class<?>... parameters) {
     return ClassUtils.getMethod(type, method, parameters).getDeclaringClass() != Object.class;
   }
@@ -219,9 +271,7 @@ final class KeyForms {
   }
 
   private static boolean isTime(Object part) {
-    return (part instanceof TemporalAccessor
-            || part instanceof TemporalAmount
-            || part instanceof ZoneId)
+    return (part instanceof TemporalAccessor || part instanceof TemporalAmount)
         && part.getClass().getPackageName().equals("java.time");
   }
 
@@ -231,7 +281,7 @@ final class KeyForms {
       return of(argument, depth);
     }
     return tagged(
-        argument instanceof Object[] ? "array" : argument.getClass().getName(),
+        tagOfArray(argument),
         Stream.of(ObjectUtils.toObjectArray(argument)).map(each -> ofArgument(each, depth + 1)));
   }
 
@@ -243,7 +293,7 @@ final class KeyForms {
     return tagged(tag, parts.collect(joining()));
   }
 
-  private static String tagged(String tag, String content) {
+  static String tagged(String tag, String content) {
     return tag + ":" + content.length() + ":" + content;
   }
 
@@ -253,13 +303,8 @@ final class KeyForms {
       var _ = field.trySetAccessible(); // if not, get() throws
       return field.get(owner);
     } catch (ReflectiveOperationException closed) {
-      throw unknown(owner.getClass());
+      throw new UncacheableKeyException(owner.getClass());
     }
-  }
-
-  private static IllegalArgumentException unknown(Class<?> type) {
-    return new IllegalArgumentException(
-        "Cairn cannot tell when two of " + type.getTypeName() + " are equal");
   }
 
   /** Finds the compiler's {@code equals} in a record. Reflection cannot tell it from another. */
