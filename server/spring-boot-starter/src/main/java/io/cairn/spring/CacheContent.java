@@ -1,7 +1,14 @@
 package io.cairn.spring;
 
+import static java.util.stream.Collectors.joining;
+
+import com.google.common.base.Throwables;
+import io.cairn.api.Failure;
 import io.cairn.api.Printable;
+import io.cairn.client.CairnException;
 import io.cairn.client.Codec;
+import java.io.InvalidClassException;
+import java.io.NotSerializableException;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -32,7 +39,9 @@ final class CacheContent {
     try {
       return CacheKey.of(prefix, key);
     } catch (RuntimeException | StackOverflowError unknown) { // also from the key's own methods
-      warn("skips a key; give its classes an equals, or name its parts", unknown);
+      warn(
+          "skips a key; name its parts in the annotation, or give its classes an exact equals",
+          unknown);
       return null;
     }
   }
@@ -52,10 +61,10 @@ final class CacheContent {
     try {
       byte[] bytes = values.encode(value);
       if (bytes.length == 0) {
-        throw new IllegalArgumentException("the codec returned no bytes, which stands for null");
+        throw new NotSerializableException("the codec returned no bytes, which stands for null");
       }
       return bytes;
-    } catch (RuntimeException failed) {
+    } catch (NotSerializableException | RuntimeException failed) {
       warn("cannot encode a value, and does not store it", failed);
       return null;
     }
@@ -79,9 +88,24 @@ final class CacheContent {
   void warn(String problem, Throwable failure) {
     Long minute = TimeUnit.NANOSECONDS.toMinutes(System.nanoTime());
     if (!minute.equals(minuteOfWarning.put(problem, minute))) {
-      Throwable cause = Calls.causeOf(failure);
-      String reason = cause + (cause.getCause() == null ? "" : " (" + cause.getCause() + ")");
-      LOG.warn(Printable.line("The cache " + name + " " + problem + ": " + reason));
+      LOG.warn(Printable.line("The cache " + name + " " + problem + ": " + reasonOf(failure)));
     }
+  }
+
+  /** Quotes only messages that are known to have no key or value, unlike those of a codec. */
+  static String reasonOf(Throwable failure) {
+    return Throwables.getCausalChain(Calls.causeOf(failure)).stream()
+        .map(cause ->
+            switch (cause) {
+              case CairnException known when known.reason() != Failure.NOT_TEXT -> known.toString();
+              case UncacheableKeyException _,
+                  NotSerializableException _,
+                  InvalidClassException _,
+                  ClassNotFoundException _,
+                  LinkageError _ ->
+                  cause.toString();
+              default -> cause.getClass().getName();
+            })
+        .collect(joining(", caused by "));
   }
 }

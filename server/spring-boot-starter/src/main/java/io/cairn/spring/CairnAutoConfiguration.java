@@ -6,13 +6,17 @@ import io.cairn.client.DistributedKVStore;
 import io.cairn.client.spi.EmbeddedNode;
 import io.cairn.node.CairnMember;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import net.javacrumbs.shedlock.core.LockProvider;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.AutoConfigurationPackages;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -86,13 +90,18 @@ public class CairnAutoConfiguration {
   @ConditionalOnBean(CacheAspectSupport.class)
   @ConditionalOnMissingBean(value = CacheManager.class, name = "cacheResolver")
   @Conditional(NoOtherCache.class)
-  CairnCacheManager cacheManager(CairnClient client, CairnProperties properties) {
+  CairnCacheManager cacheManager(
+      CairnClient client, CairnProperties properties, BeanFactory beans) {
     CairnProperties.Caches caches = properties.cache();
+    List<String> trusted = new ArrayList<>(caches.trustedPackages());
+    if (AutoConfigurationPackages.has(beans)) {
+      trusted.addAll(AutoConfigurationPackages.get(beans));
+    }
     return new CairnCacheManager(
         client,
         caches.prefix(),
         name -> timeToLive(caches, name),
-        CairnCacheManager.serialization(),
+        new JavaSerialization(trusted),
         caches.deadline());
   }
 

@@ -34,7 +34,14 @@ final class CairnCache implements Cache {
    * @param claim null if the store gave none; then the value is not stored
    * @param writes without a claim, keeps a caller away from loads that began before its writes
    */
-  private record Ticket(CacheKey key, @Nullable String claim, long writes) {}
+  record Ticket(CacheKey key, @Nullable String claim, long writes) {}
+
+  /**
+   * The answer to a read that a load may follow.
+   *
+   * @param ticket for that load; null for a hit, and if the value cannot be stored
+   */
+  record Lookup(@Nullable ValueWrapper hit, @Nullable Ticket ticket) {}
 
   /** A blocking load. Its result is null if it has failed. */
   private record Load(Thread thread, CompletableFuture<@Nullable ValueWrapper> result) {}
@@ -44,7 +51,7 @@ final class CairnCache implements Cache {
   private final Duration deadline;
   private final CacheContent content;
   private final CacheEntries entries;
-  private final PendingWrites pending = new PendingWrites();
+  private final PendingWrites pending;
   private final AtomicLong writes = new AtomicLong();
   private final Map<Ticket, Load> loads = new ConcurrentHashMap<>();
   private final Map<Ticket, CompletableFuture<?>> asyncLoads = new ConcurrentHashMap<>();
@@ -64,6 +71,7 @@ final class CairnCache implements Cache {
     this.deadline = deadline;
     content = new CacheContent(name, prefix, values);
     entries = new CacheEntries(client.async(), prefix, timeToLive);
+    pending = new PendingWrites(entries::clear, client::isClosed);
   }
 
   @Override
@@ -155,16 +163,14 @@ final class CairnCache implements Cache {
     return call.whenCompleteAsync((result, failure) -> {});
   }
 
-  private CompletableFuture<Seen> read(
-      CacheKey key, Function<CacheKey, CompletableFuture<Seen>> request) {
-    return Calls.within(
-        deadline, pending.ended(key.entry()).thenCompose(ended -> request.apply(key)));
-  }
-
-  /** Completes with null if the store does not answer, or cannot have the key. */
+  /** Completes with null if the store does not answer, cannot have the key, or has it stale. */
   private CompletableFuture<@Nullable Seen> tryRead(
       CacheKey key, Function<CacheKey, CompletableFuture<Seen>> request) {
-    return read(key, request)
+    CompletableFuture<@Nullable Seen> read =
+        pending
+            .isCurrent(key.entry())
+            .thenCompose(isCurrent -> isCurrent ? request.apply(key) : completedFuture(null));
+    return Calls.within(deadline, read)
         .handle((seen, failure) -> {
           isSilent = failure != null && Calls.isOutage(failure);
           if (failure != null) {
@@ -178,6 +184,44 @@ final class CairnCache implements Cache {
   }
 
   // Loads
+
+  /** Like {@link #get(Object)}, but a miss claims the entry for {@link #putLoaded}. */
+  Lookup lookUp(Object key) {
+    CacheKey stored = content.keyOrNull(key);
+    return stored == null || !client.mayBlock()
+        ? new Lookup(null, null)
+        : Calls.await(hitOrClaim(stored, Calls.await(tryRead(stored, entries::readValue))));
+  }
+
+  CompletableFuture<Lookup> lookUpAsync(Object key) {
+    CacheKey stored = content.keyOrNull(key);
+    return stored == null
+        ? completedFuture(new Lookup(null, null))
+        : offLoop(tryRead(stored, entries::readValue))
+            .thenCompose(seen -> {
+              CompletableFuture<Lookup> lookup = hitOrClaim(stored, seen);
+              return lookup.isDone() ? lookup : offLoop(lookup);
+            });
+  }
+
+  private CompletableFuture<Lookup> hitOrClaim(CacheKey key, @Nullable Seen seen) {
+    ValueWrapper hit = content.hitOrNull(seen);
+    return hit != null
+        ? completedFuture(new Lookup(hit, null))
+        : ticket(key, seen).thenApply(ticket -> new Lookup(null, ticket));
+  }
+
+  /** Stores a value that was loaded after a miss, unless the key has been written since. */
+  void putLoaded(Lookup miss, @Nullable Object value) {
+    Ticket ticket = miss.ticket;
+    if (ticket != null && ticket.claim != null) {
+      byte[] bytes = content.bytesOrNull(value);
+      CompletableFuture<?> write = pending.fill(ticket.key.entry(), () -> store(ticket, bytes));
+      if (waitsForWrites()) {
+        write.join();
+      }
+    }
+  }
 
   private CompletableFuture<Ticket> ticket(CacheKey key, @Nullable Seen miss) {
     Ticket unclaimed = new Ticket(key, null, writes.get());
@@ -245,11 +289,15 @@ final class CairnCache implements Cache {
 
   /** Stores a loaded value, or else releases the claim. Never fails. */
   private CompletableFuture<Boolean> finish(Ticket ticket, @Nullable ValueWrapper loaded) {
+    return store(
+        ticket, ticket.claim == null || loaded == null ? null : content.bytesOrNull(loaded.get()));
+  }
+
+  private CompletableFuture<Boolean> store(Ticket ticket, byte @Nullable [] bytes) {
     String claim = ticket.claim;
     if (claim == null) {
       return completedFuture(false);
     }
-    byte[] bytes = loaded == null ? null : content.bytesOrNull(loaded.get());
     CompletableFuture<Boolean> write =
         bytes == null
             ? entries.release(ticket.key, claim)
@@ -302,7 +350,7 @@ final class CairnCache implements Cache {
     byte[] bytes = content.bytesOrNull(value);
     try {
       while (true) {
-        Seen seen = Calls.await(read(stored, entries::read));
+        Seen seen = await(pending.ended(stored.entry()).thenCompose(ended -> entries.read(stored)));
         ValueWrapper hit = content.hitOrNull(seen);
         if (hit != null || bytes == null) {
           return hit;
@@ -336,13 +384,13 @@ final class CairnCache implements Cache {
 
   @Override
   public void clear() {
-    awaitIf(waitsForWrites(), track(pending.clear(entries::clear)));
+    awaitIf(waitsForWrites(), track(pending.clear()));
   }
 
   /** Returns false, which the contract allows if it is unknown whether there were entries. */
   @Override
   public boolean invalidate() {
-    awaitIf(client.mayBlock(), track(pending.clear(entries::clear)));
+    awaitIf(client.mayBlock(), track(pending.clear()));
     return false;
   }
 
@@ -352,7 +400,7 @@ final class CairnCache implements Cache {
     CompletableFuture<?> own =
         stored == null
             ? completedFuture(false)
-            : pending.write(stored.entry(), () -> call.apply(stored));
+            : pending.write(stored.entry(), () -> call.apply(stored), () -> entries.evict(stored));
     return track(CompletableFuture.allOf(own, evictFormer(key, stored)));
   }
 
@@ -364,7 +412,7 @@ final class CairnCache implements Cache {
     CacheKey former = content.formerKeyOrNull(key, stored);
     return former == null
         ? completedFuture(false)
-        : pending.write(former.entry(), () -> entries.evict(former));
+        : pending.write(former.entry(), () -> entries.evict(former), () -> entries.evict(former));
   }
 
   /** Counts a write, and logs its failure because its caller may have left. */
@@ -372,7 +420,7 @@ final class CairnCache implements Cache {
     writes.incrementAndGet();
     return write.whenComplete((done, failure) -> {
       if (failure != null) {
-        content.warn("cannot write, so an old entry may stay until it expires", failure);
+        content.warn("cannot write, and keeps trying to remove the old entry", failure);
       }
     });
   }

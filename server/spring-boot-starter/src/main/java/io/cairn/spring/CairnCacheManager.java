@@ -7,6 +7,7 @@ import io.cairn.client.Codec;
 import java.net.URLEncoder;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -15,9 +16,6 @@ import java.util.function.Function;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
-import org.springframework.core.serializer.support.DeserializingConverter;
-import org.springframework.core.serializer.support.SerializingConverter;
-import org.springframework.util.ClassUtils;
 
 /**
  * Spring's caches in Cairn, shared by all instances of a program. An entry has the key {@code
@@ -37,7 +35,8 @@ public final class CairnCacheManager implements CacheManager, DisposableBean {
   private final Map<String, CairnCache> caches = new ConcurrentHashMap<>();
 
   /**
-   * Stores the values by Java's serialization. Whoever can write these keys must be trusted then.
+   * Stores the values by Java's serialization. It reads the JDK's value classes, and those that
+   * this process has cached itself; an entry of any other class is a miss.
    *
    * @param timeToLive for the name of a cache; zero for no expiry
    */
@@ -81,14 +80,12 @@ public final class CairnCacheManager implements CacheManager, DisposableBean {
   }
 
   static Codec<Object> serialization() {
-    return Codec.of(
-        new SerializingConverter()::convert,
-        new DeserializingConverter(ClassUtils.getDefaultClassLoader())::convert);
+    return new JavaSerialization(List.of());
   }
 
   @Override
   public Cache getCache(String name) {
-    return caches.computeIfAbsent(name, this::newCache);
+    return InvocationCache.forCaller(caches.computeIfAbsent(name, this::newCache));
   }
 
   private CairnCache newCache(String name) {

@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
-import org.springframework.boot.context.properties.bind.ConstructorBinding;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
@@ -51,22 +50,14 @@ public record CairnProperties(
    * @param timeToLive of an entry; zero for no expiry
    * @param timesToLive of single caches, by name
    * @param deadline the longest wait for an answer of the store
+   * @param trustedPackages whose classes may be deserialized, besides those of the application
    */
   public record Caches(
       @DefaultValue("cache/") String prefix,
       @DefaultValue("1h") Duration timeToLive,
       @Nullable Map<String, Duration> timesToLive,
-      @DefaultValue("2s") Duration deadline) {
-
-    /** Takes all properties. */
-    @ConstructorBinding
-    public Caches {}
-
-    /** Takes the default deadline. */
-    public Caches(String prefix, Duration timeToLive, @Nullable Map<String, Duration> timesToLive) {
-      this(prefix, timeToLive, timesToLive, CairnCacheManager.DEADLINE);
-    }
-  }
+      @DefaultValue("2s") Duration deadline,
+      @DefaultValue List<String> trustedPackages) {}
 
   /**
    * The keys of ShedLock's locks.

@@ -4,21 +4,35 @@ import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.awaitility.Awaitility.await;
 
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.cairn.client.CairnClient;
 import io.cairn.client.Codec;
 import io.cairn.client.DistributedKVStore;
 import io.cairn.node.CairnMember;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.MethodDescriptor;
 import io.grpc.netty.shaded.io.netty.util.concurrent.FastThreadLocalThread;
 import java.io.IOException;
+import java.io.InvalidClassException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.URI;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -381,6 +395,97 @@ class CacheProperties {
     assertThat(cache.putIfAbsent("b", NullValue.INSTANCE)).isNull();
     assertThat(Stream.of("a", "b").map(key -> shown(cache.get(key))))
         .containsExactly("hit 1", "hit null");
+  }
+
+  @Example
+  void anArrayIsNotAllocatedIfItsEntryIsTooShortForIt() {
+    byte[] bytes = CairnCacheManager.serialization().encode(new long[0]);
+    ByteBuffer.wrap(bytes).putInt(bytes.length - Integer.BYTES, Integer.MAX_VALUE);
+    assertThatThrownBy(() -> CairnCacheManager.serialization().decode(bytes))
+        .hasRootCauseInstanceOf(InvalidClassException.class);
+    List<Object> sparse = List.of(new HashMap<>(Map.of(1, 1)), new byte[100_000], new String[999]);
+    cache("arrays").put("k", sparse);
+    assertThat(cache("arrays").get("k")).isNotNull();
+  }
+
+  /** Fails transactions and clears while told to. Gets still reach the node. */
+  private static final class WriteOutage implements ClientInterceptor {
+    volatile boolean isOn = true;
+
+    CairnClient connect() {
+      return CairnClient.builder()
+          .channel(() ->
+              Grpc.newChannelBuilder(
+                      "127.0.0.1:" + node.port(), InsecureChannelCredentials.create())
+                  .intercept(this)
+                  .build())
+          .pipelining(false)
+          .maxAttempts(1)
+          .build();
+    }
+
+    @Override
+    public <Q, A> ClientCall<Q, A> interceptCall(
+        MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
+      if (isOn && method.getFullMethodName().matches(".*/(Txn|Clear)")) {
+        return next.newCall(method, options.withDeadlineAfter(Duration.ofSeconds(-1)));
+      }
+      return next.newCall(method, options);
+    }
+  }
+
+  @Example
+  void aFailedWriteHidesTheOldEntryAndRemovesItLater() {
+    for (Consumer<Cache> write :
+        List.<Consumer<Cache>>of(
+            each -> each.put("k", "new"), each -> each.evict("k"), Cache::clear)) {
+      Cache there = cache("failed");
+      there.put("k", "stale");
+      WriteOutage outage = new WriteOutage();
+      try (CairnClient cutOff = outage.connect()) {
+        Cache here = cache("failed", cutOff, PATIENT);
+        as(Caller.EVENT_LOOP, () -> run(() -> write.accept(here)));
+        assertThat(here.get("k")).isNull();
+        assertThat(there.get("k")).isNotNull();
+        outage.isOn = false;
+        await().until(() -> there.get("k") == null);
+        here.put("k", "next");
+        assertThat(here.get("k", String.class)).isEqualTo("next");
+      }
+    }
+  }
+
+  @Example
+  void failedWritesClearTheCacheOnlyIfTheyAreTooManyToRemember() {
+    Cache there = cache("many");
+    for (int keys : List.of(3, PendingWrites.MAX_FAILED + 1)) {
+      there.put("last", "stale");
+      there.put("other", "valid");
+      WriteOutage outage = new WriteOutage();
+      try (CairnClient cutOff = outage.connect()) {
+        Cache here = cache("many", cutOff, PATIENT);
+        for (int i = 1; i < keys; i++) {
+          here.put("k" + i, i);
+        }
+        as(Caller.EVENT_LOOP, () -> run(() -> here.evict("last")));
+        assertThat(here.get("last")).isNull();
+        outage.isOn = false;
+        await().until(() -> there.get("last") == null);
+        assertThat(there.get("other") != null).isEqualTo(keys == 3);
+      }
+    }
+  }
+
+  @Example
+  void aWarningQuotesNoKeyOrValue() {
+    RuntimeException fromCodec = new IllegalStateException("at secret", new IOException("secret"));
+    assertThat(CacheContent.reasonOf(fromCodec)).contains("IOException").doesNotContain("secret");
+    assertThat(
+            CacheContent.reasonOf(
+                catchThrowable(() -> CairnCacheManager.serialization().encode(Optional.empty()))))
+        .contains("java.util.Optional");
+    assertThat(CacheContent.reasonOf(catchThrowable(() -> CacheKey.of("", new Object()))))
+        .contains("java.lang.Object");
   }
 
   @Example

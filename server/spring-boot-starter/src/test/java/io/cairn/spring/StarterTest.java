@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.github.benmanes.caffeine.cache.Caffeine;
+import com.google.common.primitives.ImmutableIntArray;
 import io.cairn.api.Tokens;
 import io.cairn.client.CairnClient;
 import io.cairn.client.DistributedKVStore;
@@ -14,14 +15,21 @@ import io.cairn.node.CairnMember;
 import io.cairn.node.config.Settings;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.ShardDescription;
+import java.io.Serializable;
+import java.math.BigDecimal;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.LocalDate;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import net.javacrumbs.shedlock.core.LockConfiguration;
@@ -43,6 +51,7 @@ import org.springframework.boot.health.contributor.Status;
 import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.CacheEvict;
+import org.springframework.cache.annotation.CachePut;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.cache.caffeine.CaffeineCacheManager;
@@ -53,6 +62,8 @@ import org.springframework.context.annotation.Import;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.StandardEnvironment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
+import org.springframework.data.domain.Sort;
+import org.springframework.util.SerializationUtils;
 
 /** Two real applications: one with a member, and one that is a client of it. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -93,6 +104,22 @@ class StarterTest {
       return item + LOADS.incrementAndGet();
     }
 
+    @Cacheable(value = "prices", key = "#p0")
+    public String from(String item, Supplier<String> load) {
+      return load.get();
+    }
+
+    @Cacheable(value = "prices", key = "#p0", cacheManager = "cacheManager")
+    public CompletableFuture<String> laterFrom(
+        String item, Supplier<CompletableFuture<String>> load) {
+      return load.get();
+    }
+
+    @CachePut(value = "prices", key = "#p0")
+    public String change(String item, String price) {
+      return price;
+    }
+
     @CacheEvict("prices")
     public void forget(String item) {}
   }
@@ -123,6 +150,7 @@ class StarterTest {
             "cairn.consistency=eventual",
             "cairn.cache.deadline=1m",
             "cairn.cache.time-to-live=5h",
+            "cairn.cache.trusted-packages=org.springframework.data",
             "cairn.cache.times-to-live.brief=1ms",
             "cairn.cache.times-to-live.lasting=0");
   }
@@ -169,6 +197,77 @@ class StarterTest {
     int loads = LOADS.get();
     assertThat(there.of("")).isNull();
     assertThat(LOADS).as("a null is cached too").hasValue(loads);
+  }
+
+  @Test
+  void aSlowLoadWithoutSyncUndoesNoEvictionOrPut() {
+    Prices here = member.getBean(Prices.class);
+    for (Prices writer : List.of(here, caller.getBean(Prices.class))) {
+      Map<String, Runnable> writes =
+          Map.of(
+              "reloaded", () -> writer.forget("oat"),
+              "cleared", cache("prices")::clear,
+              "changed", () -> writer.change("oat", "changed"));
+      writes.forEach((expected, write) -> {
+        Supplier<String> slowLoad =
+            () -> {
+              write.run();
+              return "stale";
+            };
+        here.forget("oat");
+        assertThat(here.from("oat", slowLoad)).isEqualTo("stale");
+        assertThat(here.from("oat", () -> expected.equals("changed") ? "lost" : expected))
+            .isEqualTo(expected);
+
+        here.forget("oat");
+        here.laterFrom("oat", () -> CompletableFuture.supplyAsync(slowLoad)).join();
+        assertThat(here.from("oat", () -> expected)).isEqualTo(expected);
+      });
+    }
+  }
+
+  @Test
+  void aLateLoadLeavesTheValueOfAnEarlierOne() {
+    Prices here = member.getBean(Prices.class);
+    Prices there = caller.getBean(Prices.class);
+    here.from("rye", () -> there.from("rye", () -> "first") + ", but late");
+    assertThat(there.from("rye", () -> "missed")).isEqualTo("first");
+  }
+
+  @Test
+  void aPutThroughAKeptCacheIsNoLoad() {
+    Cache kept = cache("prices");
+    assertThat(kept.get("jam")).isNull();
+    member.getBean(Prices.class).from("jam", () -> "old");
+    kept.put("jam", "new");
+    assertThat(kept.get("jam", String.class)).isEqualTo("new");
+  }
+
+  record Price(int cents) implements Serializable {}
+
+  /** The values are written as by another process, so this one has never encoded their classes. */
+  @Test
+  void onlyTrustedClassesAreDeserialized() {
+    Map<String, Object> trusted =
+        Map.of(
+            "own", new Price[] {new Price(1)},
+            "jdk", Map.of(LocalDate.EPOCH, new ArrayList<>(List.of(BigDecimal.ONE))),
+            "named", Sort.by("a"));
+    CairnClient client = caller.getBean(CairnClient.class);
+    BiConsumer<String, Object> plant =
+        (key, value) ->
+            client.put(
+                ("cache/trust/" + key).getBytes(UTF_8),
+                requireNonNull(SerializationUtils.serialize(value)));
+    trusted.forEach(plant);
+    trusted.forEach(
+        (key, value) -> assertThat(cache("trust").get(key, () -> (Object) 0)).isEqualTo(value));
+
+    Object foreign = List.of(ImmutableIntArray.of(1));
+    plant.accept("foreign", foreign);
+    assertThat(cache("trust").get("foreign")).isNull();
+    cache("trust").put("foreign", foreign);
+    assertThat(cache("trust").get("foreign", Object.class)).isEqualTo(foreign);
   }
 
   @Test

@@ -1,0 +1,113 @@
+package io.cairn.spring;
+
+import io.cairn.client.Codec;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InvalidClassException;
+import java.io.ObjectInputFilter;
+import java.io.ObjectInputFilter.Status;
+import java.io.ObjectInputStream;
+import java.io.ObjectOutputStream;
+import java.io.ObjectStreamClass;
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.ConfigurableObjectInputStream;
+import org.springframework.core.serializer.support.SerializationFailedException;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Java serialization with an allowlist, so that the right to write a cache's keys is not the right
+ * to run any library's code. It reads the JDK's values, the classes of trusted packages, and the
+ * classes that this process has written itself. A value of any other class is therefore a miss
+ * until the process has cached one.
+ */
+final class JavaSerialization implements Codec<Object> {
+
+  /** Without their subpackages, which have reflection and lambdas. */
+  private static final Set<String> VALUE_PACKAGES =
+      Set.of("java.lang", "java.math", "java.time", "java.util", "java.util.concurrent");
+
+  private static final Set<String> VALUE_CLASSES =
+      Set.of("java.net.URI", "java.sql.Date", "java.sql.Time", "java.sql.Timestamp");
+
+  /** A sparse hash table has more slots than its serialized form has bytes. */
+  private static final int MAX_ELEMENTS_PER_BYTE = 8;
+
+  private static final Set<String> WRITTEN_CLASSES = ConcurrentHashMap.newKeySet();
+
+  private final @Nullable ClassLoader loader = ClassUtils.getDefaultClassLoader();
+  private final List<String> trustedPackages;
+
+  /** Trusts the subpackages of these packages too. */
+  JavaSerialization(Collection<String> trustedPackages) {
+    this.trustedPackages = List.copyOf(trustedPackages);
+  }
+
+  @Override
+  public byte[] encode(Object value) {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    try (ObjectOutputStream out =
+        new ObjectOutputStream(bytes) {
+          @Override
+          protected void annotateClass(Class<?> type) {
+            WRITTEN_CLASSES.add(type.getName());
+          }
+        }) {
+      out.writeObject(value);
+    } catch (IOException | StackOverflowError failed) {
+      throw new SerializationFailedException("Cannot serialize a value.", failed);
+    }
+    return bytes.toByteArray();
+  }
+
+  @Override
+  public Object decode(byte[] bytes) {
+    try (ObjectInputStream in =
+        new ConfigurableObjectInputStream(new ByteArrayInputStream(bytes), loader) {
+          @Override
+          protected Class<?> resolveClass(ObjectStreamClass type)
+              throws IOException, ClassNotFoundException {
+            if (!isTrusted(type.getName())) {
+              throw new InvalidClassException(
+                  type.getName(),
+                  "it is read once this instance has cached one, or if"
+                      + " cairn.cache.trusted-packages has its package");
+            }
+            return super.resolveClass(type);
+          }
+        }) {
+      // The JVM's own filter, jdk.serialFilter, still applies.
+      in.setObjectInputFilter(
+          ObjectInputFilter.merge(arraysWithin(bytes.length), in.getObjectInputFilter()));
+      return in.readObject();
+    } catch (IOException | ClassNotFoundException | StackOverflowError failed) {
+      throw new SerializationFailedException("Cannot deserialize a value.", failed);
+    }
+  }
+
+  private boolean isTrusted(String name) {
+    if (name.startsWith("[")) {
+      return !name.endsWith(";") // of a primitive type
+          || isTrusted(name.substring(name.indexOf('L') + 1, name.length() - 1).replace("[", ""));
+    }
+    String home = ClassUtils.getPackageName(name);
+    return WRITTEN_CLASSES.contains(name)
+        || VALUE_PACKAGES.contains(home)
+        || VALUE_CLASSES.contains(name)
+        || trustedPackages.stream().anyMatch(each -> (home + ".").startsWith(each + "."));
+  }
+
+  /** A stream names the length of an array before it has shown any element. */
+  private static ObjectInputFilter arraysWithin(long streamBytes) {
+    AtomicLong elementsLeft = new AtomicLong(MAX_ELEMENTS_PER_BYTE * streamBytes);
+    return info ->
+        elementsLeft.addAndGet(-Math.max(0, info.arrayLength())) < 0
+            ? Status.REJECTED
+            : Status.UNDECIDED;
+  }
+}
