@@ -1,5 +1,6 @@
 package io.cairn.spring;
 
+import io.cairn.api.TokenCredentials.ExposedTokenException;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnClientBuilder;
 import io.cairn.client.DistributedKVStore;
@@ -71,12 +72,20 @@ public class CairnAutoConfiguration {
       }
       builder.tls(tls.ca(), tls.certificate(), tls.key());
     }
+    builder.insecure(properties.insecure());
     Optional.ofNullable(properties.tokenFile()).ifPresent(builder::tokenFile);
     Optional.ofNullable(properties.consistency()).ifPresent(builder::defaultConsistency);
     Optional.ofNullable(properties.deadline()).ifPresent(builder::deadline);
     Optional.ofNullable(properties.requestTimeout()).ifPresent(builder::requestTimeout);
     customizers.orderedStream().forEach(customizer -> customizer.customize(builder));
-    return builder.build();
+    try {
+      return builder.build();
+    } catch (ExposedTokenException exposed) {
+      throw new IllegalStateException(
+          "The token would travel in clear. Set cairn.tls.ca, or cairn.insecure=true on a network"
+              + " that you trust.",
+          exposed);
+    }
   }
 
   /** The client's own bean closes the client, after all beans that use it. */

@@ -19,6 +19,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param requestTimeout of one attempt
  * @param tls PEM files
  * @param tokenFile has the token of the program's user, for nodes with an access file
+ * @param insecure lets the token travel without TLS beyond loopback
  * @param cache Spring's caches
  * @param shedlock ShedLock's locks
  */
@@ -31,6 +32,7 @@ public record CairnProperties(
     @Nullable Duration requestTimeout,
     @Nullable Tls tls,
     @Nullable Path tokenFile,
+    boolean insecure,
     @DefaultValue Caches cache,
     @DefaultValue Shedlock shedlock) {
 

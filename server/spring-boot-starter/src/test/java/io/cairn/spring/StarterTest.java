@@ -480,6 +480,17 @@ class StarterTest {
   }
 
   @Test
+  void aTokenLeavesLoopbackInClearOnlyIfTheUserAsks(@TempDir Path folder) throws Exception {
+    String token = "cairn.token-file=" + Files.writeString(folder.resolve("token"), "secret");
+    // This name stands for another machine. The JDK resolves it to 127.0.0.1, without DNS.
+    String remote = "cairn.endpoints=2130706433:" + member.getBean(CairnMember.class).port();
+    assertThatThrownBy(() -> start(remote, token)).hasMessageContaining("cairn.insecure");
+    try (ConfigurableApplicationContext program = start(remote, token, "cairn.insecure=true")) {
+      assertThat(program.getBean(DistributedKVStore.class).exists("absent")).isFalse();
+    }
+  }
+
+  @Test
   void badPropertiesStopTheStartWithTheirName() {
     assertThatThrownBy(() -> start("cairn.tls.key=key.pem"))
         .hasRootCauseMessage("Set both cairn.tls.certificate and cairn.tls.key, or none.");
