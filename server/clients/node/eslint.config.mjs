@@ -7,10 +7,13 @@ const globals = [
   'Buffer',
   'URL',
   'clearInterval',
+  'clearTimeout',
   'console',
+  'fetch',
   'performance',
   'process',
   'setInterval',
+  'setTimeout',
 ];
 
 export default typescript.config(

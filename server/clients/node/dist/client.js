@@ -47,7 +47,14 @@ const range_1 = require("./range");
 const settings_1 = require("./settings");
 const transaction_1 = require("./transaction");
 const watch_1 = require("./watch");
-const CREDENTIALS = ['tlsCa', 'tlsCertificate', 'tlsKey', 'token', 'tokenFile'];
+const CREDENTIALS = [
+    'tlsCa',
+    'tlsCertificate',
+    'tlsKey',
+    'token',
+    'tokenFile',
+    'insecure',
+];
 const LEVEL_OPTIONS = ['level', 'timeoutMillis'];
 const CONDITION_OPTIONS = ['ifVersion', 'ifValue', 'timeoutMillis'];
 const DELETE_OPTIONS = [...CONDITION_OPTIONS, 'ifPresent', 'level'];
@@ -58,7 +65,10 @@ function connect(options = {}) {
     check.options(options, ['endpoints', 'timeoutMillis', ...CREDENTIALS]);
     check.atMost(1, arguments.length);
     const timeoutMillis = check.timeout(options.timeoutMillis) ?? 15_000;
-    const nodes = new nodes_1.Nodes((0, settings_1.parseEndpoints)(options.endpoints), new settings_1.Credentials(options));
+    const endpoints = (0, settings_1.parseEndpoints)(options.endpoints);
+    const credentials = new settings_1.Credentials(options);
+    credentials.checkEndpoints(endpoints);
+    const nodes = new nodes_1.Nodes(endpoints, credentials);
     return new Client(new calls_1.Calls(nodes, timeoutMillis), new Set(), check.asText);
 }
 /** A client of one cluster; get it from `connect`. It returns keys and values as `T`. */

@@ -5,7 +5,9 @@ export declare function parseEndpoints(given: ConnectOptions['endpoints']): stri
 export declare class Credentials {
     #private;
     readonly metadata: grpc.Metadata;
-    constructor({ tlsCa, tlsCertificate, tlsKey, token, tokenFile }: ConnectOptions);
+    constructor({ tlsCa, tlsCertificate, tlsKey, token, tokenFile, insecure }: ConnectOptions);
+    /** Refuses to send a token in clear. The client connects to no other addresses. */
+    checkEndpoints(endpoints: string[]): void;
     /** Returns the credentials for a channel, and the options that go with them. */
     forChannel(endpoint: string): [grpc.ChannelCredentials, grpc.ChannelOptions];
     /** Picks up rotated files. */

@@ -41,6 +41,10 @@ const node_net_1 = require("node:net");
 const node_path_1 = require("node:path");
 const node_tls_1 = require("node:tls");
 const grpc = __importStar(require("@grpc/grpc-js"));
+const arguments_1 = require("./arguments");
+const LOOPBACK = new node_net_1.BlockList();
+LOOPBACK.addSubnet('127.0.0.0', 8);
+LOOPBACK.addAddress('::1', 'ipv6');
 function parseEndpoints(given) {
     given ??= process.env.CAIRN_ENDPOINTS || '127.0.0.1:7400';
     const endpoints = typeof given === 'string' ? given.split(',') : Array.from(given, String);
@@ -61,8 +65,11 @@ class Credentials {
     #key;
     #token;
     #tokenFile;
+    #insecure;
     #tls;
-    constructor({ tlsCa, tlsCertificate, tlsKey, token, tokenFile }) {
+    constructor({ tlsCa, tlsCertificate, tlsKey, token, tokenFile, insecure }) {
+        insecure ??= process.env.CAIRN_CLIENT_INSECURE?.toLowerCase() === 'true';
+        this.#insecure = (0, arguments_1.flag)(insecure, 'insecure');
         if (token !== undefined && tokenFile !== undefined)
             throw new TypeError('give either token or tokenFile');
         this.#ca = path(tlsCa, 'CAIRN_CLIENT_TLS_CA');
@@ -77,11 +84,21 @@ class Credentials {
             throw new TypeError('tlsCertificate needs tlsCa, which turns TLS on');
         this.#load();
     }
+    /** Refuses to send a token in clear. The client connects to no other addresses. */
+    checkEndpoints(endpoints) {
+        if (this.#ca || this.#insecure || !(this.#token ?? this.#tokenFile))
+            return;
+        const remote = endpoints.find((endpoint) => !isLoopback(hostOf(endpoint)));
+        if (remote) {
+            throw new TypeError(`the token would travel in clear to ${remote}: give tlsCa, or on a network that you` +
+                ' trust, insecure: true or CAIRN_CLIENT_INSECURE=true');
+        }
+    }
     /** Returns the credentials for a channel, and the options that go with them. */
     forChannel(endpoint) {
         if (!this.#tls)
             return [grpc.credentials.createInsecure(), {}];
-        const host = endpoint.replace(/^\[|\]?:\d+$/g, '');
+        const host = hostOf(endpoint);
         const credentials = grpc.credentials.createFromSecureContext(this.#tls, {
             checkServerIdentity: (_, certificate) => (0, node_tls_1.checkServerIdentity)(host, certificate),
         });
@@ -103,7 +120,7 @@ class Credentials {
             const [ca, key, cert] = [this.#ca, this.#key, this.#certificate].map(pem);
             this.#tls = (0, node_tls_1.createSecureContext)({ ca, key, cert });
         }
-        const token = this.#tokenFile ? (0, node_fs_1.readFileSync)(this.#tokenFile, 'utf8').trim() : this.#token;
+        const token = this.#tokenFile ? readToken(this.#tokenFile) : this.#token;
         if (token === undefined)
             return;
         if (typeof token !== 'string' || !/^[!-~]+$/.test(token)) {
@@ -113,6 +130,25 @@ class Credentials {
     }
 }
 exports.Credentials = Credentials;
+function hostOf(endpoint) {
+    return endpoint.replace(/^\[|\]?:\d+$/g, '');
+}
+function isLoopback(host) {
+    const family = (0, node_net_1.isIP)(host);
+    if (!family)
+        return host.toLowerCase() === 'localhost';
+    return LOOPBACK.check(host, family === 6 ? 'ipv6' : 'ipv4');
+}
+/** A failure does not name the file: its name may be the token, given by mistake. */
+function readToken(file) {
+    try {
+        return (0, node_fs_1.readFileSync)(file, 'utf8').trim();
+    }
+    catch (error) {
+        const { code } = error;
+        throw Object.assign(new Error(`the token file cannot be read: ${code}`), { code });
+    }
+}
 function path(given, variable) {
     const name = given ?? process.env[variable];
     return name ? (0, node_path_1.resolve)(name) : undefined;

@@ -38,6 +38,7 @@ const promises_1 = require("node:timers/promises");
 const types_1 = require("node:util/types");
 const check = __importStar(require("./arguments"));
 const arguments_1 = require("./arguments");
+const background_1 = require("./background");
 const bulk_1 = require("./bulk");
 const errors_1 = require("./errors");
 const long_1 = require("./long");
@@ -98,7 +99,7 @@ class Transaction {
         const ids = check.keys(keys).map(idOf);
         const own = ids.map((id) => this.#writes.get(id));
         const unread = ids.filter((id, i) => this.#mustRead(id, own[i]));
-        const found = await this.#track((0, bulk_1.multiGet)(this.#calls, unread.map(keyOf), arguments_1.STRONG, this.#deadline));
+        const found = await this.#track(() => (0, bulk_1.multiGet)(this.#calls, unread.map(keyOf), arguments_1.STRONG, this.#deadline));
         unread.forEach((id, i) => this.#onRead(id, found[i] ?? null));
         return ids.map((id, i) => {
             const value = applied(own[i], this.#reads.get(id)?.data);
@@ -108,14 +109,14 @@ class Transaction {
     async #get(id) {
         const own = this.#writes.get(id);
         if (this.#mustRead(id, own)) {
-            const read = this.#calls.read('Get', keyOf(id), arguments_1.STRONG, this.#deadline);
+            const read = () => this.#calls.read('Get', keyOf(id), arguments_1.STRONG, this.#deadline);
             this.#onRead(id, (await this.#track(read)).value);
         }
         return applied(own, this.#reads.get(id)?.data);
     }
     #track(read) {
         this.#unfinishedReads++;
-        return read.finally(() => this.#unfinishedReads--);
+        return background_1.Background.untracked(() => read().finally(() => this.#unfinishedReads--));
     }
     #mustRead(id, own) {
         return !this.#reads.has(id) && (!own || typeof own.change === 'bigint');
@@ -148,7 +149,7 @@ class Transaction {
                     stored.set(idOf(key), (0, errors_1.required)(value).data);
             }
         };
-        await this.#track(readAll());
+        await this.#track(readAll);
         const ids = [...new Set([...stored.keys(), ...own.keys()])]
             .filter((id) => !isDeleted(id))
             .sort();
@@ -224,9 +225,11 @@ class Transaction {
     async #attempt(work, guard) {
         let result;
         try {
-            result = await work(this);
+            result = await this.#runToEnd(work);
         }
         catch (error) {
+            if (this.#state === 'incomplete')
+                throw error;
             this.#state = 'ended';
             if (error instanceof errors_1.CairnError && !['NOT_A_NUMBER', 'NOT_TEXT'].includes(error.reason))
                 throw error;
@@ -236,18 +239,31 @@ class Transaction {
                 throw error;
             return undefined;
         }
-        if (this.#state === 'unused' && (0, types_1.isGeneratorObject)(result)) {
-            this.#state = 'ended';
-            throw new TypeError('transact cannot run a generator: pass an ordinary or async function');
-        }
-        this.#state = this.#unfinishedReads > 0 ? 'incomplete' : 'returned';
-        await nextTurn(); // a read that needed no request may have a continuation that is still to run
-        if (this.#state === 'incomplete') {
-            throw new TypeError("the transaction's function has left work undone, so nothing was written: await each" +
-                ' read inside it, for example with for...of or Promise.all instead of forEach');
-        }
         this.#state = 'ended';
         return (await this.#commit(guard)) ? { result } : undefined;
+    }
+    /** Runs the function, and throws if any of its work would miss the commit. */
+    async #runToEnd(work) {
+        const background = new background_1.Background();
+        try {
+            const result = await background.start(() => work(this));
+            // After a function that has only read, an iterator is most likely a view of what it has read.
+            const isLazy = (0, types_1.isGeneratorObject)(result) || result instanceof Iterator;
+            const hasOnlyRead = this.#state === 'open' && this.#writes.size === 0;
+            const isUndone = this.#unfinishedReads > 0 || (isLazy && !hasOnlyRead);
+            this.#state = isUndone ? 'incomplete' : 'returned';
+            await nextTurn(); // a read that needed no request may have a continuation that is still to run
+            const place = background.unfinished();
+            if (this.#state === 'returned' && !place)
+                return result;
+            this.#state = 'incomplete';
+            throw new TypeError(`the transaction's function has left work undone${place ? ` at ${place}` : ''}, so nothing` +
+                ' was written: await each promise inside it, for example with for...of or Promise.all' +
+                ' instead of forEach, clear its timers, and return an array, not a generator or iterator');
+        }
+        finally {
+            background.stop();
+        }
     }
     async #commit(guard) {
         if (!guard && this.#writes.size + this.#scanned.length === 0 && this.#reads.size <= 1)

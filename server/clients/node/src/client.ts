@@ -29,7 +29,14 @@ import { Transaction } from './transaction';
 import { Watch } from './watch';
 import type { Value } from './wire';
 
-const CREDENTIALS = ['tlsCa', 'tlsCertificate', 'tlsKey', 'token', 'tokenFile'] as const;
+const CREDENTIALS = [
+  'tlsCa',
+  'tlsCertificate',
+  'tlsKey',
+  'token',
+  'tokenFile',
+  'insecure',
+] as const;
 const LEVEL_OPTIONS = ['level', 'timeoutMillis'] as const;
 const CONDITION_OPTIONS = ['ifVersion', 'ifValue', 'timeoutMillis'] as const;
 const DELETE_OPTIONS = [...CONDITION_OPTIONS, 'ifPresent', 'level'] as const;
@@ -41,7 +48,10 @@ export function connect(options: ConnectOptions = {}): Client {
   check.options(options, ['endpoints', 'timeoutMillis', ...CREDENTIALS]);
   check.atMost(1, arguments.length);
   const timeoutMillis = check.timeout(options.timeoutMillis) ?? 15_000;
-  const nodes = new Nodes(parseEndpoints(options.endpoints), new Credentials(options));
+  const endpoints = parseEndpoints(options.endpoints);
+  const credentials = new Credentials(options);
+  credentials.checkEndpoints(endpoints);
+  const nodes = new Nodes(endpoints, credentials);
   return new Client(new Calls(nodes, timeoutMillis), new Set(), check.asText);
 }
 

@@ -16,6 +16,8 @@ export interface ConnectOptions {
   tlsKey?: string;
   token?: string;
   tokenFile?: string;
+  /** Sends the token without TLS to other addresses than loopback. */
+  insecure?: boolean;
 }
 
 export interface CallOptions {

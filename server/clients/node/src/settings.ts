@@ -1,10 +1,15 @@
 // The endpoints and credentials of a client, from its options or the environment.
 import { readFileSync } from 'node:fs';
-import { isIP } from 'node:net';
+import { BlockList, isIP } from 'node:net';
 import { resolve } from 'node:path';
 import { checkServerIdentity, createSecureContext, type SecureContext } from 'node:tls';
 import * as grpc from '@grpc/grpc-js';
+import { flag } from './arguments';
 import type { ConnectOptions } from './options';
+
+const LOOPBACK = new BlockList();
+LOOPBACK.addSubnet('127.0.0.0', 8);
+LOOPBACK.addAddress('::1', 'ipv6');
 
 export function parseEndpoints(given: ConnectOptions['endpoints']): string[] {
   given ??= process.env.CAIRN_ENDPOINTS || '127.0.0.1:7400';
@@ -25,9 +30,12 @@ export class Credentials {
   readonly #key?: string;
   readonly #token?: string;
   readonly #tokenFile?: string;
+  readonly #insecure: boolean;
   #tls?: SecureContext;
 
-  constructor({ tlsCa, tlsCertificate, tlsKey, token, tokenFile }: ConnectOptions) {
+  constructor({ tlsCa, tlsCertificate, tlsKey, token, tokenFile, insecure }: ConnectOptions) {
+    insecure ??= process.env.CAIRN_CLIENT_INSECURE?.toLowerCase() === 'true';
+    this.#insecure = flag(insecure, 'insecure');
     if (token !== undefined && tokenFile !== undefined)
       throw new TypeError('give either token or tokenFile');
     this.#ca = path(tlsCa, 'CAIRN_CLIENT_TLS_CA');
@@ -42,10 +50,22 @@ export class Credentials {
     this.#load();
   }
 
+  /** Refuses to send a token in clear. The client connects to no other addresses. */
+  checkEndpoints(endpoints: string[]): void {
+    if (this.#ca || this.#insecure || !(this.#token ?? this.#tokenFile)) return;
+    const remote = endpoints.find((endpoint) => !isLoopback(hostOf(endpoint)));
+    if (remote) {
+      throw new TypeError(
+        `the token would travel in clear to ${remote}: give tlsCa, or on a network that you` +
+          ' trust, insecure: true or CAIRN_CLIENT_INSECURE=true',
+      );
+    }
+  }
+
   /** Returns the credentials for a channel, and the options that go with them. */
   forChannel(endpoint: string): [grpc.ChannelCredentials, grpc.ChannelOptions] {
     if (!this.#tls) return [grpc.credentials.createInsecure(), {}];
-    const host = endpoint.replace(/^\[|\]?:\d+$/g, '');
+    const host = hostOf(endpoint);
     const credentials = grpc.credentials.createFromSecureContext(this.#tls, {
       checkServerIdentity: (_, certificate) => checkServerIdentity(host, certificate),
     });
@@ -68,12 +88,32 @@ export class Credentials {
       const [ca, key, cert] = [this.#ca, this.#key, this.#certificate].map(pem);
       this.#tls = createSecureContext({ ca, key, cert });
     }
-    const token = this.#tokenFile ? readFileSync(this.#tokenFile, 'utf8').trim() : this.#token;
+    const token = this.#tokenFile ? readToken(this.#tokenFile) : this.#token;
     if (token === undefined) return;
     if (typeof token !== 'string' || !/^[!-~]+$/.test(token)) {
       throw new TypeError('a token must be one word of printable ASCII characters');
     }
     this.metadata.set('authorization', `Bearer ${token}`);
+  }
+}
+
+function hostOf(endpoint: string): string {
+  return endpoint.replace(/^\[|\]?:\d+$/g, '');
+}
+
+function isLoopback(host: string): boolean {
+  const family = isIP(host);
+  if (!family) return host.toLowerCase() === 'localhost';
+  return LOOPBACK.check(host, family === 6 ? 'ipv6' : 'ipv4');
+}
+
+/** A failure does not name the file: its name may be the token, given by mistake. */
+function readToken(file: string): string {
+  try {
+    return readFileSync(file, 'utf8').trim();
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    throw Object.assign(new Error(`the token file cannot be read: ${code}`), { code });
   }
 }
 

@@ -2,6 +2,7 @@ import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import { isGeneratorObject } from 'node:util/types';
 import * as check from './arguments';
 import { type Decode, encode, STRONG } from './arguments';
+import { Background } from './background';
 import { multiGet } from './bulk';
 import type { Calls } from './calls';
 import { CairnError, required } from './errors';
@@ -89,7 +90,7 @@ export class Transaction<T = string> {
     const ids = check.keys(keys).map(idOf);
     const own = ids.map((id) => this.#writes.get(id));
     const unread = ids.filter((id, i) => this.#mustRead(id, own[i]));
-    const found = await this.#track(
+    const found = await this.#track(() =>
       multiGet(this.#calls, unread.map(keyOf), STRONG, this.#deadline),
     );
     unread.forEach((id, i) => this.#onRead(id, found[i] ?? null));
@@ -102,15 +103,15 @@ export class Transaction<T = string> {
   async #get(id: string): Promise<Buffer | undefined> {
     const own = this.#writes.get(id);
     if (this.#mustRead(id, own)) {
-      const read = this.#calls.read('Get', keyOf(id), STRONG, this.#deadline);
+      const read = () => this.#calls.read('Get', keyOf(id), STRONG, this.#deadline);
       this.#onRead(id, (await this.#track(read)).value);
     }
     return applied(own, this.#reads.get(id)?.data);
   }
 
-  #track<R>(read: Promise<R>): Promise<R> {
+  #track<R>(read: () => Promise<R>): Promise<R> {
     this.#unfinishedReads++;
-    return read.finally(() => this.#unfinishedReads--);
+    return Background.untracked(() => read().finally(() => this.#unfinishedReads--));
   }
 
   #mustRead(id: string, own: Write | undefined): boolean {
@@ -143,7 +144,7 @@ export class Transaction<T = string> {
         for (const { key, value } of entries) stored.set(idOf(key), required(value).data);
       }
     };
-    await this.#track(readAll());
+    await this.#track(readAll);
 
     const ids = [...new Set([...stored.keys(), ...own.keys()])]
       .filter((id) => !isDeleted(id))
@@ -227,8 +228,9 @@ export class Transaction<T = string> {
   ): Promise<{ result: R } | undefined> {
     let result: R;
     try {
-      result = await work(this);
+      result = await this.#runToEnd(work);
     } catch (error) {
+      if (this.#state === 'incomplete') throw error;
       this.#state = 'ended';
       if (error instanceof CairnError && !['NOT_A_NUMBER', 'NOT_TEXT'].includes(error.reason))
         throw error;
@@ -237,20 +239,32 @@ export class Transaction<T = string> {
       if (await this.#commit()) throw error;
       return undefined;
     }
-    if (this.#state === 'unused' && isGeneratorObject(result)) {
-      this.#state = 'ended';
-      throw new TypeError('transact cannot run a generator: pass an ordinary or async function');
-    }
-    this.#state = this.#unfinishedReads > 0 ? 'incomplete' : 'returned';
-    await nextTurn(); // a read that needed no request may have a continuation that is still to run
-    if (this.#state === 'incomplete') {
-      throw new TypeError(
-        "the transaction's function has left work undone, so nothing was written: await each" +
-          ' read inside it, for example with for...of or Promise.all instead of forEach',
-      );
-    }
     this.#state = 'ended';
     return (await this.#commit(guard)) ? { result } : undefined;
+  }
+
+  /** Runs the function, and throws if any of its work would miss the commit. */
+  async #runToEnd<R>(work: (transaction: Transaction<T>) => R | Promise<R>): Promise<R> {
+    const background = new Background();
+    try {
+      const result = await background.start(() => work(this));
+      // After a function that has only read, an iterator is most likely a view of what it has read.
+      const isLazy = isGeneratorObject(result) || result instanceof Iterator;
+      const hasOnlyRead = this.#state === 'open' && this.#writes.size === 0;
+      const isUndone = this.#unfinishedReads > 0 || (isLazy && !hasOnlyRead);
+      this.#state = isUndone ? 'incomplete' : 'returned';
+      await nextTurn(); // a read that needed no request may have a continuation that is still to run
+      const place = background.unfinished();
+      if (this.#state === 'returned' && !place) return result;
+      this.#state = 'incomplete';
+      throw new TypeError(
+        `the transaction's function has left work undone${place ? ` at ${place}` : ''}, so nothing` +
+          ' was written: await each promise inside it, for example with for...of or Promise.all' +
+          ' instead of forEach, clear its timers, and return an array, not a generator or iterator',
+      );
+    } finally {
+      background.stop();
+    }
   }
 
   async #commit(guard?: Draft<TxnCheck>): Promise<boolean> {

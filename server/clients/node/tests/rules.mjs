@@ -2,8 +2,9 @@
 // arrange with real ones. PROTOS names the distribution's proto folder, and NODE_PATH has esbuild.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { getEventListeners } from 'node:events';
+import { getEventListeners, once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -224,6 +225,79 @@ describe('a transaction', () => {
       yield tx.put('a', '1');
     }
     await fails(TypeError, connect(t, await Node.start(t)).transact(work));
+  });
+
+  test('writes nothing if its function leaves work behind', async (t) => {
+    const node = await Node.start(t);
+    const store = connect(t, node);
+    const { promise: gate, resolve: open } = Promise.withResolvers();
+    const credit = async (tx) => tx.put('b', await gate);
+    let timer;
+    t.after(() => clearTimeout(timer));
+    for (const rest of [
+      (tx) => void credit(tx),
+      (tx) => void (async () => tx.put(await 'b', await gate))(),
+      (tx) => void credit(tx).catch(ignore),
+      (tx) => void gate.then((value) => tx.put('b', value)),
+      (tx) => void Promise.all([credit(tx)]),
+      (tx) => [tx].forEach(credit),
+      (tx) => ({ credit: credit(tx) }),
+      (tx) => void (timer = setTimeout(() => tx.put('b', '1'), 600_000)),
+      (tx) => ['b'].values().map((key) => tx.delete(key)),
+    ]) {
+      const work = async (tx) => (tx.put('a', await tx.get('a')), rest(tx));
+      await assert.rejects(store.transact(work), /nothing was written/, `${rest}`);
+    }
+    open('1');
+    await gate;
+    equal(node.requests('Txn'), []);
+  });
+
+  test('commits beside work that is not its own', async (t) => {
+    const store = connect(t, await Node.start(t));
+    const server = createServer((_, response) => response.end('1')).listen(0, '127.0.0.1');
+    await once(server, 'listening');
+    t.after(() => server.close().closeAllConnections());
+    const { promise: gate, resolve: open } = Promise.withResolvers();
+    const other = store.transact(async (tx) => tx.put('c', await gate));
+    await store.transact(async (tx) => {
+      let timer;
+      t.after(() => clearTimeout(timer));
+      const timeout = new Promise((_, reject) => (timer = setTimeout(reject, 600_000)));
+      await Promise.race([tx.get('a'), timeout, (async () => await NEVER)()]);
+      await Promise.all([store.get('b'), timers.setTimeout(1), tx.scan({ limit: 1 })]);
+      for await (const entry of store.scan({ limit: 1 })) tx.delete(entry.key);
+      clearTimeout(setTimeout(ignore, 600_000));
+      await new Promise((resolve) => setTimeout(resolve, 1));
+      tx.put('a', await (await fetch(`http://127.0.0.1:${server.address().port}`)).text());
+    });
+    open('1');
+    await other;
+  });
+});
+
+// No client connects here, because none makes a call.
+describe('a token', () => {
+  test('leaves loopback in clear only with insecure', (t) => {
+    const token = 'secret';
+    t.after(() => delete process.env.CAIRN_CLIENT_INSECURE);
+    for (const endpoints of ['node.invalid', 'localhost,192.0.2.1', '127.0.0.1.invalid', '[::]']) {
+      delete process.env.CAIRN_CLIENT_INSECURE;
+      assert.throws(() => cairn.connect({ endpoints, token }), /in clear .* insecure/);
+      cairn.connect({ endpoints });
+      cairn.connect({ endpoints, token, insecure: true });
+      process.env.CAIRN_CLIENT_INSECURE = 'true';
+      cairn.connect({ endpoints, token });
+      assert.throws(() => cairn.connect({ endpoints, token, insecure: false }), TypeError);
+    }
+    const endpoints = 'LocalHost,127.0.0.1,127.9.9.9,[::1]';
+    const store = cairn.connect({ endpoints, token, insecure: false });
+    assert.doesNotMatch(inspect(store, { depth: 9, showHidden: true }), /secret/);
+  });
+
+  test('that is given as its file is not quoted', () => {
+    const isDiscreet = (error) => !inspect(error).includes('cairn_secret');
+    assert.throws(() => cairn.connect({ tokenFile: 'cairn_secret' }), isDiscreet);
   });
 });
 

@@ -156,6 +156,27 @@ class Connections(Case):
         self.assertEqual(node.open_calls("Watch"), 10)
 
 
+class Tokens(Case):
+    """No client connects here, because none makes a call."""
+
+    def test_a_token_leaves_loopback_in_clear_only_with_insecure(self):
+        for endpoints in ("node.invalid", "localhost,192.0.2.1", "127.0.0.1.invalid", "[::]"):
+            with self.assertRaisesRegex(ValueError, "in clear .* insecure"):
+                connect(endpoints, token="secret")
+            connect(endpoints).close()
+            connect(endpoints, token="secret", insecure=True).close()
+            with mock.patch.dict("os.environ", CAIRN_CLIENT_INSECURE="true"):
+                connect(endpoints, token="secret").close()
+                self.assertRaises(ValueError, connect, endpoints, token="secret", insecure=False)
+        self.assertRaises(TypeError, connect, token="secret", insecure="false")
+        connect("LocalHost,127.0.0.1,127.9.9.9,[::1]", token="secret").close()
+
+    def test_a_token_that_is_given_as_its_file_is_not_quoted(self):
+        with self.assertRaises(FileNotFoundError) as raised:
+            connect(token_file="cairn_secret")
+        self.assertNotIn("cairn_secret", f"{raised.exception} {raised.exception.filename}")
+
+
 class Timeouts(Case):
     def test_each_call_takes_a_timeout(self):
         store = self.connect(timeout=10**6)
@@ -318,6 +339,92 @@ class Transactions(Case):
         with cairn_client.connect(self.node.address, timeout=PATIENCE) as store:
             self.assertRaises(TypeError, store.transact, work)
         self.assertNotIn(b"c", self.data)
+
+    def test_a_thread_that_would_go_on_after_the_commit_is_an_error(self):
+        may_go_on, has_begun = threading.Event(), threading.Event()
+        one_thread = self.stack.enter_context(ThreadPoolExecutor(1))
+        one_thread.submit(may_go_on.wait)
+        self.stack.callback(may_go_on.set)
+
+        def credit(tx):
+            has_begun.set()
+            may_go_on.wait()
+            with contextlib.suppress(RuntimeError):
+                tx.put("d", "1")
+
+        def fails(tx):
+            raise ArithmeticError
+
+        def failed_job(tx):
+            job = self.pool.submit(fails, tx)
+            job.exception()
+            return [job]
+
+        with cairn_client.connect(self.node.address, timeout=PATIENCE) as store:
+            for rest in (
+                lambda tx: self.pool.submit(credit, tx) and has_begun.wait(),
+                lambda tx: one_thread.submit(credit, tx) and None,
+                lambda tx: self.pool.submit(credit, tx),
+                lambda tx: threading.Thread(target=credit, args=[tx]).start(),
+                lambda tx: functools.partial(credit, tx),
+                lambda tx: types.SimpleNamespace(rest=map(tx.delete, ["a"])),
+                failed_job,
+            ):
+                with self.assertRaisesRegex(TypeError, "nothing was written"):
+                    store.transact(lambda tx, rest=rest: tx.put("c", "1") or rest(tx))
+        self.assertNotIn(b"c", self.data)
+
+    def test_threads_that_the_function_has_joined_are_part_of_the_transaction(self):
+        self.addCleanup(sys.setswitchinterval, sys.getswitchinterval())
+        sys.setswitchinterval(1e-6)
+        may_go_on = threading.Event()
+        self.stack.callback(may_go_on.set)
+
+        def work(tx):
+            tx.put("c", "0")
+            list(self.pool.map(lambda _: [tx.increment("c") for _ in range(500)], range(8)))
+            self.pool.submit(may_go_on.wait)  # has nothing to do with the transaction
+            return tx
+
+        with cairn_client.connect(self.node.address, timeout=PATIENCE) as store:
+            store.transact(work)
+        self.assertEqual(self.data[b"c"], b"4000")
+
+    @unittest.skipUnless(IS_ASYNCIO, "for the asyncio client")
+    def test_a_task_that_would_go_on_after_the_commit_is_an_error(self):
+        kept = []
+
+        async def credit(account):
+            await asyncio.Event().wait()
+            account.tx.put("d", "1")
+
+        def start(tx):
+            kept.append(asyncio.create_task(credit(types.SimpleNamespace(tx=tx))))
+            return kept[-1]
+
+        async def pay(rest, tx):
+            tx.put("c", await tx.get("a"))
+            return rest(tx)
+
+        def unrelated(tx):
+            kept.append(asyncio.create_task(asyncio.Event().wait()))
+            return tx
+
+        async def run():
+            async with cairn_client.aio.connect(self.node.address, timeout=PATIENCE) as store:
+                for rest in (
+                    start,
+                    lambda tx: start(tx) and None,
+                    lambda tx: asyncio.get_running_loop().call_later(600, tx.delete, "a") and None,
+                ):
+                    with self.assertRaisesRegex(TypeError, "nothing was written"):
+                        await store.transact(functools.partial(pay, rest))
+                self.assertNotIn(b"c", self.data)
+            async with cairn_client.aio.connect(self.node.address, timeout=PATIENCE) as store:
+                await store.transact(functools.partial(pay, unrelated))
+
+        asyncio.run(run())
+        self.assertIn(b"c", self.data)
 
     def test_a_generator_that_shares_the_state_of_the_function_is_not_its_work(self):
         state = {"prefix": "c"}
@@ -804,11 +911,22 @@ class Cancellation(Case):
 
         asyncio.run(work())
 
+    def test_a_lock_that_a_running_task_does_not_keep_stays_held(self):
+        async def work():
+            async with cairn_client.aio.connect(self.node.address, timeout=PATIENCE) as store:
+                await store.lock("leader", ttl=600)
+                await asyncio.gather(store.lock("dropped", ttl=600))
+                await soon(lambda: b"dropped" not in self.data)
+                self.assertIn(b"leader", self.data)
+            self.assertNotIn(b"leader", self.data)
+
+        asyncio.run(work())
+
     def test_a_dropped_lock_is_released_and_a_client_outlives_its_loop(self):
         store = self.new_store()
 
         async def work():
-            await store.lock("lock", ttl=3600)
+            await asyncio.gather(store.lock("lock", ttl=3600))
             await soon(lambda: b"lock" not in self.data)
 
         asyncio.run(work())

@@ -31,13 +31,15 @@ def connect(
     tls_key: File | None = None,
     token: str | None = None,
     token_file: File | None = None,
+    insecure: bool | None = None,
 ) -> Client[str]:
     """Returns a client, which opens its connection with the first call.
 
     `endpoints` are host:port addresses, in a list or separated by commas. `timeout` limits each
-    call with its retries. The defaults come from the environment variables of the `cairn` command.
+    call with its retries. Without TLS, a token goes only to loopback, unless `insecure` is true.
+    The defaults come from the environment variables of the `cairn` command.
     """
-    credentials = Credentials(tls_ca, tls_certificate, tls_key, token, token_file)
+    credentials = Credentials(tls_ca, tls_certificate, tls_key, token, token_file, insecure)
     return Client(_client.create(endpoints, timeout, credentials, Threads()))
 
 
@@ -338,7 +340,7 @@ def _iterate(scan: Scan[Item]) -> Iterator[Item]:
 class Transaction(Handle, Generic[T]):
     """Reads see the store and the transaction's own writes, which are buffered until the commit.
 
-    Use it only inside the function that `Client.transact` runs, and on that thread.
+    Use it only inside the function that `Client.transact` runs, and in threads that it joins.
     """
 
     def __init__(self, transaction: _transaction.Transaction[T]) -> None:

@@ -39,9 +39,10 @@ def connect(
     tls_key: File | None = None,
     token: str | None = None,
     token_file: File | None = None,
+    insecure: bool | None = None,
 ) -> Client[str]:
     """Like `cairn_client.connect`. Needs no event loop, because only the first call connects."""
-    credentials = Credentials(tls_ca, tls_certificate, tls_key, token, token_file)
+    credentials = Credentials(tls_ca, tls_certificate, tls_key, token, token_file, insecure)
     return create(endpoints, timeout, credentials, Tasks())
 
 
@@ -51,7 +52,9 @@ def create(
     credentials: Credentials,
     runtime: Runtime,
 ) -> Client[str]:
-    nodes = Nodes(parse_endpoints(endpoints), credentials, runtime)
+    addresses = parse_endpoints(endpoints)
+    credentials.check_endpoints(addresses)
+    nodes = Nodes(addresses, credentials, runtime)
     return Client(Calls(nodes, arguments.seconds(timeout, "timeout")), set(), arguments.as_text)
 
 

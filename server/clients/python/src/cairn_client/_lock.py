@@ -9,6 +9,7 @@ import random
 import re
 import secrets
 import socket
+import weakref
 from collections.abc import Callable
 from concurrent.futures import CancelledError
 from time import gmtime, monotonic, strftime
@@ -30,7 +31,8 @@ _HOLDER = re.compile(rb"(process[ ,]\d[\w ,.:-]{0,400})[ ,][0-9a-f]{16}\Z")
 class Lock:
     """A held lock, which a background task renews. Not reentrant.
 
-    Keep a reference to it until you release it, or the garbage collector may release it.
+    The garbage collector releases it only if the task that took it has ended, as when `gather`
+    drops its results. A task that is still running may rely on a lock that it has not kept.
     """
 
     token: int
@@ -43,6 +45,8 @@ class Lock:
         self._lease = lease
         self.token = lease.token
         self.lost = lease.lost
+        task = asyncio.current_task()
+        self._taker = weakref.ref(task) if task else lambda: None
 
     @property
     def held(self) -> bool:
@@ -60,7 +64,8 @@ class Lock:
         await self.release()
 
     def __del__(self) -> None:
-        self._lease.abandon()
+        if (task := self._taker()) is None or task.done():
+            self._lease.abandon()
 
 
 class Lease:

@@ -1,6 +1,7 @@
 """The endpoints and credentials of a client, from its arguments or the environment."""
 
 import contextlib
+import ipaddress
 import os
 import re
 from collections.abc import Sequence
@@ -38,7 +39,13 @@ class Credentials:
         key: File | None,
         token: str | None,
         token_file: File | None,
+        insecure: bool | None,
     ) -> None:
+        if insecure is None:
+            insecure = os.environ.get("CAIRN_CLIENT_INSECURE", "").lower() == "true"
+        if not isinstance(insecure, bool):
+            raise TypeError(f"insecure must be bool, not {type(insecure).__name__}")
+        self._insecure = insecure
         if token is not None and token_file is not None:
             raise ValueError("give either token or token_file")
         self._ca = _path(ca, "CAIRN_CLIENT_TLS_CA")
@@ -52,6 +59,17 @@ class Credentials:
             raise ValueError("tls_certificate needs tls_ca, which turns TLS on")
         self._load()
 
+    def check_endpoints(self, endpoints: list[str]) -> None:
+        """Refuses to send a token in clear. The client connects to no other addresses."""
+        if self._ca or self._insecure or not (self._token or self._token_file):
+            return
+        for endpoint in endpoints:
+            if not _is_loopback(endpoint.rpartition(":")[0].strip("[]")):
+                raise ValueError(
+                    f"the token would travel in clear to {endpoint}: give tls_ca, or on a network"
+                    " that you trust, insecure=True or CAIRN_CLIENT_INSECURE=true"
+                )
+
     def reload(self) -> None:
         """Picks up rotated files. Keeps the previous contents while a file is unusable."""
         with contextlib.suppress(OSError, ValueError):
@@ -59,10 +77,26 @@ class Credentials:
 
     def _load(self) -> None:
         self.ca, self.certificate, self.key = map(_pem, (self._ca, self._certificate, self._key))
-        token = self._token_file.read_text("utf-8-sig").strip() if self._token_file else self._token
+        token = _read_token(self._token_file) if self._token_file else self._token
         if token is not None and not re.fullmatch(r"[!-~]+", token):
             raise ValueError("a token must be one word of printable ASCII characters")
         self.metadata = (_FORWARD, ("authorization", f"Bearer {token}")) if token else (_FORWARD,)
+
+
+def _is_loopback(host: str) -> bool:
+    try:
+        return ipaddress.ip_address(host).is_loopback
+    except ValueError:
+        return host.lower() == "localhost"
+
+
+def _read_token(file: Path) -> str:
+    """A failure does not name the file: its name may be the token, given by mistake."""
+    try:
+        return file.read_text("utf-8-sig").strip()
+    except OSError as error:
+        failure = OSError(error.errno, f"the token file cannot be read: {error.strerror}")
+    raise failure
 
 
 def _path(given: File | None, variable: str) -> Path | None:

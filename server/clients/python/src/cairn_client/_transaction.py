@@ -9,6 +9,7 @@ from typing import Generic, NamedTuple, TypeVar
 
 from . import _wire as wire
 from ._arguments import STRONG, Data, Duration, T, encode, encode_keys, integer, ttl_millis
+from ._background import Background
 from ._bulk import multi_get
 from ._calls import Calls, Limit
 from ._errors import CairnError
@@ -114,7 +115,7 @@ class Transaction(Handle, Generic[T]):
         keys = Range.of(prefix, start, end)
         if (limit is not None and integer(limit, "limit", 0) == 0) or keys.is_empty():
             return []
-        own = {key: write for key, write in self._writes.items() if keys.has(key)}
+        own = {key: write for key, write in self._writes.copy().items() if keys.has(key)}
         needed = limit and limit + sum(write.change is None for write in own.values())
         scan = Chunks(self._calls, wire.ScanResponse, keys, reverse, needed, STRONG, self._limit)
         chunks = []
@@ -141,19 +142,23 @@ class Transaction(Handle, Generic[T]):
     def put(
         self, key: Data, value: Data, *, ttl: Duration | None = None, keep_expiry: bool = False
     ) -> None:
-        self._buffer(self._key(key), _Write(encode(value, "value"), ttl_millis(ttl), keep_expiry))
+        write = _Write(encode(value, "value"), ttl_millis(ttl), keep_expiry)
+        with self._operations.mutex:
+            self._buffer(self._key(key), write)
 
     def delete(self, key: Data) -> None:
-        self._buffer(self._key(key), _Write(None))
+        with self._operations.mutex:
+            self._buffer(self._key(key), _Write(None))
 
     def increment(self, key: Data, delta: int = 1, *, ttl: Duration | None = None) -> None:
         """Adds to a counter without reading it, so concurrent increments do not conflict."""
-        raw = self._key(key)
         change: bytes | int = integer(delta, "delta")
-        if own := self._writes.get(raw):
-            total = _sum(own.change, delta)
-            change = total if isinstance(own.change, int) else b"%d" % total
-        self._buffer(raw, _Write(change, ttl_millis(ttl), keep_expiry=True))
+        with self._operations.mutex:
+            raw = self._key(key)
+            if own := self._writes.get(raw):
+                total = _sum(own.change, delta)
+                change = total if isinstance(own.change, int) else b"%d" % total
+            self._buffer(raw, _Write(change, ttl_millis(ttl), keep_expiry=True))
 
     def _buffer(self, key: bytes, write: _Write) -> None:
         own = self._writes.get(key)
@@ -222,12 +227,15 @@ async def transact(
         began = monotonic()
         transaction = Transaction(calls, decode, limit)
         operations, references = transaction._operations, sys.getrefcount(transaction)
+        background = Background()
         try:
-            result = await work(transaction)
+            with background:
+                result = await work(transaction)
         except Exception as error:
             if isinstance(error, CairnError) and error.reason not in ("NOT_A_NUMBER", "NOT_TEXT"):
                 raise
             # The exception counts only if the function has read a consistent state.
+            operations.end(None)
             transaction._writes.clear()
             if await transaction._commit(None):
                 raise
@@ -237,6 +245,7 @@ async def transact(
                 operations.end(result)
                 await calls.nodes.runtime.mailbox().get(0)  # lets the function's tasks start
                 operations.note_forgotten(work)
+                operations.note_background(background.unfinished())
             operations.require_complete()
             if await transaction._commit(guard):
                 return result
