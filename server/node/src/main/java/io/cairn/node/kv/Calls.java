@@ -150,7 +150,7 @@ final class Calls implements PipelinePath.Table {
                       || request.getKeepExpiry()) {
                     commands.put(request, bytes, caller);
                   } else {
-                    WriteCall.put(around, request, bytes, caller);
+                    WriteCall.put(around, diskReads, request, bytes, caller);
                   }
                 }),
             PipelineOperation::getPut,
@@ -166,7 +166,7 @@ final class Calls implements PipelinePath.Table {
                   if (request.hasCondition() || request.getReturnFound()) {
                     commands.delete(request, bytes, caller);
                   } else {
-                    WriteCall.delete(around, request, bytes, caller);
+                    WriteCall.delete(around, diskReads, request, bytes, caller);
                   }
                 }),
             PipelineOperation::getDelete,

@@ -10,6 +10,7 @@ import io.cairn.node.thread.NodeThread;
 import io.cairn.node.thread.Round;
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.host.History;
+import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.FormerShards;
 import io.cairn.replication.core.metadata.MergedShard;
@@ -325,6 +326,12 @@ public final class Shards {
 
   public Rest rest() {
     return runtime.rest;
+  }
+
+  /** Returns null unless this node holds the shard. */
+  public @Nullable ReplicaLog logOrNull(int number) {
+    Shard shard = openOrNull(number);
+    return shard != null && shard.isHeld() ? shard.log() : null;
   }
 
   public Damage damage() {

@@ -22,6 +22,7 @@ import io.cairn.replication.core.replica.WriteResult.Refusal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -288,10 +289,8 @@ public final class CommandRun {
       if (!confirmed.duplicate()) {
         Span seen = seen(look.epoch(), offset + operations.size());
         reply(answer(true, 0, stage instanceof Stage.Prepare ? List.of() : List.of(written), seen));
-      } else if (isPlain()) {
-        reply(repeated(offset, written));
       } else {
-        readLater(() -> reply(recall(offset)));
+        readLater(() -> reply(recall(offset, isPlain() ? written : Written.UNKNOWN)));
       }
     }
 
@@ -303,21 +302,36 @@ public final class CommandRun {
           && !command.hasIncrements();
     }
 
-    private Reply recall(long offset) {
+    /**
+     * @param assumed stands for the earlier attempt if the log no longer has it
+     */
+    private Reply recall(long offset, Written assumed) {
       Written earlier;
       try {
         earlier = Written.recall(host, offset);
       } catch (RuntimeException failed) {
         return new Reply.Broken(failed);
       }
-      if (!earlier.isOf(stage.writeId())) {
-        return repeated(offset, Written.UNKNOWN);
+      if (!earlier.isOf(stage.writeId().clientId(), stage.writeId().sequence())) {
+        return repeated(offset, assumed);
       }
       boolean isOfAnother =
           !Operation.isSystem(earlier.operations().get(0))
-              && Written.versions(command.writes(), List.of(earlier))
-                  .contains(Written.UNKNOWN_VERSION);
+              && (Written.versions(command.writes(), List.of(earlier))
+                      .contains(Written.UNKNOWN_VERSION)
+                  || !hasValuesOf(earlier));
       return isOfAnother ? Problem.ID_IS_TAKEN : repeated(offset, earlier);
+    }
+
+    /** Only the values of puts are the same in every attempt. */
+    private boolean hasValuesOf(Written earlier) {
+      return IntStream.range(0, planned.size())
+          .filter(i ->
+              switch (command.writes().get(i).kind()) {
+                case PUT, DELETE -> true;
+                case INCREMENT, CLEAR, SET_EXPIRY, EXTEND_EXPIRY -> false;
+              })
+          .allMatch(i -> earlier.has(planned.get(i)));
     }
 
     private Answer repeated(long offset, Written earlier) {

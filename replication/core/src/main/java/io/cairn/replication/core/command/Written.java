@@ -17,6 +17,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The committed operations of a command in one shard. They follow each other in one record.
@@ -40,8 +42,17 @@ public record Written(int shard, long epoch, long offset, List<byte[]> operation
    * @return {@link #UNKNOWN} if no log of this node has the record
    */
   public static Written recall(CommandHost host, long offset) {
-    int shard = writerOf(host.metadata(), host.shard(), offset);
-    ReplicaLog log = host.logOrNull(shard);
+    return recall(host.metadata(), host.shard(), host::logOrNull, offset);
+  }
+
+  /**
+   * @param asked the shard whose retry window has the write
+   * @param logs returns this node's log of a shard, or null
+   */
+  public static Written recall(
+      ClusterMetadata metadata, int asked, IntFunction<@Nullable ReplicaLog> logs, long offset) {
+    int shard = writerOf(metadata, asked, offset);
+    ReplicaLog log = logs.apply(shard);
     if (log == null) {
       return UNKNOWN;
     }
@@ -73,10 +84,21 @@ public record Written(int shard, long epoch, long offset, List<byte[]> operation
   }
 
   /** True if the first operation has this write id. */
-  public boolean isOf(WriteId id) {
+  public boolean isOf(long clientId, long sequence) {
     return !operations.isEmpty()
-        && Operation.clientId(operations.get(0)) == id.clientId()
-        && Operation.sequence(operations.get(0)) == id.sequence();
+        && Operation.clientId(operations.get(0)) == clientId
+        && Operation.sequence(operations.get(0)) == sequence;
+  }
+
+  /** True if these operations include the same put or delete. Its time to live may differ. */
+  public boolean has(byte[] operation) {
+    Key key = Operation.key(operation);
+    return operations.stream()
+        .anyMatch(logged ->
+            Operation.changesOneKey(logged)
+                && Operation.key(logged).equals(key)
+                && Operation.isDelete(logged) == Operation.isDelete(operation)
+                && Operation.value(logged).equals(Operation.value(operation)));
   }
 
   /**

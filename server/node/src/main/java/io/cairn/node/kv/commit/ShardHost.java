@@ -88,8 +88,7 @@ class ShardHost implements CommandHost {
 
   @Override
   public @Nullable ReplicaLog logOrNull(int number) {
-    Shard owner = shards.openOrNull(number);
-    return owner != null && owner.isHeld() ? owner.log() : null;
+    return shards.logOrNull(number);
   }
 
   @Override

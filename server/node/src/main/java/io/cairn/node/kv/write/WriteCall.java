@@ -1,13 +1,18 @@
 package io.cairn.node.kv.write;
 
 import com.google.protobuf.ByteString;
+import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.node.kv.read.DiskReads;
 import io.cairn.node.request.Answers;
 import io.cairn.node.request.Caller;
 import io.cairn.node.request.Checks;
 import io.cairn.node.request.Surroundings;
 import io.cairn.node.shard.PendingWrite;
 import io.cairn.node.shard.Shard;
+import io.cairn.node.shard.Shards;
+import io.cairn.replication.core.command.Reply;
+import io.cairn.replication.core.command.Written;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.replica.Consistency;
 import io.cairn.replication.core.replica.Proposal;
@@ -18,6 +23,7 @@ import io.cairn.v1.PutRequest;
 import io.cairn.v1.PutResponse;
 import io.cairn.v1.ResponseHeader;
 import io.cairn.v1.WriteId;
+import java.util.concurrent.RejectedExecutionException;
 
 /**
  * A put or delete of one key. The thread that read the request from the network also encodes it and
@@ -25,22 +31,31 @@ import io.cairn.v1.WriteId;
  */
 public abstract class WriteCall<R> extends PendingWrite implements WriteResult.Handler {
   private static final WriteId NO_ID = WriteId.getDefaultInstance();
+  private static final byte[] NOT_PROPOSED = new byte[0];
 
   private final Surroundings around;
+  private final DiskReads diskReads;
   private final Shard shard;
   private final long bytes;
   private final Caller<R> caller;
+  private byte[] operation = NOT_PROPOSED;
 
-  private WriteCall(Surroundings around, Shard shard, long bytes, Caller<R> caller) {
+  private WriteCall(
+      Surroundings around, DiskReads diskReads, Shard shard, long bytes, Caller<R> caller) {
     super(around.lanes().current(), caller.arrivedNanos());
     this.around = around;
+    this.diskReads = diskReads;
     this.shard = shard;
     this.bytes = bytes;
     this.caller = caller;
   }
 
   public static void put(
-      Surroundings around, PutRequest request, long bytes, Caller<PutResponse> caller) {
+      Surroundings around,
+      DiskReads diskReads,
+      PutRequest request,
+      long bytes,
+      Caller<PutResponse> caller) {
     WriteId id = request.hasWriteId() ? request.getWriteId() : NO_ID;
     byte[] operation =
         Operation.put(
@@ -50,23 +65,32 @@ public abstract class WriteCall<R> extends PendingWrite implements WriteResult.H
             id.getClientId(),
             id.getSequence());
     Shard shard = shardOf(around, operation, request.getKey(), request.getValue());
-    new Put(around, shard, bytes, caller)
+    new Put(around, diskReads, shard, bytes, caller)
         .propose(operation, Checks.level(request.getConsistency()), id);
   }
 
   public static void delete(
-      Surroundings around, DeleteRequest request, long bytes, Caller<DeleteResponse> caller) {
+      Surroundings around,
+      DiskReads diskReads,
+      DeleteRequest request,
+      long bytes,
+      Caller<DeleteResponse> caller) {
     WriteId id = request.hasWriteId() ? request.getWriteId() : NO_ID;
     byte[] operation =
         Operation.delete(new KeySource(request.getKey()), id.getClientId(), id.getSequence());
     Shard shard = shardOf(around, operation, request.getKey(), ByteString.EMPTY);
-    new Delete(around, shard, bytes, caller)
+    new Delete(around, diskReads, shard, bytes, caller)
         .propose(operation, Checks.level(request.getConsistency()), id);
   }
 
   private static final class Put extends WriteCall<PutResponse> {
-    Put(Surroundings around, Shard shard, long bytes, Caller<PutResponse> caller) {
-      super(around, shard, bytes, caller);
+    Put(
+        Surroundings around,
+        DiskReads diskReads,
+        Shard shard,
+        long bytes,
+        Caller<PutResponse> caller) {
+      super(around, diskReads, shard, bytes, caller);
     }
 
     @Override
@@ -76,8 +100,13 @@ public abstract class WriteCall<R> extends PendingWrite implements WriteResult.H
   }
 
   private static final class Delete extends WriteCall<DeleteResponse> {
-    Delete(Surroundings around, Shard shard, long bytes, Caller<DeleteResponse> caller) {
-      super(around, shard, bytes, caller);
+    Delete(
+        Surroundings around,
+        DiskReads diskReads,
+        Shard shard,
+        long bytes,
+        Caller<DeleteResponse> caller) {
+      super(around, diskReads, shard, bytes, caller);
     }
 
     @Override
@@ -96,6 +125,7 @@ public abstract class WriteCall<R> extends PendingWrite implements WriteResult.H
   }
 
   final void propose(byte[] operation, Consistency level, WriteId id) {
+    this.operation = operation;
     if (level == Consistency.EVENTUAL) {
       Operation.markOfferable(operation);
     }
@@ -118,8 +148,53 @@ public abstract class WriteCall<R> extends PendingWrite implements WriteResult.H
 
   @Override
   public void onConfirmed(WriteResult.Confirmed confirmed) {
+    if (!confirmed.duplicate()) {
+      succeed(confirmed.offset());
+      return;
+    }
     try {
-      caller.answer(response(around.answers().header(shard), confirmed.offset()));
+      diskReads.add(new RetryCheck(confirmed.offset()));
+    } catch (RejectedExecutionException closing) {
+      fail(Answers.of(WriteResult.UnknownReason.STOPPED));
+    }
+  }
+
+  /** Reads the earlier write with this id from the log, to see that this one repeats it. */
+  private final class RetryCheck implements DiskReads.DiskRead {
+    private final long offset;
+
+    RetryCheck(long offset) {
+      this.offset = offset;
+    }
+
+    @Override
+    public void read() {
+      Shards shards = around.shards();
+      Written earlier;
+      try {
+        earlier =
+            Written.recall(shards.table().metadata(), shard.number(), shards::logOrNull, offset);
+      } catch (RuntimeException failed) {
+        fail(around.answers().ofUnread(failed));
+        return;
+      }
+      if (earlier.isOf(Operation.clientId(operation), Operation.sequence(operation))
+          && !earlier.has(operation)) {
+        fail(FailureStatus.ofWrite(Failure.INVALID_WRITE_ID, Reply.Problem.ID_IS_TAKEN.message()));
+      } else {
+        succeed(offset);
+      }
+    }
+
+    @Override
+    public void finish() {
+      caller.flush();
+    }
+  }
+
+  private void succeed(long version) {
+    try {
+      caller.answer(response(around.answers().header(shard), version));
     } finally {
       around.admission().leave(bytes);
     }
