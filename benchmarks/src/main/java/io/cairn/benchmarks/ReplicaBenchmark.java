@@ -83,7 +83,7 @@ public class ReplicaBenchmark {
             NodePlace.ANY);
     ShardMetadata shard =
         new ShardMetadata(
-            0, ShardKeys.ALL, List.of(1), null, 1, 1, List.of(self.member()), 0, 1, 1);
+            0, ShardKeys.ALL, List.of(1), null, 1, 1, List.of(self.member()), 0, 0, 1, 1);
     return new ClusterMetadata(
         1,
         1,

@@ -129,6 +129,7 @@ public class ReplicationBenchmark {
             1,
             processes.stream().map(ProcessId::member).toList(),
             0,
+            0,
             1,
             1);
     return new ClusterMetadata(

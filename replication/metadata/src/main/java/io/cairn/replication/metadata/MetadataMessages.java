@@ -162,6 +162,7 @@ final class MetadataMessages {
             .setLeader(shard.leader())
             .setEpoch(shard.epoch())
             .setForcedEpoch(shard.forcedEpoch())
+            .setBlindEpoch(shard.blindEpoch())
             .setCheckedAtVersion(shard.checkedAtVersion())
             .setVersion(shard.version());
     Key splitAt = shard.keys().splitAt();
@@ -208,6 +209,7 @@ final class MetadataMessages {
             .map(member -> new IsrMember(member.getNodeId(), storeId(member.getStoreId())))
             .toList(),
         message.getForcedEpoch(),
+        message.getBlindEpoch(),
         message.getCheckedAtVersion(),
         message.getVersion());
   }

@@ -95,12 +95,22 @@ public final class Simulation {
         && world.chance.perMille(OUTAGES_PER_MILLE)) {
       runOutage();
     }
+    if (world.shape.has(Trait.FORCED_LEADERS) && DiskSnapshot.isPossibleIn(cluster)) {
+      new DiskSnapshot(cluster, this::handleOne).run(this::runClient);
+      world.timeline.runToRest(this::handleOne, this::whatIsMissingOrNull);
+    }
     restores.check();
     finalChecks.check();
   }
 
   private void addClient() {
     clients.add(new SimulatedClient(cluster, 300 + clients.size(), 40));
+  }
+
+  private void runClient() {
+    addClient();
+    world.timeline.runToRest(
+        this::handleOne, () -> clientsAreDone() ? null : "clients still wait for answers");
   }
 
   private void runOutage() {

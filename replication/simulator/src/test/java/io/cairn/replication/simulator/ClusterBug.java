@@ -38,6 +38,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 
 /** Bugs in the in-sync replicas, in the rules of the metadata, and in snapshots. */
 final class ClusterBug {
@@ -255,26 +256,30 @@ final class ClusterBug {
             }
           });
 
-  /**
-   * A replica does not notice that a leader was forced. It waits for ever for a leader that has the
-   * records that were discarded.
-   */
+  /** A replica does not notice that a leader was forced, and trusts its commit mark. */
   static final PlantedBug FORCED_LEADER_NOT_NOTICED =
-      new PlantedBug(
-          "60 s after the last fault: ",
-          PLAIN.with(FORCED_LEADERS),
-          MutantMachine.parts(setup ->
-              new MutantMachine(setup) {
-                @Override
-                public void step(Input input, Consumer<Effect> effects) {
-                  super.step(
-                      input instanceof Input.MetadataChanged changed
-                          ? new Input.MetadataChanged(
-                              withShards(changed.metadata(), ClusterBug::unforced), 0, 0, 0)
-                          : input,
-                      effects);
-                }
-              }));
+      seeing(shard -> withEpochs(shard, 0, shard.blindEpoch()));
+
+  /** A replica trusts its commit mark although its leader may have run on a disk snapshot. */
+  static final PlantedBug BLIND_ELECTION_NOT_NOTICED =
+      seeing(shard -> withEpochs(shard, shard.forcedEpoch(), 0));
+
+  private static PlantedBug seeing(UnaryOperator<ShardMetadata> view) {
+    return new PlantedBug(
+        "I5: a replica cuts off acknowledged writes without a report",
+        PLAIN.with(FORCED_LEADERS),
+        MutantMachine.parts(setup ->
+            new MutantMachine(setup) {
+              @Override
+              public void step(Input input, Consumer<Effect> effects) {
+                super.step(
+                    input instanceof Input.MetadataChanged changed
+                        ? new Input.MetadataChanged(withShards(changed.metadata(), view), 0, 0, 0)
+                        : input,
+                    effects);
+              }
+            }));
+  }
 
   /**
    * Incarnations are counted instead of random, so a process on an old copy of a disk gets the
@@ -352,11 +357,12 @@ final class ClusterBug {
         shard.epoch(),
         shard.isr(),
         shard.forcedEpoch(),
+        shard.blindEpoch(),
         version,
         shard.version());
   }
 
-  private static ShardMetadata unforced(ShardMetadata shard) {
+  private static ShardMetadata withEpochs(ShardMetadata shard, long forcedEpoch, long blindEpoch) {
     return new ShardMetadata(
         shard.shard(),
         shard.keys(),
@@ -365,7 +371,8 @@ final class ClusterBug {
         shard.leader(),
         shard.epoch(),
         shard.isr(),
-        0,
+        forcedEpoch,
+        blindEpoch,
         shard.checkedAtVersion(),
         shard.version());
   }
@@ -381,6 +388,7 @@ final class ClusterBug {
         epoch,
         isr,
         shard.forcedEpoch(),
+        shard.blindEpoch(),
         shard.checkedAtVersion(),
         shard.version());
   }

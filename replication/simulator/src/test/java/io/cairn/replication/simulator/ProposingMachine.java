@@ -78,6 +78,7 @@ class ProposingMachine extends MutantMachine {
             shard.epoch(),
             isr,
             shard.forcedEpoch(),
+            shard.blindEpoch(),
             shard.checkedAtVersion(),
             shard.version() + 1);
     TreeMap<Integer, ShardMetadata> shards = new TreeMap<>(metadata.shards());

@@ -378,6 +378,7 @@ final class SplitBug {
             epoch,
             shard.isr(),
             shard.forcedEpoch(),
+            shard.blindEpoch(),
             shard.checkedAtVersion(),
             shard.version()));
     return with(known, shards, known.former());

@@ -262,7 +262,7 @@ class ClusterCommandsTest {
   @Test
   void anUpgradeIsShownAndHeld() {
     assertThat(ok("upgrade"))
-        .contains("1 to 3", "The cluster is at feature level 3. No upgrade is under way.");
+        .contains("1 to 4", "The cluster is at feature level 4. No upgrade is under way.");
     assertThat(ok("upgrade", "finish")).contains("nothing to do");
     assertThat(ok("upgrade", "hold")).contains("rises only by command");
     assertThat(ok("set", "upgrade-hold", "off")).contains("rises automatically");

@@ -135,6 +135,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
             .putAllUnreachable(problems.unreachable())
             .addAllRisks(problems.risks())
             .addAllRepairs(shards.damage().repairs())
+            .addAllRepairs(node.directory().doubts().settled())
             .setDataDirectory(node.directory().path().toString())
             .setLimits(limits(node.config()))
             .addAllPlacementObstacles(node.cluster().placementPlan().obstacles())

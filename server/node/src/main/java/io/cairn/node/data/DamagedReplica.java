@@ -36,7 +36,8 @@ public final class DamagedReplica {
 
   /** Stands for the damage of a replica whose files are sound, but have diverged from the shard. */
   public static final String DIVERGED =
-      "it has writes that its leader lacks, because another node runs on an old copy of its disk";
+      "it has writes that its leader lacks, because a leader was forced, or another node runs on an"
+          + " old copy of its disk";
 
   /** Stands for the damage of a sound replica that cannot run, until its copy has arrived. */
   public static final String STORE_DELETED =
@@ -98,14 +99,14 @@ public final class DamagedReplica {
       // After a divergence, epochs with the same number need not have the same records.
       return DIVERGED.equals(directory.shards().damageOrNull(shard))
           ? null
-          : examine(logged).leftoversOrNull(successor, logged::read);
+          : examine(logged, successor).leftoversOrNull(successor, logged::read);
     } catch (IOException | StoreException | ReplicaLog.LogFailedException unreadable) {
       LOG.warn("Shard {}: its damaged files cannot be examined: {}", shard, unreadable.toString());
       return null;
     }
   }
 
-  private Remains examine(LogRemains logged) throws IOException {
+  private Remains examine(LogRemains logged, History successor) throws IOException {
     long epoch = Math.max(logged.lastEpoch(), applied.epoch());
     Map<Long, Long> ends = new TreeMap<>(logged.epochEnds());
     // The mark may be from a log that a snapshot has replaced since.
@@ -114,7 +115,11 @@ public final class DamagedReplica {
     long committed = Math.max(directory.shards().noted(shard), storedOffset(logged));
     committed = Math.max(committed, isMarked ? applied.endOffset() : 0);
     long end = logged.endOffset();
-    if (saved != null && saved.lastEpoch >= epoch && saved.endOffset >= end) {
+    // The file of cut-off writes is no place for those that may have been acknowledged.
+    if (saved != null
+        && successor.doubtfulEpoch() <= epoch
+        && saved.lastEpoch >= epoch
+        && saved.endOffset >= end) {
       end = Math.min(end, saved.firstOffset);
     }
     end = Math.max(end, committed);

@@ -75,6 +75,7 @@ public final class DataDirectory implements AutoCloseable {
   private final Starts starts;
   private final ShardFolders shards;
   private final SetAsideFolders setAside;
+  private final DoubtReports doubts;
   private final Histories histories;
   private final int firstShards;
 
@@ -122,6 +123,8 @@ public final class DataDirectory implements AutoCloseable {
       }
       setAside = new SetAsideFolders(path.resolve("shards"));
       setAside.look();
+      doubts = new DoubtReports(path.resolve("cut-off"));
+      doubts.look();
       histories = new Histories(path, shards);
     } catch (IOException | RuntimeException refused) {
       closeQuietly(lockChannel, refused);
@@ -378,6 +381,10 @@ public final class DataDirectory implements AutoCloseable {
 
   public Histories histories() {
     return histories;
+  }
+
+  public DoubtReports doubts() {
+    return doubts;
   }
 
   public SetAsideFolders setAside() {

@@ -236,7 +236,7 @@ public final class DiskEngines implements Engines {
   @Override
   public void installSnapshot(int shard) {
     try {
-      History successor = ReceivedSnapshot.successorOrNull(directory, shard);
+      History successor = ReceivedSnapshot.successorOrNull(directory, shard, marks.of(shard));
       if (successor != null) {
         maybeSetAside(shard, successor);
       }
@@ -273,6 +273,11 @@ public final class DiskEngines implements Engines {
   @Override
   public void settleCutOff(int shard, Effect.OfferSettled settled) throws IOException {
     directory.cutOff(shard).settle(settled);
+  }
+
+  @Override
+  public void reportInDoubt(int shard, Effect.InDoubt doubt) throws IOException {
+    directory.doubts().report(shard, doubt, directory.cutOff(shard));
   }
 
   @Override

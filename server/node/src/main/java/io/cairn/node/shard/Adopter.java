@@ -179,7 +179,6 @@ public final class Adopter implements Host {
     } else if (isSound
         && agreed != null
         && (committed.endOffset() == 0
-            || agreed.forcedEpoch() > committed.epoch()
             || own.replica.status().isFresh(AWAY_NANOS, System.nanoTime()))) {
       begin(shard, () -> shards.delete(shard));
     } else {

@@ -117,6 +117,9 @@ public interface Engines extends AutoCloseable {
    */
   void settleCutOff(int shard, Effect.OfferSettled settled) throws IOException;
 
+  /** Keeps the report until the operator has reviewed it, or no write is missing any more. */
+  void reportInDoubt(int shard, Effect.InDoubt doubt) throws IOException;
+
   /** Returns the size and the free space of the disk that has the logs and the stores. */
   Placement.Disk disk() throws IOException;
 

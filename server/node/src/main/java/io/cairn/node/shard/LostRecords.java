@@ -50,6 +50,14 @@ record LostRecords(int shard, Engines engines, ShardMetrics metrics) {
     return records.stream().mapToInt(LogRecord::count).sum();
   }
 
+  void report(Effect.InDoubt doubt) {
+    try {
+      engines.reportInDoubt(shard, doubt);
+    } catch (IOException full) {
+      LOG.warn("Shard {}: the report of the writes that it lacks cannot be kept", shard, full);
+    }
+  }
+
   void settle(Effect.OfferSettled settled) {
     LOG.info(
         "Shard {}: of the operations that were cut off, the leader has committed {} again. {} were"

@@ -473,6 +473,11 @@ final class ShardLog implements Effect.LogHandler {
     lost.settle(settled);
   }
 
+  @Override
+  public void onInDoubt(Effect.InDoubt doubt) {
+    lost.report(doubt);
+  }
+
   private void reportDurable() {
     reportedStartOffset = log.startOffset();
     reports.accept(new Input.LogDurable(cuts, log.durableEndOffset(), reportedStartOffset));

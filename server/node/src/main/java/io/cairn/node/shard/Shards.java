@@ -17,7 +17,6 @@ import io.cairn.replication.core.metadata.MergedShard;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.record.KeySelection;
-import io.cairn.replication.core.replica.CommitMark;
 import io.cairn.replication.core.replica.Input;
 import io.cairn.storage.ScanRange;
 import java.io.IOException;
@@ -215,22 +214,27 @@ public final class Shards {
 
   /** Closes and deletes a shard whose replica has withdrawn. */
   void delete(int number) throws IOException {
-    delete(number, History.of(table().metadata(), number));
+    delete(number, History.of(table().metadata(), number), false);
   }
 
   /**
-   * Closes and deletes a shard. The files of a damaged one may be set aside instead.
+   * Closes and deletes a shard. Its files are set aside instead if they may have acknowledged
+   * writes that the successor lacks.
    *
    * @param successor what the other nodes are known to have of it
    */
   void delete(int number, History successor) throws IOException {
+    delete(number, successor, successor.mayLackWritesOf(engines.commitMark(number)));
+  }
+
+  private void delete(int number, History successor, boolean isInDoubt) throws IOException {
     FormerShards former = table().metadata().former();
     MergedShard merged = former.mergedOrNull(number);
     if (merged != null && isHeld(number) && shard(number).log().lastEpoch() == merged.lastEpoch()) {
       engines.saveMergedHistory(number, shard(number).log(), former);
     }
     shard(number).slot().leave();
-    if (damage.ofOrNull(number) != null) {
+    if (isInDoubt || damage.ofOrNull(number) != null) {
       engines.maybeSetAside(number, successor);
     }
     engines.delete(number);
@@ -384,10 +388,8 @@ public final class Shards {
       shard(number).slot().close();
       // A sound replica has compared its log with the leader's, and saved what was not committed.
       boolean isSound = damage.ofOrNull(number) == null;
-      CommitMark mark = engines.commitMark(number);
-      if (isSound
-          ? successor.lacks(mark) && successor.forcedEpoch() <= mark.epoch()
-          : !engines.isPartOf(number, successor)) {
+      if ((!isSound || successor.mayLackWritesOf(engines.commitMark(number)))
+          && !engines.isPartOf(number, successor)) {
         return false;
       }
       LOG.warn("Shard {}: its old store is deleted, because the copy needs the space", number);

@@ -11,6 +11,7 @@ import io.cairn.peer.v1.SnapshotPart;
 import io.cairn.replication.core.host.History;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.NodeMetadata;
+import io.cairn.replication.core.replica.CommitMark;
 import io.cairn.storage.StoreCopies;
 import io.cairn.storage.StoreException;
 import java.io.IOException;
@@ -237,7 +238,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
         "history="
             + history.toText()
             + "\nforced-epoch="
-            + history.forcedEpoch()
+            + history.doubtfulEpoch()
             + "\nrepair="
             + isRepair
             + "\n";
@@ -396,19 +397,19 @@ public final class ReceivedSnapshot implements AutoCloseable {
    * Returns the history of a complete copy that is about to replace a damaged replica. Null if
    * there is none, or if {@link #install} has already replaced the store.
    */
-  public static @Nullable History successorOrNull(DataDirectory directory, int shard)
-      throws IOException {
+  public static @Nullable History successorOrNull(
+      DataDirectory directory, int shard, CommitMark mark) throws IOException {
     Path snapshot = directory.snapshot(shard);
     Copy at = completeOrNull(snapshot);
     if (at == null || Files.notExists(snapshot.resolve("store"))) {
       return null;
     }
     Properties properties = read(snapshot.resolve(COMPLETE));
-    if (!Boolean.parseBoolean(properties.getProperty("repair"))
-        && directory.shards().damageOrNull(shard) == null) {
-      return null;
-    }
-    return historyOf(properties, at);
+    History successor = historyOf(properties, at);
+    boolean isDamaged =
+        Boolean.parseBoolean(properties.getProperty("repair"))
+            || directory.shards().damageOrNull(shard) != null;
+    return isDamaged || successor.mayLackWritesOf(mark) ? successor : null;
   }
 
   private static History historyOf(Properties properties, Copy at) {

@@ -161,7 +161,7 @@ final class SnapshotCopy implements AutoCloseable {
                 .toList(),
             header.getPreviousEpoch(),
             header.getAppliedOffset())
-        .with(header.getEpochStartCrcsMap(), agreed == null ? 0 : agreed.forcedEpoch());
+        .with(header.getEpochStartCrcsMap(), agreed == null ? 0 : agreed.doubtfulEpoch());
   }
 
   /** Verifies every block of one of its files. */

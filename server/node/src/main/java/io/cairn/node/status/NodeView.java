@@ -40,6 +40,7 @@ public record NodeView(
     problems.addAll(shards.damage().problems());
     problems.addAll(upkeep.problems());
     problems.addAll(directory.setAside().problems());
+    problems.addAll(directory.doubts().problems());
     problems.addAll(cluster.ownProblems());
     problems.addAll(cluster.accessFiles().problems());
     problems.addAll(security.problems());

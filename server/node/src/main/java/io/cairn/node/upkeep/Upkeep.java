@@ -104,6 +104,7 @@ public final class Upkeep {
         new Chore(On.UPKEEP, 500, 10, () -> keyCounts.update(shards.held())),
         new Chore(On.UPKEEP, 5_000, 1, disk::checkInodes),
         new Chore(On.UPKEEP, 5_000, 1, directory.setAside()::look),
+        new Chore(On.UPKEEP, 5_000, 1, directory.doubts()::look),
         new Chore(On.UPKEEP, 5_000, 1, () -> files.check(stores())),
         new Chore(On.UPKEEP, 15_000, 1, this::adaptStores),
         new Chore(On.RECLAIM, 1_000, 5, this::reclaim),

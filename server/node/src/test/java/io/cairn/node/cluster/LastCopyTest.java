@@ -92,6 +92,23 @@ class LastCopyTest {
     cluster.awaitInSync(3);
   }
 
+  /** Node 2 has lost its commit mark in a power cut, and the leader has trimmed its log since. */
+  @Test
+  void aSnapshotDoesNotReplaceWritesThatMayBeAcknowledged() throws IOException {
+    Path older = copyNode1AndWriteOn(() -> {});
+    Path crashed = cluster.copy(2);
+    cluster.stopAll();
+    Files.deleteIfExists(crashed.resolve("committed.0"));
+    Files.deleteIfExists(crashed.resolve("committed.1"));
+    putBack(crashed, 2);
+    putBack(older, 1);
+    List.of(1, 3).forEach(node -> cluster.start(node, SHORT_LOGS));
+    await().until(() -> leads(1) || leads(3));
+    trimLogsOf(1, 3);
+    cluster.start(2);
+    awaitSetAside();
+  }
+
   @Test
   @Tag("soak")
   void aMoveKeepsAnIntactLastCopy() throws IOException {

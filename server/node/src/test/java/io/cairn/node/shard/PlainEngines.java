@@ -103,6 +103,9 @@ public interface PlainEngines extends Engines {
   default void settleCutOff(int shard, Effect.OfferSettled settled) throws IOException {}
 
   @Override
+  default void reportInDoubt(int shard, Effect.InDoubt doubt) throws IOException {}
+
+  @Override
   default Placement.Disk disk() throws IOException {
     return new Placement.Disk(0, 0);
   }

@@ -189,7 +189,7 @@ class ReplyLaneTest {
     TreeMap<Integer, ShardMetadata> both = new TreeMap<>(one.shards());
     ShardKeys keys = ShardKeys.from(Key.of(new byte[] {1}));
     both.put(
-        1, new ShardMetadata(1, keys, List.of(1), null, 1, 1, List.of(SELF.member()), 0, 1, 1));
+        1, new ShardMetadata(1, keys, List.of(1), null, 1, 1, List.of(SELF.member()), 0, 0, 1, 1));
     return new ClusterMetadata(
         1, one.level(), one.settings(), one.nodes(), both, one.forgotten(), FormerShards.NONE);
   }

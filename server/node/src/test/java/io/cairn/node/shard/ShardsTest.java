@@ -301,6 +301,7 @@ class ShardsTest {
             2,
             List.of(other.member()),
             0,
+            0,
             version,
             version));
     return new ClusterMetadata(

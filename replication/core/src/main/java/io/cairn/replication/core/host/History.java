@@ -22,9 +22,9 @@ import java.util.TreeMap;
  * @param epochEnds the end offset of each epoch that is known. Epoch 0 stands for an unknown one.
  * @param startCrcs the CRC of each epoch's first record, if it is known. It reveals an epoch whose
  *     number was given out again, because old disks have also taken the metadata back in time.
- * @param forcedEpoch see {@link ShardMetadata#forcedEpoch}; not part of {@link #toText}
+ * @param doubtfulEpoch see {@link ShardMetadata#doubtfulEpoch}; not part of {@link #toText}
  */
-public record History(Map<Long, Long> epochEnds, Map<Long, Integer> startCrcs, long forcedEpoch) {
+public record History(Map<Long, Long> epochEnds, Map<Long, Integer> startCrcs, long doubtfulEpoch) {
   public static final History NONE = new History(Map.of(), Map.of(), 0);
 
   /** The number of epochs that are remembered. A history must not grow for ever. */
@@ -76,14 +76,14 @@ public record History(Map<Long, Long> epochEnds, Map<Long, Integer> startCrcs, l
   public static History of(ClusterMetadata metadata, int shard) {
     ShardMetadata agreed = metadata.shards().get(shard);
     if (agreed != null) {
-      return new History(Map.of(agreed.epoch(), Long.MAX_VALUE), Map.of(), agreed.forcedEpoch());
+      return new History(Map.of(agreed.epoch(), Long.MAX_VALUE), Map.of(), agreed.doubtfulEpoch());
     }
     MergedShard merged = metadata.former().mergedOrNull(shard);
     return merged == null ? NONE : of(List.of(), merged.lastEpoch(), merged.endOffset());
   }
 
-  public History with(Map<Long, Integer> crcs, long newForcedEpoch) {
-    return new History(epochEnds, crcs, newForcedEpoch);
+  public History with(Map<Long, Integer> crcs, long newDoubtfulEpoch) {
+    return new History(epochEnds, crcs, newDoubtfulEpoch);
   }
 
   /**
@@ -104,7 +104,7 @@ public record History(Map<Long, Long> epochEnds, Map<Long, Integer> startCrcs, l
     Map<Long, Integer> crcs = new TreeMap<>(startCrcs);
     crcs.putAll(later.startCrcs);
     crcs.keySet().retainAll(ends.keySet());
-    return new History(ends, crcs, later.forcedEpoch);
+    return new History(ends, crcs, later.doubtfulEpoch);
   }
 
   /** Returns the argument for {@link #of(List, long, long)}. An unknown first start is not 0. */
@@ -157,6 +157,14 @@ public record History(Map<Long, Long> epochEnds, Map<Long, Integer> startCrcs, l
     Map.Entry<Long, Long> last = ends.floorEntry(mark.epoch());
     last = last == null ? ends.firstEntry() : last;
     return last != null && (last.getKey() < mark.epoch() || last.getValue() < mark.endOffset());
+  }
+
+  /**
+   * True if this history may lack acknowledged records of a sound replica with this mark, so that
+   * {@link Remains} must judge its files before they are deleted.
+   */
+  public boolean mayLackWritesOf(CommitMark mark) {
+    return lacks(mark) || doubtfulEpoch > mark.epoch();
   }
 
   /** Returns "epoch:end" or "epoch:end:crc" for each epoch, with commas between them. */

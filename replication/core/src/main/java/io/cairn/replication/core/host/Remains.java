@@ -44,8 +44,8 @@ public record Remains(
             && common < committedOffset
             && !successor.lacks(mark);
     long from = wasCompared ? committedOffset : common;
-    // A forced leader may also lack records that were committed after the replica's last mark.
-    long confirmed = successor.forcedEpoch() > history.lastEpoch() ? endOffset : committedOffset;
+    // A doubtful leader may also lack records that were committed after the replica's last mark.
+    long confirmed = successor.doubtfulEpoch() > history.lastEpoch() ? endOffset : committedOffset;
 
     List<LogRecord> leftovers = new ArrayList<>();
     log.read(

@@ -83,9 +83,14 @@ record Election(ClusterMetadata metadata) {
         }
       }
     }
-    return longest.isEmpty()
-        ? shard
-        : shard.withLeader(longest.get(turnOf(shard.shard(), longest.size())).nodeId());
+    if (longest.isEmpty()) {
+      return shard;
+    }
+    ShardMetadata led =
+        shard.withLeader(longest.get(turnOf(shard.shard(), longest.size())).nodeId());
+    return metadata.level() < FeatureLevel.DOUBTFUL_WRITES || canElect(shard, known)
+        ? led
+        : led.electedBlind();
   }
 
   /**

@@ -38,8 +38,14 @@ public final class FeatureLevel {
   /** The level from which a follower learns that its leader lacks committed records of its log. */
   public static final int DIVERGED_FOLLOWER = 3;
 
+  /**
+   * The level from which writes that may have been acknowledged return to a shard that has
+   * continued without them: see {@link ShardMetadata#doubtfulEpoch}.
+   */
+  public static final int DOUBTFUL_WRITES = 4;
+
   /** The newest level. A release that changes a format, a message or a rule adds one. */
-  public static final int NEWEST = 3;
+  public static final int NEWEST = 4;
 
   private FeatureLevel() {}
 

@@ -80,6 +80,7 @@ public sealed interface ReplicaChange extends MetadataChange {
                   lastEpoch + 1,
                   isr,
                   0,
+                  0,
                   before.version() + 1,
                   1)));
     }

@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  *     that is committed on its disk. Failed ones stay until a leader takes them out. Only these can
  *     be elected.
  * @param forcedEpoch the newest epoch whose leader was forced with loss of data; 0 for none
+ * @param blindEpoch the newest epoch whose leader was elected although its log could not be
+ *     compared with enough others, so that it may have run on an old copy of its disk; 0 for none
  * @param checkedAtVersion the version of the cluster metadata at which a leader had last verified
  *     that each in-sync replica has everything committed. A node that has registered later has
  *     restarted since, perhaps on an old copy of its disk.
@@ -33,6 +35,7 @@ public record ShardMetadata(
     long epoch,
     List<IsrMember> isr,
     long forcedEpoch,
+    long blindEpoch,
     long checkedAtVersion,
     long version) {
 
@@ -92,6 +95,14 @@ public record ShardMetadata(
     return leader != NodeMetadata.NONE;
   }
 
+  /**
+   * Returns the newest epoch whose leader may have lacked committed records; 0 for none. Any record
+   * that only a log from before this epoch has may have been acknowledged.
+   */
+  public long doubtfulEpoch() {
+    return Math.max(forcedEpoch, blindEpoch);
+  }
+
   /** Returns the in-sync replica on a node, whatever its store id, or null. */
   public @Nullable IsrMember memberOrNull(int nodeId) {
     for (IsrMember member : isr) {
@@ -130,8 +141,25 @@ public record ShardMetadata(
         epoch + 1,
         List.of(newLeader),
         epoch + 1,
+        blindEpoch,
         checkedAtVersion,
         version + 1);
+  }
+
+  /** Records that the leader of this epoch was elected without a comparison of the logs. */
+  ShardMetadata electedBlind() {
+    return new ShardMetadata(
+        shard,
+        keys,
+        replicas,
+        pending,
+        leader,
+        epoch,
+        isr,
+        forcedEpoch,
+        epoch,
+        checkedAtVersion,
+        version);
   }
 
   ShardMetadata withIsr(List<IsrMember> newIsr) {
@@ -178,6 +206,7 @@ public record ShardMetadata(
         newEpoch,
         newIsr,
         forcedEpoch,
+        blindEpoch,
         checkedAtVersion,
         version + 1);
   }
@@ -193,6 +222,7 @@ public record ShardMetadata(
         epoch,
         isr,
         forcedEpoch,
+        blindEpoch,
         checkedAtVersion,
         newVersion);
   }
@@ -200,7 +230,17 @@ public record ShardMetadata(
   /** Records that the leader has seen the logs of all in-sync replicas. */
   ShardMetadata checkedAt(long metadataVersion) {
     return new ShardMetadata(
-        shard, keys, replicas, pending, leader, epoch, isr, forcedEpoch, metadataVersion, version);
+        shard,
+        keys,
+        replicas,
+        pending,
+        leader,
+        epoch,
+        isr,
+        forcedEpoch,
+        blindEpoch,
+        metadataVersion,
+        version);
   }
 
   /** Refuses a leader's compare-and-set unless it names this epoch and version. */

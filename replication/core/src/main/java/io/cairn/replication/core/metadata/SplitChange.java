@@ -99,6 +99,7 @@ public sealed interface SplitChange extends ShardChange {
               divided.epoch(),
               List.copyOf(old.isr()),
               old.forcedEpoch(),
+              old.blindEpoch(),
               old.checkedAtVersion(),
               1);
       return new Applied(before.withShard(divided.atVersion(old.version() + 1)).withShard(other));

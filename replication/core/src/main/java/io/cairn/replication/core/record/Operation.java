@@ -18,7 +18,8 @@ import java.util.NavigableMap;
  *                               6 SYSTEM_PUT, 7 SYSTEM_DELETE, 8 KEEP_RANGE, 9 IMPORT
  *   u8  flags                   bit 0: write id present, bit 1: expiry present, bit 2: offerable,
  *                               bit 3: a DELETE of a key that has expired,
- *                               bit 4: the next operation belongs to the same transaction
+ *                               bit 4: the next operation belongs to the same transaction,
+ *                               bits 5 and 6: see {@link Reads}, from feature level 4
  *   i64 client id, i64 sequence only with bit 0
  *   i64 expiry                  only with bit 1: milliseconds on the shard's clock. In a CLOCK, and
  *                               in the NO_OP that begins an epoch: the time
@@ -42,8 +43,16 @@ public final class Operation {
   static final int FLAG_OFFERABLE = 4;
   static final int FLAG_EXPIRED = 8;
   static final int FLAG_JOINED = 16;
+  static final int FLAG_READS_OWN = 32;
+  static final int FLAG_READS_OTHER = 64;
   static final int KNOWN_FLAGS =
-      FLAG_WRITE_ID | FLAG_EXPIRY | FLAG_OFFERABLE | FLAG_EXPIRED | FLAG_JOINED;
+      FLAG_WRITE_ID
+          | FLAG_EXPIRY
+          | FLAG_OFFERABLE
+          | FLAG_EXPIRED
+          | FLAG_JOINED
+          | FLAG_READS_OWN
+          | FLAG_READS_OTHER;
 
   /** The bytes before the value of an IMPORT. */
   static final int IMPORT_HEAD_BYTES = 2 * Long.BYTES;
@@ -100,6 +109,36 @@ public final class Operation {
         throw new IllegalArgumentException("unknown operation kind " + code);
       }
       return BY_CODE[code];
+    }
+  }
+
+  /**
+   * The keys that a transaction has read. Its first operation states them, because they decide
+   * whether the transaction may be written again after it was cut off from a log.
+   */
+  public enum Reads {
+    /** Each operation depends on no key but its own. */
+    SAME_KEY(0),
+    /** The operations depend on the keys that the transaction writes, and on no others. */
+    WRITTEN_KEYS(FLAG_READS_OWN),
+    /** The transaction has read keys that the log does not name. */
+    OTHER_KEYS(FLAG_READS_OTHER);
+
+    private final int flag;
+
+    Reads(int flag) {
+      this.flag = flag;
+    }
+
+    public static Reads of(byte[] first) {
+      if ((first[1] & FLAG_READS_OTHER) != 0) {
+        return OTHER_KEYS;
+      }
+      return (first[1] & FLAG_READS_OWN) != 0 ? WRITTEN_KEYS : SAME_KEY;
+    }
+
+    public void mark(byte[] first) {
+      first[1] = (byte) ((first[1] & ~(FLAG_READS_OWN | FLAG_READS_OTHER)) | flag);
     }
   }
 
@@ -266,6 +305,10 @@ public final class Operation {
     operation[1] |= FLAG_OFFERABLE;
   }
 
+  public static boolean isOfferable(byte[] operation) {
+    return (operation[1] & FLAG_OFFERABLE) != 0;
+  }
+
   /**
    * Marks encoded operations as one transaction. They follow each other in one record, so that a
    * log has all of them or none.
@@ -273,6 +316,9 @@ public final class Operation {
   public static void join(List<byte[]> transaction) {
     for (int i = 0; i < transaction.size() - 1; i++) {
       transaction.get(i)[1] |= FLAG_JOINED;
+    }
+    if (!transaction.isEmpty()) {
+      transaction.getLast()[1] &= ~FLAG_JOINED;
     }
   }
 

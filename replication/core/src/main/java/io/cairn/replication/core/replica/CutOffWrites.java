@@ -5,7 +5,9 @@ import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.record.OperationCursor;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
@@ -15,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Writes that were cut off from this replica's log, and that it will offer to the leader: the
- * newest write of each key. They survive a change of role, but not a restart.
+ * newest write of each key. They survive a change of role, but not a restart. {@link
+ * DoubtfulWrites} are offered first.
  *
  * <p>They take at most {@link ReplicaOptions#maxUnappliedBytes}. Writes beyond that are not
  * offered.
@@ -40,6 +43,9 @@ final class CutOffWrites {
   /** The part of {@link #waiting} that is offered now; empty for none. */
   private List<OfferedWrite> offered = List.of();
 
+  /** The oldest first. While there are any, {@link #offered} is a part of the first. */
+  private final Deque<DoubtfulWrites> doubtful = new ArrayDeque<>();
+
   /** The cut offset of all writes in {@link #offered}. */
   private long offeredCutOffset;
 
@@ -59,10 +65,15 @@ final class CutOffWrites {
   }
 
   /** The shard has these keys now. */
-  void onKeys(KeySelection newKeys) {
+  void onKeys(KeySelection newKeys, Consumer<Effect> effects) {
     keys = newKeys;
-    if (waiting.keySet().removeIf(key -> !keys.contains(key))) {
+    boolean hasShrunk = waiting.keySet().removeIf(key -> !keys.contains(key));
+    for (DoubtfulWrites writes : doubtful) {
+      hasShrunk |= writes.retain(keys);
+    }
+    if (hasShrunk) {
       offered = List.of();
+      reportSettled(effects);
     }
   }
 
@@ -74,17 +85,14 @@ final class CutOffWrites {
     if (lost.isEmpty()) {
       return; // nothing was cut off, so the offer under way stays as it is
     }
-    waiting.replaceAll((key, cut) -> new Cut(cut.write, Math.min(cut.cutOffset, endOffset)));
-    offered = List.of(); // another offer replaces the one under way, with the new offset
-    ticksUntilSent = 0;
+    onCut(endOffset);
     OperationCursor cursor = new OperationCursor();
     for (LogRecord record : lost) {
       cursor.wrap(record);
       for (WriteOrigin noted = null; cursor.next(); noted = WriteOrigin.ofNoteOrNull(cursor)) {
         // A placed write is still offered by the replica that lost it first.
         if (cursor.isOfferable() && noted == null) {
-          byte[] operation = withTimeLeft(cursor.operation());
-          add(new OfferedWrite(record.epoch(), cursor.offset(), operation), endOffset);
+          add(toOffer(record, cursor), endOffset);
         }
       }
     }
@@ -92,15 +100,50 @@ final class CutOffWrites {
   }
 
   /**
+   * Takes the writes from this offset on, which are about to be cut off and may have been
+   * acknowledged.
+   *
+   * @param uncommitted the end of the log, oldest first
+   */
+  void addDoubtful(long endOffset, List<LogRecord> uncommitted, Consumer<Effect> effects) {
+    List<OfferedWrite> cut = new ArrayList<>();
+    OperationCursor cursor = new OperationCursor();
+    for (LogRecord record : uncommitted) {
+      for (cursor.wrap(record); record.baseOffset() >= endOffset && cursor.next(); ) {
+        cut.add(toOffer(record, cursor));
+      }
+    }
+    if (cut.isEmpty()) {
+      return;
+    }
+    onCut(endOffset);
+    DoubtfulWrites writes = new DoubtfulWrites(cut, keys);
+    if (writes.report().writes() > 0) {
+      effects.accept(writes.report());
+      if (!writes.isSettled()) {
+        doubtful.add(writes);
+      }
+    }
+  }
+
+  private void onCut(long endOffset) {
+    waiting.replaceAll((key, cut) -> new Cut(cut.write, Math.min(cut.cutOffset, endOffset)));
+    doubtful.forEach(writes -> writes.onCut(endOffset));
+    offered = List.of(); // another offer replaces the one under way, with the new offset
+    ticksUntilSent = 0;
+  }
+
+  /**
    * Replaces the expiry of a put by the time that the key has left, because the next leader's clock
    * may be ahead. This replica has not joined that leader yet, so it still has the old clock.
    */
-  private byte[] withTimeLeft(byte[] operation) {
+  private OfferedWrite toOffer(LogRecord record, OperationCursor cursor) {
+    byte[] operation = cursor.operation();
     if (Operation.isExpiring(operation)) {
       long left = Math.max(1, Operation.expiry(operation) - clock.atTick());
       Operation.setExpiry(operation, -left);
     }
-    return operation;
+    return new OfferedWrite(record.epoch(), cursor.offset(), operation);
   }
 
   /**
@@ -123,7 +166,11 @@ final class CutOffWrites {
   }
 
   long heapBytes() {
-    return waiting.size() * writeBytes;
+    long bytes = waiting.size() * writeBytes;
+    if (!doubtful.isEmpty()) { // each step of the replica asks, so the usual case allocates nothing
+      bytes += doubtful.stream().mapToLong(DoubtfulWrites::heapBytes).sum();
+    }
+    return bytes;
   }
 
   /**
@@ -131,13 +178,15 @@ final class CutOffWrites {
    * the leader has answered an offer.
    */
   PeerMessage.@Nullable Offer nextOfferOrNull(long epoch) {
-    if (waiting.isEmpty() || ticksUntilSent-- > 0) {
+    if ((waiting.isEmpty() && doubtful.isEmpty()) || ticksUntilSent-- > 0) {
       return null;
     }
     if (offered.isEmpty()) {
       number++;
-      offeredCutOffset = waiting.firstEntry().getValue().cutOffset;
-      offered = first();
+      DoubtfulWrites first = doubtful.peek();
+      offeredCutOffset =
+          first == null ? waiting.firstEntry().getValue().cutOffset : first.cutOffset();
+      offered = first == null ? first() : first.next(options.replication().readBytes());
     }
     ticksUntilSent = options.replication().silenceTicks();
     return new PeerMessage.Offer(epoch, number, offeredCutOffset, offered);
@@ -172,7 +221,10 @@ final class CutOffWrites {
     Set<Long> placedOffsets = new TreeSet<>(answer.placedOffsets());
     List<OfferedWrite> placed = new ArrayList<>();
     List<OfferedWrite> superseded = new ArrayList<>();
-    if (answer.outOfReach()) {
+    if (!doubtful.isEmpty()) {
+      effects.accept(doubtful.element().onAnswer(offered, answer));
+      reportSettled(effects);
+    } else if (answer.outOfReach()) {
       List<OfferedWrite> outOfReach =
           waiting.values().stream()
               .filter(cut -> cut.cutOffset <= offeredCutOffset)
@@ -189,5 +241,13 @@ final class CutOffWrites {
     }
     offered = List.of();
     ticksUntilSent = 0;
+  }
+
+  private void reportSettled(Consumer<Effect> effects) {
+    doubtful.stream()
+        .filter(DoubtfulWrites::isSettled)
+        .map(DoubtfulWrites::report)
+        .forEach(effects);
+    doubtful.removeIf(DoubtfulWrites::isSettled);
   }
 }

@@ -1,9 +1,10 @@
 package io.cairn.replication.core.replica;
 
 /**
- * The evidence that a shard has continued without records of this replica, because other nodes run
- * on old copies of their disks. The replica may have the last copy of confirmed writes. So it keeps
- * its log as it is and follows no leader, and its node treats it like a damaged replica.
+ * The evidence that a shard has continued without records of this replica, because its leader was
+ * forced, or ran on an old copy of its disk. The replica may have the last copy of confirmed
+ * writes. So it keeps its log as it is and follows no leader, and its node treats it like a damaged
+ * replica.
  */
 public enum Divergence {
   /** The leader lacks records that this replica knows to be committed. */

@@ -61,6 +61,8 @@ public sealed interface Effect {
     void onTrimLog(TrimLog trim);
 
     void onOfferSettled(OfferSettled settled);
+
+    void onInDoubt(InDoubt doubt);
   }
 
   /** A change of the log, or a report about writes that were cut off from it. */
@@ -139,6 +141,29 @@ public sealed interface Effect {
     @Override
     public void handTo(LogHandler handler) {
       handler.onOfferSettled(this);
+    }
+  }
+
+  /**
+   * Writes that may have been acknowledged are cut off from the log: see {@link DoubtfulWrites}.
+   * Keep the report for the operator, before the {@link CutLog} that follows it. A second report
+   * with the same epoch and offset tells how their offer has ended.
+   *
+   * @param epoch the epoch of the first write
+   * @param offset the offset of the first write
+   * @param placed the writes that the leader has committed again
+   * @param overwritten the writes whose keys have a newer value
+   */
+  record InDoubt(long epoch, long offset, int writes, int placed, int overwritten)
+      implements ForLog {
+    /** Returns the number of writes that the shard still lacks. */
+    public int missing() {
+      return writes - placed - overwritten;
+    }
+
+    @Override
+    public void handTo(LogHandler handler) {
+      handler.onInDoubt(this);
     }
   }
 

@@ -3,6 +3,7 @@ package io.cairn.replication.core.replica;
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.metadata.ProcessId;
+import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.replica.ReplicaStatus.Role;
 import java.util.List;
@@ -25,8 +26,8 @@ final class Follower {
   /** The newest version of the cluster metadata that this replica knows. */
   private long metadataVersion;
 
-  /** The newest epoch in which an operator forced a leader, accepting data loss; 0 for none. */
-  private long forcedEpoch;
+  /** See {@link ShardMetadata#doubtfulEpoch}; 0 while the feature level has no offers for it. */
+  private long doubtfulEpoch;
 
   /** The number of the newest Join. The numbering never restarts. */
   private long joinNumber;
@@ -99,10 +100,10 @@ final class Follower {
    */
   void onLeader(
       @Nullable ProcessId newLeader,
-      long newForcedEpoch,
+      long newDoubtfulEpoch,
       long newMetadataVersion,
       Consumer<Effect> effects) {
-    forcedEpoch = newForcedEpoch;
+    doubtfulEpoch = newDoubtfulEpoch;
     metadataVersion = newMetadataVersion;
     if (newLeader == null || !newLeader.equals(leader)) {
       leader = newLeader;
@@ -216,20 +217,29 @@ final class Follower {
       rebuild("the leader has already deleted the records that come next", effects);
       return;
     }
-    // A log that has reached forcedEpoch no longer has the records that the operator gave up.
-    if (answer.commonEndOffset() < status.highWatermark() && forcedEpoch > log.lastEpoch()) {
-      rebuild("an operator has forced a leader that lacks committed records of this log", effects);
-      return;
-    }
+
     if (answer.commonEndOffset() < status.highWatermark()) {
       diverge(Divergence.COMMITTED_RECORDS);
       return;
     }
-    List<LogRecord> lost = log.cut(answer.commonEndOffset(), effects);
-    context.cutOff().add(answer.commonEndOffset(), lost);
+    cut(answer.commonEndOffset(), effects);
     joined = true;
     round = 0;
     acknowledge(effects);
+  }
+
+  /**
+   * Truncates the log. The high watermark is only a lower bound of what was committed, above all
+   * after a power cut. So the records may have been acknowledged if a leader has begun since that
+   * was not sure to have all committed records.
+   */
+  private void cut(long endOffset, Consumer<Effect> effects) {
+    if (doubtfulEpoch > log.lastEpoch()) {
+      context.cutOff().addDoubtful(endOffset, log.uncommitted(), effects);
+      log.cut(endOffset, effects);
+    } else {
+      context.cutOff().add(endOffset, log.cut(endOffset, effects));
+    }
   }
 
   private void onLeaderHeard() {

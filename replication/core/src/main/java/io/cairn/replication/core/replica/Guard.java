@@ -1,7 +1,10 @@
 package io.cairn.replication.core.replica;
 
+import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.Operation;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,6 +44,27 @@ public record Guard(Look look, List<byte[]> largest, boolean holdsLocks, Judge j
       bytes += operation.length;
     }
     return bytes;
+  }
+
+  /** Returns the keys on which these operations of the {@link Judge} depend. */
+  Operation.Reads reads(List<byte[]> operations) {
+    if (look.rangesOrNull() != null) {
+      return Operation.Reads.OTHER_KEYS;
+    }
+    if (look.count() == 0
+        || (look.count() == 1
+            && operations.size() == 1
+            && look.key(0).equals(Operation.key(operations.getFirst())))) {
+      return Operation.Reads.SAME_KEY;
+    }
+    Set<Key> written = new TreeSet<>();
+    operations.forEach(operation -> written.add(Operation.key(operation)));
+    for (int i = 0; i < look.count(); i++) {
+      if (!written.contains(look.key(i))) {
+        return Operation.Reads.OTHER_KEYS;
+      }
+    }
+    return Operation.Reads.WRITTEN_KEYS;
   }
 
   boolean writes() {

@@ -7,10 +7,15 @@ import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.record.OperationCursor;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  * <p>An operation counts as newer if it lies in this log at or after the offset where the other log
  * was cut, unless it is an EVENTUAL write with an earlier {@link WriteOrigin}. The leader reads its
  * log from that offset, and also checks the operations that it accepts meanwhile.
+ *
+ * <p>{@link DoubtfulWrites} may be transactions, and may have several writes of a key. They are
+ * placed in their order. A transaction that has read its keys is placed whole or not at all.
  *
  * <p>It works on one offer at a time. The others are sent again until it is their turn.
  */
@@ -36,7 +44,13 @@ final class IncomingOffer {
   private long number;
 
   /** The offered writes that are neither placed nor superseded so far. */
-  private final TreeMap<Key, OfferedWrite> open = new TreeMap<>();
+  private final TreeMap<Key, List<OfferedWrite>> open = new TreeMap<>();
+
+  /** The offered transactions whose turn has not come yet, with their superseded writes. */
+  private final Deque<List<OfferedWrite>> transactions = new ArrayDeque<>();
+
+  /** The offsets of the offered writes whose retries were told that their condition is not met. */
+  private final Set<Long> notMet = new TreeSet<>();
 
   /** The log was read up to here. */
   private long readOffset;
@@ -70,9 +84,10 @@ final class IncomingOffer {
     number = offer.number();
     for (OfferedWrite write : offer.writes()) {
       if (!mergedKeys.lacked(write.key(), offer.cutOffset())) { // else another shard had it since
-        open.put(write.key(), write);
+        open.computeIfAbsent(write.key(), _ -> new ArrayList<>()).add(write);
       }
     }
+    transactions.addAll(OfferedWrite.transactions(offer.writes()));
     gathered.forEach(this::onAccepted);
     readOffset = offer.cutOffset();
     readEndOffset = context.status().logEndOffset();
@@ -121,27 +136,45 @@ final class IncomingOffer {
     OperationCursor cursor = new OperationCursor().wrap(record);
     for (WriteOrigin noted = null; cursor.next(); noted = WriteOrigin.ofNoteOrNull(cursor)) {
       WriteOrigin origin = noted == null ? new WriteOrigin(record.epoch(), cursor.offset()) : noted;
-      if (!isOlderThanOffered(cursor, origin)) {
-        Operation.removeChanged(open, cursor);
+      switch (cursor.kind()) {
+        case PUT, DELETE -> close(cursor.key(), write -> !isOlder(cursor, origin, write));
+        case DELETE_RANGE -> Operation.removeChanged(open, cursor);
+        case NO_OP -> {
+          if (cursor.clientId() != Operation.NO_CLIENT) {
+            transactions.stream()
+                .map(List::getFirst)
+                .filter(write -> hasIdOf(write, cursor))
+                .forEach(write -> notMet.add(write.offset()));
+          }
+        }
+        case CLOCK, SYSTEM_PUT, SYSTEM_DELETE, KEEP_RANGE, IMPORT -> {}
       }
     }
   }
 
+  private void close(Key key, Predicate<OfferedWrite> isDone) {
+    List<OfferedWrite> writes = open.get(key);
+    if (writes != null && writes.removeIf(isDone) && writes.isEmpty()) {
+      open.remove(key);
+    }
+  }
+
   /**
-   * True if the offered write of the operation's key may replace it. That is never so for a STRONG
-   * write, which may have begun after the offered one was confirmed. Nor is it so for another
-   * attempt of the offered write.
+   * True if the offered write may replace the cursor's operation on its key. That is so if the
+   * operation preceded it in the log that it was cut off from, or if both are EVENTUAL and the
+   * operation is older. It is never so for another STRONG write, which may have begun after the
+   * offered one was confirmed. Nor is it so for another attempt of the offered write.
    */
-  private boolean isOlderThanOffered(OperationCursor cursor, WriteOrigin origin) {
-    OfferedWrite write =
-        cursor.isOfferable() && cursor.kind() != Operation.Kind.DELETE_RANGE
-            ? open.get(cursor.key())
-            : null;
-    return write != null
-        && origin.isBefore(write)
-        && (cursor.clientId() == Operation.NO_CLIENT
-            || cursor.clientId() != Operation.clientId(write.operation())
-            || cursor.sequence() != Operation.sequence(write.operation()));
+  private static boolean isOlder(OperationCursor cursor, WriteOrigin origin, OfferedWrite write) {
+    return origin.isBefore(write)
+        && !hasIdOf(write, cursor)
+        && (origin.epoch() == write.epoch() || (cursor.isOfferable() && !write.isStrong()));
+  }
+
+  private static boolean hasIdOf(OfferedWrite write, OperationCursor cursor) {
+    return cursor.clientId() != Operation.NO_CLIENT
+        && cursor.clientId() == Operation.clientId(write.operation())
+        && cursor.sequence() == Operation.sequence(write.operation());
   }
 
   /**
@@ -155,22 +188,59 @@ final class IncomingOffer {
       return;
     }
     for (int padded = 0; !open.isEmpty() && padded < PADDING_PER_TICK; ) {
-      OfferedWrite write = open.firstEntry().getValue();
-      byte[] note = new WriteOrigin(write.epoch(), write.offset()).toNote();
-      if (!writes.canTakeOffered(Operation.memoryBytes(note) + write.memoryBytes(), space)) {
+      List<OfferedWrite> transaction = transactions.element();
+      List<OfferedWrite> valid = transaction.stream().filter(this::isOpen).toList();
+      if (valid.isEmpty()
+          || (valid.size() < transaction.size() && OfferedWrite.isIndivisible(transaction))
+          || wasNotMet(transaction.getFirst())) {
+        // Later writes of these keys may have read what it wrote, unless they are EVENTUAL.
+        valid.forEach(write -> close(write.key(), OfferedWrite::isStrong));
+        transactions.remove();
+        continue;
+      }
+      List<byte[]> operations = withNotes(valid);
+      if (!writes.canTakeOffered(
+          operations.stream().mapToLong(Operation::memoryBytes).sum(), space)) {
         break;
       }
-      if (needsPadding(write)) {
+      if (needsPadding(valid.getFirst())) {
         writes.acceptOffered(Operation.noOp());
         padded++;
       } else {
-        writes.acceptOffered(note);
-        placedEndOffset = writes.acceptOffered(write.operation()) + 1;
-        placed.add(write.offset());
-        open.pollFirstEntry();
+        operations.forEach(operation -> placedEndOffset = writes.acceptOffered(operation) + 1);
+        for (OfferedWrite write : valid) {
+          placed.add(write.offset());
+          close(write.key(), write::equals);
+        }
+        transactions.remove();
       }
     }
     writes.maybeAppend(effects);
+  }
+
+  private boolean isOpen(OfferedWrite write) {
+    return open.getOrDefault(write.key(), List.of()).contains(write);
+  }
+
+  /** The retry window has the answers that were given after the log was read. */
+  private boolean wasNotMet(OfferedWrite write) {
+    long clientId = Operation.clientId(write.operation());
+    long sequence = Operation.sequence(write.operation());
+    return write.isStrong()
+        && clientId != Operation.NO_CLIENT
+        && (notMet.contains(write.offset())
+            || context.log().retryWindow.findNotMet(clientId, sequence) >= 0);
+  }
+
+  /** Returns copies of the operations, because this replica may have to offer them again. */
+  private static List<byte[]> withNotes(List<OfferedWrite> transaction) {
+    List<byte[]> operations = new ArrayList<>();
+    for (OfferedWrite write : transaction) {
+      operations.add(new WriteOrigin(write.epoch(), write.offset()).toNote());
+      operations.add(write.operation().clone());
+    }
+    Operation.join(operations);
+    return operations;
   }
 
   /**
@@ -201,6 +271,8 @@ final class IncomingOffer {
     from = null;
     placed.clear();
     open.clear();
+    transactions.clear();
+    notMet.clear();
     if (offering.equals(context.self())) {
       context.cutOff().onAnswer(answer, effects);
     } else {

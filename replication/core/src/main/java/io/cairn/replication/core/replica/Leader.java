@@ -148,6 +148,7 @@ final class Leader {
     status.lacksInSync = metadata.nodesInSync(shard).size() < needed;
     waiting.onIsr(shard.isr().size() < needed);
     reshaping.onMetadata(metadata, shard);
+    writes.onFeatureLevel(metadata.level());
     reads.onLease(metadata.readLease());
     reads.onMaximalIsr();
     metadata =
@@ -366,8 +367,8 @@ final class Leader {
   }
 
   /**
-   * True if an operator has forced a leader after the last epoch in the follower's log, and so gave
-   * up the records that only the follower has.
+   * True if an operator has forced a leader after the last epoch in the follower's log. The shard
+   * then continues without the records that only the follower has, whatever that knows of them.
    */
   private boolean isForcedAfter(PeerMessage.Join join) {
     List<EpochStart> history = join.history();

@@ -3,6 +3,7 @@ package io.cairn.replication.core.replica;
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.FeatureLevel;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
@@ -46,6 +47,9 @@ final class LeaderWrites {
    */
   private final boolean namesKeys;
 
+  /** True once the feature level lets the log state {@link Operation.Reads}. */
+  private boolean logsReads;
+
   private LogSpace space = LogSpace.AVAILABLE;
   private boolean paused;
   private boolean sealed;
@@ -77,6 +81,10 @@ final class LeaderWrites {
     this.waiting = waiting;
     this.incomingOffer = incomingOffer;
     this.mergedKeys = mergedKeys;
+  }
+
+  void onFeatureLevel(int level) {
+    logsReads = level >= FeatureLevel.DOUBTFUL_WRITES;
   }
 
   void openEpoch(long openedMillis, Consumer<Effect> effects) {
@@ -319,6 +327,9 @@ final class LeaderWrites {
         Guard.bytes(operations) <= proposal.recordBytes(),
         "a guard returns no larger operations than it was proposed with");
     Operation.join(operations);
+    if (logsReads && !operations.isEmpty()) {
+      guard.reads(operations).mark(operations.getFirst());
+    }
     long offset = nextOffset();
     for (byte[] operation : operations) {
       accept(operation, Operation.clientId(operation), Operation.sequence(operation));

@@ -5,6 +5,7 @@ import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.record.OperationCursor;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -25,7 +26,7 @@ public record OfferedWrite(long epoch, long offset, byte[] operation) {
     OperationCursor cursor = new OperationCursor().wrap(record);
     cursor.next();
     boolean isWrite = cursor.kind() == Operation.Kind.PUT || cursor.kind() == Operation.Kind.DELETE;
-    if (record.count() != 1 || !isWrite || !cursor.isOfferable()) {
+    if (!isWrite || record.count() != (cursor.isJoined() ? 2 : 1)) {
       throw new CorruptRecordException("not a write that may be offered: " + record);
     }
     return new OfferedWrite(record.epoch(), cursor.offset(), cursor.operation());
@@ -33,13 +34,43 @@ public record OfferedWrite(long epoch, long offset, byte[] operation) {
 
   /**
    * Wraps this write in a record of its own, so that it has a checksum when it is sent or stored.
+   * No record ends within a transaction, so a no-op stands for the next operation.
    */
   public LogRecord toRecord() {
-    return LogRecord.of(LogRecord.Type.DATA, epoch, offset, 0, 0, List.of(operation));
+    List<byte[]> operations =
+        isJoined() ? List.of(operation, Operation.noOp()) : List.of(operation);
+    return LogRecord.of(LogRecord.Type.DATA, epoch, offset, 0, 0, operations);
   }
 
   public Key key() {
     return Operation.key(operation);
+  }
+
+  /** True if the next write of the offer belongs to the same transaction. */
+  boolean isJoined() {
+    return Operation.isJoined(operation);
+  }
+
+  /** True unless the write is EVENTUAL. Only then may it have depended on the value of its key. */
+  boolean isStrong() {
+    return !Operation.isOfferable(operation);
+  }
+
+  /** Groups writes into their transactions. */
+  static List<List<OfferedWrite>> transactions(List<OfferedWrite> writes) {
+    List<List<OfferedWrite>> transactions = new ArrayList<>();
+    for (int first = 0, i = 0; i < writes.size(); i++) {
+      if (!writes.get(i).isJoined()) {
+        transactions.add(writes.subList(first, i + 1));
+        first = i + 1;
+      }
+    }
+    return transactions;
+  }
+
+  /** True if the transaction is valid only as a whole, because it has read its keys. */
+  static boolean isIndivisible(List<OfferedWrite> transaction) {
+    return Operation.Reads.of(transaction.getFirst().operation) != Operation.Reads.SAME_KEY;
   }
 
   long memoryBytes() {

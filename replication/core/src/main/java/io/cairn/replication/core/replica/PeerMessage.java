@@ -192,7 +192,7 @@ public sealed interface PeerMessage {
    * @param number counts the offers of this follower. An offer that is repeated keeps its number.
    * @param cutOffset the follower's log was the same as the leader's up to here. A change of a key
    *     in the leader's log from here on is newer than the offer.
-   * @param writes at most one for each key
+   * @param writes whole transactions. The writes of one key are in their original order.
    */
   record Offer(long epoch, long number, long cutOffset, List<OfferedWrite> writes)
       implements ToLeader {

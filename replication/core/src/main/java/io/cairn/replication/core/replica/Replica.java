@@ -3,6 +3,7 @@ package io.cairn.replication.core.replica;
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.FeatureLevel;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ShardKeys;
@@ -278,7 +279,7 @@ public final class Replica {
     if (agreed.epoch() < status.epoch()) {
       return; // a message has already named a newer epoch
     }
-    cutOff.onKeys(metadata.keysOf(agreed));
+    cutOff.onKeys(metadata.keysOf(agreed), effects);
     status.leader = agreed.leader();
     status.holdsShard = agreed.replicas().contains(self.nodeId()) && hasBegun(agreed);
     status.isr = metadata.nodesInSync(agreed);
@@ -294,8 +295,9 @@ public final class Replica {
       lead(metadata, agreed, changed.nowMillis(), effects);
     }
     if (follower != null) {
-      follower.onLeader(
-          leaderOrNull(metadata, agreed), agreed.forcedEpoch(), metadata.version(), effects);
+      long doubtfulEpoch =
+          metadata.level() < FeatureLevel.DOUBTFUL_WRITES ? 0 : agreed.doubtfulEpoch();
+      follower.onLeader(leaderOrNull(metadata, agreed), doubtfulEpoch, metadata.version(), effects);
     }
   }
 

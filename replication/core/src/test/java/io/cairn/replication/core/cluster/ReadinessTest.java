@@ -61,7 +61,7 @@ class ReadinessTest {
   private static ShardMetadata checkedAt(long version, int leader, Integer... inSync) {
     List<IsrMember> isr = Arrays.stream(inSync).map(id -> new IsrMember(id, store(id))).toList();
     return new ShardMetadata(
-        0, ShardKeys.ALL, List.of(1, 2, 3), null, leader, 5, isr, 0, version, 1);
+        0, ShardKeys.ALL, List.of(1, 2, 3), null, leader, 5, isr, 0, 0, version, 1);
   }
 
   private static List<String> problems(

@@ -96,7 +96,17 @@ final class MemoryNode {
     all.put(
         shard,
         new ShardMetadata(
-            shard, old.keys(), old.replicas(), null, 1, epoch, old.isr(), epoch, version, version));
+            shard,
+            old.keys(),
+            old.replicas(),
+            null,
+            1,
+            epoch,
+            old.isr(),
+            epoch,
+            0,
+            version,
+            version));
     metadata =
         new ClusterMetadata(
             version,

@@ -72,6 +72,7 @@ class AdoptionTest {
             2,
             List.of(SELF.member(), OTHER.member()),
             0,
+            0,
             1,
             2);
     agree(2, led(0, 1, null), withOther);
@@ -189,7 +190,7 @@ class AdoptionTest {
   void aNodeThatHasRestartedUnseenMayLackTheParentsLog() {
     ShardMetadata part = led(2, 2, new Origin(0, 1, 9, 0));
     ShardMetadata unchecked =
-        new ShardMetadata(2, part.keys(), List.of(1), null, 1, 2, part.isr(), 0, 0, 1);
+        new ShardMetadata(2, part.keys(), List.of(1), null, 1, 2, part.isr(), 0, 0, 0, 1);
     assertThat(agree(2, led(0, 2, null), led(1, 1, null), unchecked)).startsWith("open 2");
   }
 
@@ -292,6 +293,7 @@ class AdoptionTest {
         leader.nodeId(),
         epoch,
         List.of(leader.member()),
+        0,
         0,
         1,
         epoch);

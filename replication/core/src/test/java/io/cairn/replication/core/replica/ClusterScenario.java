@@ -297,6 +297,9 @@ final class ClusterScenario {
     }
 
     @Override
+    public void onInDoubt(Effect.InDoubt doubt) {}
+
+    @Override
     public void onOfferSettled(Effect.OfferSettled settled) {
       tell(
           "hears about its lost writes: placed "

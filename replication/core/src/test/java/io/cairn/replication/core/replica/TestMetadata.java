@@ -60,6 +60,7 @@ public final class TestMetadata {
             epoch,
             members,
             0,
+            0,
             version,
             version));
     return new ClusterMetadata(

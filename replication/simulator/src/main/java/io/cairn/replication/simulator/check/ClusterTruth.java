@@ -137,6 +137,11 @@ public final class ClusterTruth {
         hasStore
             ? "a repair reports lost writes, but none is lost"
             : "a repair that has deleted the store reports lost writes, but none is lost");
+    onDiverged(folder);
+  }
+
+  /** The files of a replica are set aside, and the status reports lost writes. */
+  public void onDiverged(FolderTruth folder) {
     Records kept = new Records();
     kept.setTo(folder.told);
     setAside.add(kept);

@@ -9,6 +9,8 @@ import io.cairn.replication.core.replica.OfferedWrite;
 import io.cairn.replication.simulator.history.OperationRecord;
 import io.cairn.replication.simulator.world.Failure;
 import io.cairn.replication.simulator.world.Keys;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -74,7 +76,7 @@ final class CutOffTruth {
   /**
    * Checks a truncated write that was offered to the leader and written again. Fails if it is not
    * in the committed log. Also fails if its key was changed between the cut offset and the write,
-   * by anything but an EVENTUAL write that was first appended before it.
+   * by anything but a write that was first appended before it, and is EVENTUAL or of its epoch.
    */
   void onOfferPlaced(OfferedWrite write, long cutOffset, Records committed) {
     Key operation = Operations.bare(write.operation());
@@ -85,20 +87,33 @@ final class CutOffTruth {
     String key = Keys.text(write.key());
     for (LogRecord record : committed.all()) {
       OperationCursor cursor = new OperationCursor().wrap(record);
-      while (cursor.next()) {
+      for (Place noted = null; cursor.next(); noted = notedOrNull(cursor)) {
         if (cursor.offset() >= cutOffset) {
           if (Operations.bare(cursor).equals(operation)) {
             return;
           }
           Place first = firstPlaces.get(Operations.bare(cursor));
           Failure.require(
-              !Keys.isChangedBy(cursor, key) || (first != null && first.isBefore(write)),
+              !Keys.isChangedBy(cursor, key)
+                  || (first != null
+                      && first.isBefore(write)
+                      && Operation.isOfferable(write.operation()))
+                  || (noted != null && noted.epoch == write.epoch() && noted.isBefore(write)),
               "an offer won against something newer, at offset {}",
               cursor.offset());
         }
       }
     }
     throw new Failure("an offered write was reported as placed, but is not committed: " + write);
+  }
+
+  /** Returns where the next operation was cut off, if the cursor is at a note that says so. */
+  private static @Nullable Place notedOrNull(OperationCursor cursor) {
+    if (cursor.kind() != Operation.Kind.NO_OP || !cursor.isJoined()) {
+      return null;
+    }
+    ByteBuffer note = ByteBuffer.wrap(cursor.value().toByteArray()).order(ByteOrder.LITTLE_ENDIAN);
+    return new Place(note.getLong(), note.getLong());
   }
 
   /**

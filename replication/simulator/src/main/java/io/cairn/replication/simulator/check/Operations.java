@@ -15,10 +15,13 @@ final class Operations {
   private Operations() {}
 
   /**
-   * Returns the operation without the fields that the leader sets: the expiry and {@link #JOINED}.
+   * Returns the operation without the fields that the leader sets: the expiry, {@link #JOINED} and
+   * {@link Operation.Reads}.
    */
   static Key bare(byte[] proposed) {
-    if (!Operation.isExpiring(proposed) && !Operation.isJoined(proposed)) {
+    if (!Operation.isExpiring(proposed)
+        && !Operation.isJoined(proposed)
+        && Operation.Reads.of(proposed) == Operation.Reads.SAME_KEY) {
       return Key.of(proposed);
     }
     byte[] operation = proposed.clone();
@@ -26,17 +29,13 @@ final class Operations {
       Operation.setExpiry(operation, 0);
     }
     operation[1] &= ~JOINED;
+    Operation.Reads.SAME_KEY.mark(operation);
     return Key.of(operation);
   }
 
   /** Returns the cursor's operation without the fields that the leader sets. */
   static Key bare(OperationCursor cursor) {
-    if (cursor.expiryMillis() != 0 || cursor.isJoined()) {
-      return bare(cursor.operation());
-    }
-    int head = 2 + (cursor.clientId() == 0 ? 0 : 16) + 8;
-    int length = head + cursor.keyLength() + cursor.valueLength();
-    return new Key(cursor.array(), cursor.keyPosition() - head, length);
+    return bare(cursor.operation());
   }
 
   /** True if a merge brings the key here, or a split takes it away. */

@@ -52,6 +52,9 @@ public final class ReplicaChecks {
   /** True once the replica's clock no longer rests on the wall clock of its node. */
   private boolean knowsTheTime;
 
+  /** True from the report of writes that may be acknowledged until they are cut off. */
+  private boolean hasReportedDoubt;
+
   private long lastHighWatermark;
 
   public ReplicaChecks(
@@ -137,6 +140,10 @@ public final class ReplicaChecks {
         answers.onAppend(append.record());
       }
     } else if (effect instanceof Effect.CutLog cut) {
+      if (!hasReportedDoubt && machine.status().epoch() >= shard.forcedEpoch()) {
+        shard.givenUp.requireNoneIn(cut.lost());
+      }
+      hasReportedDoubt = false;
       shard.onCut(truth, cut.endOffset());
       truth.onCut(cut.endOffset());
       cluster.cutOff.onLost(cut.lost());
@@ -158,7 +165,10 @@ public final class ReplicaChecks {
       cluster.cutOff.onLost(rebuild.lost());
     } else if (effect instanceof Effect.Withdrawn withdrawn) {
       cluster.cutOff.onLost(withdrawn.lost());
+    } else if (effect instanceof Effect.InDoubt) {
+      hasReportedDoubt = true;
     } else if (effect instanceof Effect.OfferSettled settled) {
+      world.countIf(!settled.outOfReach().isEmpty(), Event.OFFERS_OUT_OF_REACH);
       settled.placed().forEach(write -> world.count(Event.OFFERS_PLACED));
       settled.superseded().forEach(write -> world.count(Event.OFFERS_SUPERSEDED));
     } else if (effect instanceof Effect.CompleteWrite complete) {

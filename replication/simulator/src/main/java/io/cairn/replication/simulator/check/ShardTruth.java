@@ -13,11 +13,13 @@ import io.cairn.replication.core.record.OperationCursor;
 import io.cairn.replication.simulator.world.Event;
 import io.cairn.replication.simulator.world.Failure;
 import io.cairn.replication.simulator.world.Keys;
+import io.cairn.replication.simulator.world.Trait;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -46,6 +48,11 @@ public final class ShardTruth {
 
   /** The log position at which the shard was last split; null if it never was. */
   private ShardKeys.@Nullable Origin lastSplit;
+
+  final GivenUpWrites givenUp = new GivenUpWrites();
+
+  /** The newest epoch whose leader ran on an old copy, and is judged like a forced one. */
+  private long oldCopyEpoch;
 
   private boolean isrChecked = true;
   private long leaderlessSinceMicros = Long.MAX_VALUE;
@@ -93,14 +100,22 @@ public final class ShardTruth {
 
   /**
    * After ten failure timeouts the controller elects any in-sync replica that runs. Nothing tells
-   * an old copy from a restarted replica then, and Cairn promises nothing.
+   * an old copy from a restarted replica then. Runs with forced leaders judge it as one of those,
+   * and the others cannot.
    */
   private void endIfAnOldCopyLeads(ShardMetadata shard) {
     IsrMember leader = shard.memberOrNull(shard.leader());
     FolderTruth disk = leader == null ? null : cluster.folderOrNull(leader.storeId(), number);
     Integer crc = committed.crcBeforeOrNull(committed.endOffset());
     if (disk != null && crc != null && disk.isOld() && !disk.holds(committed.endOffset(), crc)) {
-      throw new Undecidable();
+      if (!cluster.world.shape.has(Trait.FORCED_LEADERS)) {
+        throw new Undecidable();
+      }
+      if (shard.forcedEpoch() < shard.epoch()) {
+        cluster.world.count(Event.FORCED_LEADERS);
+        oldCopyEpoch = shard.epoch();
+        onForced(disk);
+      }
     }
   }
 
@@ -160,6 +175,7 @@ public final class ShardTruth {
     forced = leader;
     while (committed.size() > 0
         && !leader.holds(committed.endOffset(), committed.get(committed.size() - 1).crc())) {
+      givenUp.add(committed.get(committed.size() - 1));
       committed.removeLast();
     }
     if (committed.endOffset() < leader.told.startOffset()) {
@@ -194,7 +210,17 @@ public final class ShardTruth {
 
   long forcedEpoch() {
     ShardMetadata shard = agreedOrNull();
-    return shard == null ? 0 : shard.forcedEpoch();
+    return shard == null ? 0 : Math.max(shard.forcedEpoch(), oldCopyEpoch);
+  }
+
+  /** Leaves the writes that were given up so far out of {@link #dueToReturn}. */
+  public void forgetDue() {
+    givenUp.forgetNewest();
+  }
+
+  /** See {@link GivenUpWrites#plainValues}. */
+  public Map<String, Optional<String>> dueToReturn() {
+    return givenUp.plainValues(committed);
   }
 
   /** True if the disk's log equals the committed log up to this offset. */

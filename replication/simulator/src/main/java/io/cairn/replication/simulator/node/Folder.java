@@ -29,6 +29,9 @@ public final class Folder {
   /** False if the store has made room for a copy. */
   boolean hasStore = true;
 
+  /** True if the replica has committed records that its leader lacks. */
+  boolean hasDiverged;
+
   final SimulatedDisk log;
   public final SimulatedStore store;
   public final FolderTruth truth;
@@ -56,6 +59,7 @@ public final class Folder {
     staged = null;
     rot = Rot.NONE;
     hasStore = true;
+    hasDiverged = false;
   }
 
   boolean opens() {

@@ -118,6 +118,9 @@ final class LogThread implements Effect.LogHandler {
    * checks have already seen it.
    */
   @Override
+  public void onInDoubt(Effect.InDoubt doubt) {}
+
+  @Override
   public void onOfferSettled(Effect.OfferSettled settled) {}
 
   private void force() {

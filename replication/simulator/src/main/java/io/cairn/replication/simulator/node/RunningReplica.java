@@ -236,6 +236,8 @@ public final class RunningReplica implements Effect.Handler {
       if (!world.shape.has(Trait.OLD_COPIES) && !world.shape.has(Trait.FORCED_LEADERS)) {
         throw new Failure("I5: a follower is told to cut its log below its high watermark");
       }
+      held.folder.hasDiverged = true;
+      process.disk().damaged.add(held.number);
     } else if (found != null) {
       throw new Failure("I6: a log contradicts its leader's epoch: " + found);
     }

@@ -3,6 +3,7 @@ package io.cairn.replication.simulator.node;
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.metadata.Registration;
+import io.cairn.replication.core.replica.CommitMark;
 import io.cairn.replication.core.replica.Input;
 import io.cairn.replication.simulator.world.Chance;
 import io.cairn.replication.simulator.world.Event;
@@ -211,6 +212,12 @@ public final class SimulatedNode {
     world.count(Event.CRASHES);
     Chance chance = world.chance;
     startIn(chance.coin() ? chance.between(500, 50_000) : chance.between(50_000, 2_000_000));
+  }
+
+  /** Crashes, and loses the commit marks too, which are fsynced only now and then. */
+  public void cutPower() {
+    crash();
+    disk.folders.values().forEach(folder -> folder.mark = CommitMark.NONE);
   }
 
   /** The process has closed its files. */

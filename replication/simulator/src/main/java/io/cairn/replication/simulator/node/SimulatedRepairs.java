@@ -273,6 +273,7 @@ final class SimulatedRepairs implements RepairHost {
   private boolean maybeDeleteStore(int shard, Folder folder, History successor) {
     boolean deletes =
         folder.hasStore
+            && !folder.hasDiverged
             && !world.isLiveness()
             && Repairs.isDispensable(process.agent().known(), shard, process.nodeId())
             && chance.coin()
@@ -287,7 +288,10 @@ final class SimulatedRepairs implements RepairHost {
 
   private void maybeSetAside(int shard, History successor) {
     Folder folder = disk.folders.get(shard);
-    if (folder != null && folder.staged == null) {
+    if (folder != null && folder.staged == null && folder.hasDiverged) {
+      world.count(Event.FILES_SET_ASIDE);
+      process.cluster.truth.onDiverged(folder.truth);
+    } else if (folder != null && folder.staged == null) {
       List<LogRecord> leftovers = leftoversOrNull(shard, folder, successor);
       if (leftovers == null) {
         world.count(Event.FILES_SET_ASIDE);

@@ -55,6 +55,10 @@ public enum Event {
   OFFERS_PLACED,
   /** Writes that were cut off and dropped, because their key had a newer change. */
   OFFERS_SUPERSEDED,
+  /** Offers that a leader could not judge, because it had trimmed its log. */
+  OFFERS_OUT_OF_REACH,
+  /** Acknowledged writes that came back after a disk snapshot had lost them. */
+  RETURNED_WRITES,
   FORCED_LEADERS,
   /** Leaders that were told before a planned move, so that they hold new writes. */
   ANNOUNCED_MOVES,

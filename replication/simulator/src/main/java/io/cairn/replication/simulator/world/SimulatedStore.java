@@ -74,6 +74,7 @@ public class SimulatedStore {
   private Map<String, Versioned> flushedEntries = Map.of();
   private ShardClock.Mark flushedClock = ShardClock.Mark.NONE;
   private long flushedOffset;
+  private boolean isFlushPostponed;
   private final ArrayDeque<LogRecord> unflushed = new ArrayDeque<>();
 
   public void apply(LogRecord record) {
@@ -185,6 +186,9 @@ public class SimulatedStore {
   }
 
   public void flush() {
+    if (isFlushPostponed) {
+      return;
+    }
     flushedEntries = Map.copyOf(entries);
     flushedOffset = appliedOffset;
     flushedClock = clock;
@@ -201,13 +205,19 @@ public class SimulatedStore {
     entries.putAll(flushedEntries);
     appliedOffset = flushedOffset;
     clock = flushedClock;
-    int survived = chance.coin() ? 0 : chance.between(0, unflushed.size());
+    int survived = isFlushPostponed || chance.coin() ? 0 : chance.between(0, unflushed.size());
+    isFlushPostponed = false;
     ArrayDeque<LogRecord> applied = new ArrayDeque<>(unflushed);
     unflushed.clear();
     for (int i = 0; i < survived; i++) {
       apply(applied.removeFirst());
     }
     flush();
+  }
+
+  /** Flushes nothing until the next crash. A real store flushes far more rarely than this one. */
+  public void postponeFlush() {
+    isFlushPostponed = true;
   }
 
   public @Nullable Versioned get(String key) {
