@@ -24,8 +24,8 @@ RUN mkdir -p /usr/share/man/man1 \
 COPY --from=application /opt/cairn /opt/cairn
 RUN ln -s /opt/cairn/bin/cairn /usr/local/bin/cairn && CAIRN_CDS=wait cairn version
 
-# The node refuses this address unless it has TLS, or CAIRN_INSECURE=true.
-ENV CAIRN_DATA_DIR=/var/lib/cairn/data CAIRN_LISTEN=0.0.0.0:7400 CAIRN_METRICS_LISTEN=0.0.0.0:7480 LANG=C.UTF-8
+# The node refuses this address unless it has TLS and users, or CAIRN_INSECURE=true.
+ENV CAIRN_DEFAULT_DATA_DIR=/var/lib/cairn/data CAIRN_LISTEN=0.0.0.0:7400 CAIRN_METRICS_LISTEN=0.0.0.0:7480 LANG=C.UTF-8
 USER 10001:10001
 WORKDIR /var/lib/cairn
 VOLUME /var/lib/cairn

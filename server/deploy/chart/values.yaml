@@ -14,9 +14,9 @@ rollingUpdate: true
 
 # A Secret with tls.crt, tls.key and ca.crt. Every node uses it.
 tlsSecret: ""
-# A Secret with access.yaml, the file of users and roles. Without it every caller may do everything.
+# A Secret with access.yaml, the file of users and roles.
 accessSecret: ""
-# Instead of tlsSecret. Whoever reaches the pods may then read and change everything.
+# Instead of accessSecret, with or without tlsSecret. Whoever reaches the pods may then read and change everything.
 insecure: false
 
 # Further settings of the nodes, such as `limits.max-value: 2MiB`. A change needs a restart.

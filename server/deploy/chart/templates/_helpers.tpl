@@ -92,8 +92,12 @@ storageClassName: {{ quote . }}
 {{- $v := .Values }}
 {{- if not (has (int $v.members) (list 1 3 5)) }}{{ fail "members must be 1, 3 or 5." }}{{ end }}
 {{- if lt (int $v.nodes) (int $v.members) }}{{ fail "nodes must not be less than members." }}{{ end }}
-{{- if eq (empty $v.tlsSecret) (not $v.insecure) }}{{ fail "Set either tlsSecret or insecure=true." }}{{ end }}
-{{- if and $v.accessSecret $v.insecure }}{{ fail "accessSecret needs tlsSecret." }}{{ end -}}
+{{- if not (or $v.tlsSecret $v.insecure) }}{{ fail "Set tlsSecret and accessSecret, or insecure=true." }}{{ end }}
+{{- if and $v.accessSecret $v.insecure }}{{ fail "accessSecret needs tlsSecret, and excludes insecure=true." }}{{ end }}
+{{- $more := $v.settings | default dict }}
+{{- if not (or $v.accessSecret $v.insecure (get $more "tls.client-ca") (dig "tls" "client-ca" "" $more)) }}
+{{- fail "TLS alone keeps nobody out: set accessSecret, or insecure=true if every caller may do everything." }}
+{{- end -}}
 cluster.name: {{ include "cairn.name" . }}.{{ .Release.Namespace }}
 cluster.members:
 {{- range untilStep 1 (int (add1 $v.members)) 1 }}
@@ -101,7 +105,8 @@ cluster.members:
 {{- end }}
 {{- if $v.insecure }}
 insecure: true
-{{- else }}
+{{- end }}
+{{- if $v.tlsSecret }}
 tls.certificate: /etc/cairn/tls/tls.crt
 tls.key: /etc/cairn/tls/tls.key
 tls.peer-ca: /etc/cairn/tls/ca.crt

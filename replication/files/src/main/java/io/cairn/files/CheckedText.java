@@ -2,8 +2,8 @@ package io.cairn.files;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.zip.CRC32C;
 
@@ -31,7 +31,7 @@ public final class CheckedText {
 
   /** Returns the text after the checksum, or all of a file that has none. */
   public static String read(Path file) throws IOException {
-    String all = new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+    String all = new String(DurableFiles.readSmall(file), StandardCharsets.UTF_8);
     if (MARK.startsWith(all)) {
       throw new DamagedException(file, "it is cut short");
     }
@@ -48,7 +48,8 @@ public final class CheckedText {
   /** True if the file can be read, and is exactly as {@link #write} leaves it with this text. */
   public static boolean holds(Path file, String text) {
     try {
-      return Files.readString(file).equals(lineFor(text) + text);
+      return Arrays.equals(
+          DurableFiles.readSmall(file), (lineFor(text) + text).getBytes(StandardCharsets.UTF_8));
     } catch (IOException unreadable) {
       return false;
     }

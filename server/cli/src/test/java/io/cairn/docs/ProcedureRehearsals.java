@@ -67,7 +67,9 @@ class ProcedureRehearsals {
     List<String> users = blocks("docs/run/security.md#users-and-rights");
     type(users.get(0));
     type("echo 'access.file: access.yaml' | tee -a node?.yaml");
+    type("cp access.yaml closed.yaml; echo '  anonymous: {roles: [admin]}' >> access.yaml");
     assertThat(type(restart)).contains("All is well.");
+    type("mv closed.yaml access.yaml");
     assertThat(attempt(users.get(1))).contains("The user billing may not");
     assertThat(type("cairn scan")).isEqualTo("orders/1\tpaid\nusers/1\tactive\n");
     eventually(() ->

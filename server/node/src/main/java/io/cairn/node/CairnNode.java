@@ -4,12 +4,14 @@ import io.cairn.api.FailureStatus;
 import io.cairn.node.access.Security;
 import io.cairn.node.admin.ClusterService;
 import io.cairn.node.cluster.ClusterNode;
+import io.cairn.node.cluster.OpenNodeCheck;
 import io.cairn.node.config.Address;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.AddressAdvice;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.data.NodeIdentity;
 import io.cairn.node.data.NodeStartException;
+import io.cairn.node.data.Protections;
 import io.cairn.node.data.SelfTest;
 import io.cairn.node.disk.DiskEngines;
 import io.cairn.node.flow.Admission;
@@ -31,6 +33,7 @@ import io.cairn.node.thread.NodeThread;
 import io.cairn.node.tls.TlsFiles;
 import io.cairn.node.transport.NettyTransport;
 import io.cairn.node.upkeep.Upkeep;
+import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.storage.StoreException;
 import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannel;
@@ -72,6 +75,7 @@ public final class CairnNode implements AutoCloseable {
   public record Ports(int client, int metrics) {}
 
   private final NodeConfig config;
+  private final boolean opensPort;
   private final NettyTransport transport;
   private final long startedNanos = System.nanoTime();
   private final FailStop failStop = new FailStop(this::onFailure);
@@ -88,6 +92,7 @@ public final class CairnNode implements AutoCloseable {
 
   private CairnNode(NodeConfig config, boolean opensPort) {
     this.config = config;
+    this.opensPort = opensPort;
     metrics = new NodeMetrics(config.limits().maxShardHistograms());
     transport = new NettyTransport(config, opensPort, failStop);
     heap = HeapAccount.ofThisProcess(config);
@@ -151,6 +156,10 @@ public final class CairnNode implements AutoCloseable {
     parts.add(secured::close);
     DataDirectory opened = DataDirectory.open(config);
     parts.add(opened::close);
+    Protections protections = new Protections(opened);
+    if (opensPort) {
+      protections.check(config.network());
+    }
     List<String> warnings =
         Stream.concat(SelfTest.run(opened.path()).stream(), AddressAdvice.warnings(config).stream())
             .toList();
@@ -159,6 +168,10 @@ public final class CairnNode implements AutoCloseable {
     ClusterNode joined =
         new ClusterNode(heap, opened, secured.tlsOrNull(), secured.access(), failStop);
     parts.add(joined::close);
+    secured.setNodeAddresses(() ->
+        joined.quorum().current().nodes().values().stream()
+            .map(NodeMetadata::peerAddress)
+            .toList());
     Engines disk = engines.apply(opened, config);
     disk.holdCompactions(true); // until the upkeep sees that the start is over
     Shards all =
@@ -181,9 +194,13 @@ public final class CairnNode implements AutoCloseable {
     chores.start(() -> joined.cannotServeBecause().isEmpty());
     opened.noteStart();
     new NodeGauges(metrics, whole).register(admission);
+    secured.access().holdBack(OpenNodeCheck.holdsBack(config, protections));
     NodeServices.Started started = services.start(whole, parts);
     parts.add(joined::disconnect);
     joined.start(all, chores, clientAddress(), started.commits());
+    if (OpenNodeCheck.isNeeded(config)) {
+      parts.add(new OpenNodeCheck(config, protections, secured.access(), joined, failStop)::close);
+    }
     if (joined.isAlone()) {
       ShardWaits.awaitServing(all, () -> SelfTest.checkWrites(opened.path()), chores::problems);
     }

@@ -1,9 +1,12 @@
 package io.cairn.cli.node;
 
 import io.cairn.cli.shell.BaseCommand;
+import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.Json;
 import io.cairn.cli.shell.OutputForm;
+import io.cairn.node.access.Security;
+import io.cairn.node.config.ConfigException;
 import io.cairn.node.config.LoadedConfig;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -16,7 +19,7 @@ import picocli.CommandLine.Option;
     modelTransformer = NodeSettings.class,
     description = {
       "Show each setting, its value, and where the value comes from: flag, environment, file or default.",
-      "Accepts and validates the flags of `cairn start`, but starts no node."
+      "Accepts and validates the flags of `cairn start`, but starts no node. Also checks the TLS files and the access file, if it can read them."
     },
     footer = {
       "  cairn config show",
@@ -44,6 +47,11 @@ final class ConfigShowCommand extends BaseCommand {
   public Integer call() {
     LoadedConfig loaded = NodeSettings.load(spec, shell(), config);
     loaded.warnings().forEach(warning -> say("cairn: " + warning));
+    try {
+      Security.checkFiles(loaded.config());
+    } catch (ConfigException unusable) {
+      throw CliException.usage(String.join("\ncairn: ", unusable.problems()));
+    }
     String row = "%-28s %-24s %s";
     if (form == OutputForm.TABLE) {
       println(row.formatted("setting", "value", "from"));

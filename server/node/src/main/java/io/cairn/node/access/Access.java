@@ -1,5 +1,6 @@
 package io.cairn.node.access;
 
+import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.api.Forwarding;
 import io.cairn.api.Tokens;
@@ -10,6 +11,7 @@ import io.cairn.node.config.WatchedFiles;
 import io.cairn.node.tls.TlsFiles;
 import io.cairn.node.trace.SlowCalls;
 import io.cairn.node.trace.Trace;
+import io.cairn.v1.ClusterGrpc;
 import io.cairn.v1.KvGrpc;
 import io.grpc.Attributes;
 import io.grpc.Context;
@@ -41,14 +43,28 @@ public final class Access {
   private static final Attributes.Key<AtomicReference<Origin>> LATEST =
       Attributes.Key.create("cairn-origin");
 
+  /** The calls with which an operator finds out why a node does not serve. */
+  private static final Set<String> DIAGNOSTIC =
+      Set.of(
+          ClusterGrpc.getStatusMethod().getFullMethodName(),
+          ClusterGrpc.getDescribeMethod().getFullMethodName());
+
+  private static final FailureStatus HELD_BACK =
+      FailureStatus.ofRead(
+          Failure.NOT_SERVING,
+          "This node has no access.file, and waits to hear from most members that they have none either.");
+
   private final @Nullable WatchedFiles<Users> file;
   private final @Nullable TlsFiles tls;
   private final CallLog log;
   private final SlowCalls slowCalls;
   private final Sampler sampler = new Sampler();
   private final boolean hasSecurePeers;
+  private final boolean requiresCertificate;
   private final Map<Integer, Origin> peers = new ConcurrentHashMap<>();
   private final Set<GuardedStream<?, ?>> streams = ConcurrentHashMap.newKeySet();
+
+  private volatile boolean isHeldBack;
 
   /**
    * @param onRefusal counts a refused call
@@ -56,11 +72,10 @@ public final class Access {
    */
   public Access(
       NodeConfig.Network network, @Nullable TlsFiles tls, SlowCalls slowCalls, Runnable onRefusal) {
-    Path path = network.accessFile();
-    boolean hasClientAuthority = network.tls() != null && network.tls().clientCa() != null;
-    file = path == null ? null : watch(path, hasClientAuthority);
+    file = network.accessFile() == null ? null : watch(network.accessFile(), network);
     this.tls = tls;
     hasSecurePeers = network.tls() != null && network.tls().peerCa() != null;
+    requiresCertificate = network.requiresCertificate();
     log = new CallLog(network, onRefusal);
     this.slowCalls = slowCalls;
     if (file != null) {
@@ -68,17 +83,21 @@ public final class Access {
     }
   }
 
-  private static WatchedFiles<Users> watch(Path path, boolean hasClientAuthority) {
+  static WatchedFiles<Users> watch(Path path, NodeConfig.Network network) {
+    boolean hasClientAuthority = network.tls() != null && network.tls().clientCa() != null;
     return new WatchedFiles<>(
         "The access file",
         Map.of(Settings.ACCESS_FILE, path),
-        (contents, former) ->
-            AccessFile.replace(
-                former,
-                AccessFile.parse(
-                    path,
-                    Objects.requireNonNull(contents.get(Settings.ACCESS_FILE)),
-                    hasClientAuthority)));
+        (contents, _) ->
+            AccessFile.parse(
+                path,
+                Objects.requireNonNull(contents.get(Settings.ACCESS_FILE)),
+                hasClientAuthority));
+  }
+
+  /** Refuses new calls for now, or admits them again. */
+  public void holdBack(boolean holds) {
+    isHeldBack = holds;
   }
 
   /** Takes a file that has changed, and ends the streams that it no longer allows. */
@@ -125,7 +144,10 @@ public final class Access {
     Origin origin = headers.containsKey(Forwarding.RELAYED) ? caller.asRelayed() : caller;
     Rules.Rule<Q> rule =
         origin.isForwarded() ? Rules.ofForwarded(call.getMethodDescriptor()) : usual;
-    FailureStatus refusal = origin.refusalOrNull(GuardedCall.name(call), rule, null);
+    FailureStatus refusal =
+        isHeldBack && !DIAGNOSTIC.contains(GuardedCall.name(call))
+            ? HELD_BACK
+            : origin.refusalOrNull(GuardedCall.name(call), rule, null);
     if (refusal != null) {
       GuardedCall.refuse(call, refusal);
       return new ServerCall.Listener<>() {};
@@ -180,6 +202,11 @@ public final class Access {
     return file == null || file.value().anonymous().has(Duty.ADMINISTER);
   }
 
+  /** True if only clients with a certificate can connect. */
+  public boolean requiresCertificate() {
+    return requiresCertificate;
+  }
+
   /** Returns null if the node has no access file. */
   @Nullable Users usersOrNull() {
     return file == null ? null : file.value();
@@ -212,7 +239,7 @@ public final class Access {
     return file == null ? "" : file.value().digest();
   }
 
-  /** Returns a sentence for each doubtful value of the file in use. */
+  /** Returns what an operator should know about the file in use. */
   public List<String> advice() {
     return file == null ? List.of() : file.value().advice();
   }

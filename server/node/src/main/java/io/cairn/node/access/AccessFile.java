@@ -8,12 +8,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.nodes.Node;
 import org.yaml.snakeyaml.nodes.ScalarNode;
@@ -22,9 +24,6 @@ import org.yaml.snakeyaml.nodes.Tag;
 /**
  * Reads the access file. It refuses whatever is in doubt, because a guess could grant a right. Its
  * messages quote no value, which might be a token in the wrong place.
- *
- * <p>Some doubtful values have always started a node, so they are only noted in {@link
- * Users#doubts}. A running node takes no file that adds one.
  */
 final class AccessFile {
   private static final Pattern HASH = Pattern.compile(Tokens.HASH + "[0-9a-f]{64}");
@@ -36,12 +35,19 @@ final class AccessFile {
 
   private static final Pattern INVISIBLE = Pattern.compile("\\R|^[\\p{Cf}\\p{Z}]|[\\p{Cf}\\p{Z}]$");
 
+  /** The most prefixes of all combinations of roles together. Each 64 bytes count as one. */
+  private static final int MAX_GRANTED_PREFIXES = 200_000;
+
   private final YamlText yaml;
   private final boolean hasClientAuthority;
   private final Map<String, Role> roles = new HashMap<>(Role.BUILT_IN);
   private final Map<String, User> byToken = new HashMap<>();
   private final Map<String, User> byCertificate = new HashMap<>();
-  private final Map<String, String> doubts = new LinkedHashMap<>();
+
+  /** The rights of each combination of roles, which all users with that combination share. */
+  private final Map<Set<String>, User> byRoles = new HashMap<>();
+
+  private long grantedPrefixes;
   private User anonymous = User.of(User.ANONYMOUS, List.of());
 
   private AccessFile(YamlText yaml, boolean hasClientAuthority) {
@@ -64,45 +70,22 @@ final class AccessFile {
     }
     users.forEach(file::addUser);
     String digest = Hashing.sha256().hashBytes(contents).toString().substring(0, 12);
-    return new Users(file.byToken, file.byCertificate, file.anonymous, digest, file.doubts);
-  }
-
-  /**
-   * Returns the new users. A doubt that the former file had too must not delay the removal of a
-   * right.
-   *
-   * @param former null at the start
-   * @throws ConfigException if the new file adds a doubt
-   */
-  static Users replace(@Nullable Users former, Users users) {
-    users
-        .doubts()
-        .forEach((value, message) -> {
-          if (former != null && !former.doubts().containsKey(value)) {
-            throw new ConfigException(List.of(message));
-          }
-        });
-    return users;
+    return new Users(file.byToken, file.byCertificate, file.anonymous, digest);
   }
 
   private void addRole(String name, Node node) {
     Map<String, Node> fields = yaml.fields(node, "read", "write");
-    Role role =
-        new Role(
-            prefixes(name + " read", fields.get("read")),
-            prefixes(name + " write", fields.get("write")),
-            Set.of());
+    Role role = new Role(prefixes(fields.get("read")), prefixes(fields.get("write")), Set.of());
     if (roles.put(name, role) != null) {
       throw yaml.problem(node, "the role " + name + " is built in; choose another name");
     }
   }
 
-  private List<ByteString> prefixes(String place, @Nullable Node list) {
+  private List<ByteString> prefixes(@Nullable Node list) {
     List<ByteString> prefixes = new ArrayList<>();
-    for (ScalarNode item : items(place, list)) {
+    for (ScalarNode item : items(list)) {
       if (isBareWith(LIKE_A_LIST, item)) {
-        doubt(
-            place,
+        throw yaml.problem(
             item,
             "YAML reads this as one prefix, with its dashes, spaces and line breaks; write a list as [a, b], or one prefix in quotes");
       }
@@ -131,17 +114,17 @@ final class AccessFile {
 
   private void addUser(String name, Node node) {
     Map<String, Node> fields = yaml.fields(node, "roles", "tokens", "certificate");
-    List<Role> own = new ArrayList<>();
-    for (ScalarNode named : items(name + " roles", fields.get("roles"))) {
-      Role role = roles.get(named.getValue());
-      if (role == null) {
+    Set<String> own = new HashSet<>();
+    for (ScalarNode named : items(fields.get("roles"))) {
+      if (!roles.containsKey(named.getValue())) {
         throw yaml.problem(named, name + " has a role that is neither under roles nor built in");
       }
-      own.add(role);
+      own.add(named.getValue());
     }
-    User user = User.of(name, own);
+    User rights = byRoles.computeIfAbsent(own, _ -> combine(own, node));
+    User user = new User(name, rights.read(), rights.write(), rights.duties());
     List<ScalarNode> tokens = yaml.list(fields.get("tokens"));
-    List<ScalarNode> certificates = items(name + " certificate", fields.get("certificate"));
+    List<ScalarNode> certificates = items(fields.get("certificate"));
     if (user.isAnonymous()) {
       if (!tokens.isEmpty() || !certificates.isEmpty()) {
         throw yaml.problem(node, "anonymous stands for callers without a token or certificate");
@@ -168,20 +151,34 @@ final class AccessFile {
     }
   }
 
+  private User combine(Set<String> names, Node node) {
+    List<Role> own = names.stream().map(name -> Objects.requireNonNull(roles.get(name))).toList();
+    grantedPrefixes +=
+        own.stream()
+            .flatMap(role -> Stream.concat(role.read().stream(), role.write().stream()))
+            .mapToLong(prefix -> 1 + prefix.size() / 64)
+            .sum();
+    if (grantedPrefixes > MAX_GRANTED_PREFIXES) {
+      throw yaml.problem(
+          node,
+          "the users' different combinations of roles have more than the limit of "
+              + MAX_GRANTED_PREFIXES
+              + " prefixes");
+    }
+    return User.of("", own);
+  }
+
   /** Returns prefixes or names. The first part of one can grant more than the whole. */
-  private List<ScalarNode> items(String place, @Nullable Node list) {
+  private List<ScalarNode> items(@Nullable Node list) {
     List<ScalarNode> items = yaml.list(list);
     for (ScalarNode item : items) {
       if (yaml.mayBeCutShort(item)) {
-        doubt(
-            place,
+        throw yaml.problem(
             item,
             "the file may be cut short in this value; if it is whole, end it with a line break");
       } else if (isBareWith(INVISIBLE, item)) {
-        doubt(
-            place,
-            item,
-            "the text has a line break or an invisible character; write a list as [a, b]");
+        throw yaml.problem(
+            item, "the text has a line break or an invisible character; write a list as [a, b]");
       }
     }
     return items;
@@ -191,10 +188,6 @@ final class AccessFile {
     return !YamlText.isQuoted(item)
         && !item.getTag().equals(Tag.BINARY)
         && pattern.matcher(item.getValue()).find();
-  }
-
-  private void doubt(String place, ScalarNode item, String why) {
-    doubts.put(place + " " + item.getValue(), String.valueOf(yaml.problem(item, why).getMessage()));
   }
 
   private void add(Map<String, User> users, String credential, User user, Node node) {

@@ -10,9 +10,11 @@ import io.cairn.node.tls.TlsFiles;
 import io.cairn.node.trace.SlowCalls;
 import io.cairn.v1.SecurityStatus;
 import io.micrometer.core.instrument.Counter;
+import java.nio.file.Files;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -66,6 +68,32 @@ public final class Security implements AutoCloseable {
     }
   }
 
+  /**
+   * Checks the TLS files and the access file as a start would. Skips those that this user cannot
+   * read, as on another machine.
+   *
+   * @throws ConfigException if they cannot be used
+   */
+  public static void checkFiles(NodeConfig config) {
+    NodeConfig.Network network = config.network();
+    NodeConfig.Tls files = network.tls();
+    if (files != null
+        && Stream.of(files.certificate(), files.key(), files.clientCa(), files.peerCa())
+            .allMatch(file -> file == null || Files.isReadable(file))) {
+      var _ = new TlsFiles(config);
+    }
+    if (network.accessFile() != null && Files.isReadable(network.accessFile())) {
+      Access.watch(network.accessFile(), network);
+    }
+  }
+
+  /** Sets the source of the peer addresses of all nodes that the cluster has taken in. */
+  public void setNodeAddresses(Supplier<List<String>> addresses) {
+    if (tls != null) {
+      tls.setNodeAddresses(addresses);
+    }
+  }
+
   public @Nullable TlsFiles tlsOrNull() {
     return tls;
   }
@@ -99,10 +127,6 @@ public final class Security implements AutoCloseable {
   public SecurityStatus status() {
     SecurityStatus.Builder status = SecurityStatus.newBuilder().setAccessDigest(access.digest());
     status.addAllAdvice(access.advice());
-    String advice = tls == null ? null : tls.adviceOrNull();
-    if (advice != null) {
-      status.addAdvice(advice);
-    }
     String ending = endingOrNull();
     if (ending != null && secondsLeft() >= 0) {
       status.addAdvice(ending);

@@ -14,14 +14,9 @@ import java.util.stream.Stream;
  * @param byToken by the hash of each of their tokens
  * @param byCertificate by the common name of their certificate
  * @param digest the start of the file's SHA-256, to compare nodes
- * @param doubts a message for each value that its author may not have meant, by its place and text
  */
 record Users(
-    Map<String, User> byToken,
-    Map<String, User> byCertificate,
-    User anonymous,
-    String digest,
-    Map<String, String> doubts) {
+    Map<String, User> byToken, Map<String, User> byCertificate, User anonymous, String digest) {
 
   /** Returns the users who can call, in order. */
   Set<String> names() {
@@ -33,8 +28,10 @@ record Users(
   }
 
   List<String> advice() {
-    return doubts.values().stream()
-        .map(doubt -> "Check the access file in use: " + doubt + ".")
-        .toList();
+    return anonymous.has(Duty.ADMINISTER)
+        ? List.of(
+            "The access file gives anonymous the role admin, so callers need no token: remove that"
+                + " user once all clients have theirs.")
+        : List.of();
   }
 }

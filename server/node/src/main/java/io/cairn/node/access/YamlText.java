@@ -1,9 +1,8 @@
 package io.cairn.node.access;
 
 import io.cairn.api.Printable;
+import io.cairn.node.config.BoundedYaml;
 import io.cairn.node.config.ConfigException;
-import java.io.StringReader;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -11,9 +10,6 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.DumperOptions.ScalarStyle;
-import org.yaml.snakeyaml.LoaderOptions;
-import org.yaml.snakeyaml.Yaml;
-import org.yaml.snakeyaml.constructor.SafeConstructor;
 import org.yaml.snakeyaml.error.Mark;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
 import org.yaml.snakeyaml.error.YAMLException;
@@ -38,27 +34,33 @@ final class YamlText {
   private static final List<ScalarStyle> QUOTED =
       List.of(ScalarStyle.SINGLE_QUOTED, ScalarStyle.DOUBLE_QUOTED);
 
+  private static final int MAX_VALUES = 200_000;
+
   private final Path path;
   private final Node root;
   private final int codePoints;
 
   YamlText(Path path, byte[] bytes) {
     this.path = path;
-    boolean marked = bytes.length > 1 && (bytes[0] & bytes[1] & 0xfe) == 0xfe;
-    String text = new String(bytes, marked ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8);
+    String text = BoundedYaml.decode(bytes);
     codePoints = text.codePointCount(0, text.length());
-    Node document;
+    List<Node> documents;
     try {
-      document = new Yaml(new SafeConstructor(new LoaderOptions())).compose(new StringReader(text));
+      documents = BoundedYaml.documents(text, MAX_VALUES);
     } catch (MarkedYAMLException malformed) { // its whole message would quote the line
       throw problem(malformed.getProblemMark(), "not valid YAML, " + malformed.getProblem());
-    } catch (YAMLException | IllegalArgumentException malformed) {
-      throw new ConfigException(List.of(path + " is not YAML in UTF-8, or is nested too deeply"));
+    } catch (YAMLException refused) {
+      throw new ConfigException(List.of(path + " cannot be read as YAML: " + refused.getMessage()));
+    } catch (IllegalArgumentException malformed) {
+      throw new ConfigException(List.of(path + " is not YAML in UTF-8"));
     }
-    if (document == null) {
+    if (documents.isEmpty()) {
       throw new ConfigException(List.of(path + " is empty"));
     }
-    root = document;
+    if (documents.size() > 1) {
+      throw problem(documents.get(1), "expected one YAML document, but a second begins here");
+    }
+    root = documents.getFirst();
   }
 
   Node root() {

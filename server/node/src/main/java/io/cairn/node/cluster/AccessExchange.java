@@ -101,7 +101,7 @@ public final class AccessExchange {
     }
   }
 
-  private void ask(int nodeId, AccessQuestion question, PeerCalls.Outcome<AccessAnswer> outcome) {
+  void ask(int nodeId, AccessQuestion question, PeerCalls.Outcome<AccessAnswer> outcome) {
     AccessQuestion signed =
         question.toBuilder().setClusterId(self.clusterId()).setFromNodeId(self.nodeId()).build();
     PeerCalls.call(
@@ -129,6 +129,9 @@ public final class AccessExchange {
   }
 
   private AccessAnswer.Builder ownFile() {
-    return AccessAnswer.newBuilder().setDigest(access.digest()).setOpen(access.isOpen());
+    return AccessAnswer.newBuilder()
+        .setDigest(access.digest())
+        .setOpen(access.isOpen())
+        .setRequiresCertificate(access.requiresCertificate());
   }
 }

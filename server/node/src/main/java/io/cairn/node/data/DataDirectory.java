@@ -13,6 +13,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermission;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
@@ -30,6 +32,7 @@ import java.util.stream.Stream;
  *   known-nodes       addresses to ask for the metadata, on a node outside the quorum
  *   newest-starts     the newest start of each node, on a member of the metadata quorum
  *   backup-notes      the last stored cut, and the unfinished restores
+ *   requires-*        the settings that the node may not lose, and cluster-is-open: see Protections
  *   shards.properties the committed end of each shard, to recognise a wrong folder
  *   shards/N/owner    the data directory to which the folder belongs
  *   shards/N/log      the log of shard N
@@ -115,6 +118,7 @@ public final class DataDirectory implements AutoCloseable {
       lockChannel.write(ByteBuffer.wrap(pid.getBytes(StandardCharsets.US_ASCII)), 0);
       lockChannel.truncate(pid.length());
       identity = readOrCreate(path, config);
+      closeToOthers(path); // only now, because a mistyped path may be anybody's directory
       NestedDirectories.warnIfInsideAnother(realPath);
       starts = Starts.next(path);
       shards = findFolders(path, identity);
@@ -130,6 +134,38 @@ public final class DataDirectory implements AutoCloseable {
       closeQuietly(lockChannel, refused);
       throw refused;
     }
+  }
+
+  /**
+   * Keeps other users out of the directory, and out of the parts of it that are links to other
+   * disks. That covers every file inside, whichever library or release has created it.
+   */
+  private static void closeToOthers(Path path) throws IOException {
+    List<Path> parts = new ArrayList<>(DurableFiles.list(path));
+    for (Path shard : entriesOf(path.resolve("shards"))) {
+      parts.addAll(List.of(shard, shard.resolve("log"), shard.resolve("store")));
+    }
+    List<Path> entrances = new ArrayList<>(List.of(path));
+    parts.stream().filter(Files::isSymbolicLink).filter(Files::isDirectory).forEach(entrances::add);
+    for (Path entrance : entrances) {
+      try {
+        DurableFiles.makePrivate(entrance);
+      } catch (IOException notOwner) {
+        // A volume that belongs to root may be shared with the node through its group.
+        if (Files.getPosixFilePermissions(entrance).contains(PosixFilePermission.OTHERS_EXECUTE)) {
+          throw new NodeStartException(
+              "Other users can read "
+                  + entrance
+                  + ", and the node may not change that: give the directory to the node's user"
+                  + " (chown), or run chmod o-rwx on it.",
+              notOwner);
+        }
+      }
+    }
+  }
+
+  private static List<Path> entriesOf(Path folder) throws IOException {
+    return Files.isDirectory(folder) ? DurableFiles.list(folder) : List.of();
   }
 
   /** An earlier release changes the journal and the quorum's log, but not the notes about them. */
@@ -177,7 +213,7 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  private static NodeStartException unusable(String what, IOException failed) {
+  static NodeStartException unusable(String what, IOException failed) {
     return new NodeStartException(
         what + " cannot be used: " + describe(failed) + "." + Advice.after(failed), failed);
   }
@@ -205,7 +241,7 @@ public final class DataDirectory implements AutoCloseable {
             file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
     if (channel.tryLock(LOCKED_POSITION, 1, false) == null) {
       channel.close();
-      String holder = new String(Files.readAllBytes(file), StandardCharsets.US_ASCII).trim();
+      String holder = new String(DurableFiles.readSmall(file), StandardCharsets.US_ASCII).trim();
       throw inUse(path, holder.isEmpty() ? "unknown" : holder);
     }
     return channel;

@@ -16,6 +16,7 @@ import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
@@ -29,6 +30,10 @@ import org.jspecify.annotations.Nullable;
 final class Certificates {
   private static final Comparator<X509Certificate> BY_END =
       Comparator.comparing(X509Certificate::getNotAfter);
+
+  // Finding an issuer checks a signature for each candidate.
+  private static final int MAX_CHAIN = 20;
+  private static final int MAX_AUTHORITIES = 500;
 
   /** Counts the renewals since the start. */
   final int number;
@@ -61,7 +66,7 @@ final class Certificates {
     this.files = files;
     this.rule = rule;
     number = former == null ? 0 : former.number + 1;
-    chain = read(Settings.TLS_CERTIFICATE, contents, Pem::certificates);
+    chain = read(Settings.TLS_CERTIFICATE, contents, file -> certificates(file, MAX_CHAIN));
     X509Certificate own = chain.get(0);
     key = read(Settings.TLS_KEY, contents, file -> Pem.key(file, own, "tls.certificate"));
     clients = authoritiesOrNull(Settings.TLS_CLIENT_CA, contents);
@@ -69,7 +74,7 @@ final class Certificates {
     if (!rule.hasAllowedName(own)) {
       throw refusal(Settings.TLS_CERTIFICATE, "has none of the names in tls.peer-names");
     }
-    if (hasUsers && rule.allowsAnyName()) {
+    if (hasUsers && rule.listsNoNames()) {
       checkClientsAreNoNodes();
     }
     // Nodes also call each other's client port. With users, they must show there who they are.
@@ -92,9 +97,18 @@ final class Certificates {
     }
   }
 
+  private static List<X509Certificate> certificates(byte[] file, int limit)
+      throws GeneralSecurityException {
+    List<X509Certificate> all = Pem.certificates(file);
+    if (all.size() > limit) {
+      throw new GeneralSecurityException("has more than the limit of " + limit + " certificates");
+    }
+    return all;
+  }
+
   private @Nullable Authorities authoritiesOrNull(Setting setting, Map<Setting, byte[]> contents) {
     return files.containsKey(setting)
-        ? read(setting, contents, file -> Authorities.of(Pem.certificates(file)))
+        ? read(setting, contents, file -> Authorities.of(certificates(file, MAX_AUTHORITIES)))
         : null;
   }
 
@@ -102,10 +116,11 @@ final class Certificates {
     Authorities ofNodes = peers;
     if (clients != null
         && ofNodes != null
-        && clients.certificates().stream().noneMatch(ca -> ofNodes.above(ca).isEmpty())) {
+        && (!Collections.disjoint(clients.certificates(), ofNodes.certificates())
+            || clients.certificates().stream().noneMatch(ca -> ofNodes.above(ca).isEmpty()))) {
       throw refusal(
           Settings.TLS_CLIENT_CA,
-          "has only authorities of tls.peer-ca, so every client would be a node and have all"
+          "has authorities of tls.peer-ca, so their clients could pass as nodes and have all"
               + " rights; with access.file, clients need an authority of their own, or set tls.peer-names");
     }
     if (NodeRule.isBelowClientAuthority(chain, this)) {
@@ -118,20 +133,45 @@ final class Certificates {
 
   private SslContext context(ClientAuth asked, boolean onlyNodes) {
     SslContextBuilder builder = SslContextBuilder.forServer(key, chain);
-    if (onlyNodes) {
-      builder.trustManager(new CurrentTrust(() -> this, portReportsIt -> {}));
-    } else if (asked != ClientAuth.NONE) {
-      builder.trustManager(all(clients, peers));
-    }
     try {
+      if (onlyNodes) {
+        builder.trustManager(CurrentTrust.inNodes(() -> this, portReportsIt -> {}));
+      } else if (asked != ClientAuth.NONE) {
+        builder.trustManager(
+            CurrentTrust.in(
+                Authorities.of(all(clients, peers)), caller -> objectionOrNull(caller, asked)));
+      }
       return GrpcSslContexts.configure(builder).clientAuth(asked).build();
-    } catch (SSLException | IllegalArgumentException unusable) {
+    } catch (GeneralSecurityException | SSLException | IllegalArgumentException unusable) {
       throw refusal(
           Settings.TLS_CERTIFICATE,
           "is refused by the TLS library ("
               + unusable
               + "); check that each certificate is followed by its issuer's");
     }
+  }
+
+  /** True if no authority has been removed since those files. */
+  boolean hasAuthoritiesOf(Certificates former) {
+    return all(clients).containsAll(all(former.clients))
+        && all(peers).containsAll(all(former.peers));
+  }
+
+  boolean isOfClient(List<X509Certificate> caller) {
+    return clients != null && clients.acceptCaller(caller);
+  }
+
+  /**
+   * The client port trusts {@code tls.peer-ca} for the sake of nodes, so its other certificates
+   * count as none. One that may yet become a node's is refused too, because a connection is judged
+   * only once, and this node may not have learned of all nodes.
+   */
+  private @Nullable String objectionOrNull(List<X509Certificate> caller, ClientAuth asked) {
+    String why = isOfClient(caller) ? null : rule.objectionOrNull(caller, this);
+    boolean mayBecomeNode = rule.listsNoNames() && peers != null && peers.acceptNode(caller);
+    return why != null && (asked == ClientAuth.REQUIRE || mayBecomeNode)
+        ? "is not from tls.client-ca, and not a node's: it " + why
+        : null;
   }
 
   static List<X509Certificate> all(@Nullable Authorities... files) {

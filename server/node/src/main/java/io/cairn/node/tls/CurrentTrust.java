@@ -6,24 +6,56 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
+import org.jspecify.annotations.Nullable;
 
-/** Checks each handshake between nodes against the newest authorities and the {@link NodeRule}. */
+/** Checks a handshake's signatures, and then whether the port is for that certificate. */
 final class CurrentTrust extends X509ExtendedTrustManager {
-  private final Supplier<Certificates> current;
+  private final Supplier<Authorities> authorities;
+  private final Function<List<X509Certificate>, @Nullable String> objection;
+  private final List<X509Certificate> announced;
   private final Consumer<CertificateException> onRefusedCaller;
 
-  CurrentTrust(Supplier<Certificates> current, Consumer<CertificateException> onRefusedCaller) {
+  private CurrentTrust(
+      Supplier<Authorities> authorities,
+      Function<List<X509Certificate>, @Nullable String> objection,
+      List<X509Certificate> announced,
+      Consumer<CertificateException> onRefusedCaller) {
+    this.authorities = authorities;
+    this.objection = objection;
+    this.announced = announced;
     this.onRefusedCaller = onRefusedCaller;
-    this.current = current;
   }
 
-  /** Names none: a server asks once, and would announce the list after it has changed. */
+  /**
+   * Admits only nodes, by the newest files and the {@link NodeRule}. Announces no authority: a
+   * server asks once, and would announce the list after it has changed.
+   */
+  static CurrentTrust inNodes(
+      Supplier<Certificates> current, Consumer<CertificateException> onRefusedCaller) {
+    return new CurrentTrust(
+        () -> Objects.requireNonNull(current.get().peers),
+        chain -> {
+          Certificates own = current.get();
+          String why = own.rule.objectionOrNull(chain, own);
+          return why == null ? null : "is not a node's: it " + why;
+        },
+        List.of(),
+        onRefusedCaller);
+  }
+
+  /** Admits the chains that these authorities have signed, and to which there is no objection. */
+  static CurrentTrust in(
+      Authorities fixed, Function<List<X509Certificate>, @Nullable String> objection) {
+    return new CurrentTrust(() -> fixed, objection, fixed.certificates(), portReportsIt -> {});
+  }
+
   @Override
   public X509Certificate[] getAcceptedIssuers() {
-    return new X509Certificate[0];
+    return announced.toArray(X509Certificate[]::new);
   }
 
   @Override
@@ -70,12 +102,10 @@ final class CurrentTrust extends X509ExtendedTrustManager {
   }
 
   private void check(X509Certificate[] chain, Check signatures) throws CertificateException {
-    Certificates own = current.get();
-    signatures.by(Objects.requireNonNull(own.peers).trust());
-    String objection = own.rule.objectionOrNull(List.of(chain), own);
-    if (objection != null) {
-      throw new CertificateException(
-          "the certificate " + Certificates.name(chain[0]) + " is not a node's: it " + objection);
+    signatures.by(authorities.get().trust());
+    String why = objection.apply(List.of(chain));
+    if (why != null) {
+      throw new CertificateException("the certificate " + Certificates.name(chain[0]) + " " + why);
     }
   }
 }

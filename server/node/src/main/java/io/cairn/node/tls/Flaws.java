@@ -30,10 +30,12 @@ final class Flaws {
   private final Set<String> hosts = new TreeSet<>();
 
   private final Address listen;
+  private final boolean hasPeers;
 
   Flaws(NodeConfig config) {
     listen = config.network().listen();
     NodeConfig.Cluster cluster = config.cluster();
+    hasPeers = cluster != null;
     Address forClients =
         cluster == null ? config.network().advertise() : config.clientAddressOrNull(listen.port());
     if (forClients != null) {
@@ -92,7 +94,7 @@ final class Flaws {
       return added.get(0);
     }
     // The other nodes still judge as this one did before.
-    String objection = former.rule.objectionOrNull(next.chain, former);
+    String objection = !hasPeers ? null : former.rule.objectionOrNull(next.chain, former);
     if (objection != null && former.peers != null && former.peers.acceptNode(next.chain)) {
       return objection + ", so other nodes would refuse it";
     }
@@ -154,7 +156,7 @@ final class Flaws {
   }
 
   /** Returns the alternative names, or else the common name. */
-  private static List<String> hostsIn(X509Certificate certificate) {
+  static List<String> hostsIn(X509Certificate certificate) {
     try {
       Collection<List<?>> names = certificate.getSubjectAlternativeNames();
       return names == null

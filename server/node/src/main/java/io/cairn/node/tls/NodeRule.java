@@ -1,11 +1,14 @@
 package io.cairn.node.tls;
 
+import io.cairn.node.config.NodeConfig;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import javax.naming.NamingException;
 import javax.naming.directory.Attribute;
 import javax.naming.ldap.LdapName;
@@ -18,13 +21,25 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NodeRule {
   private final List<String> allowedNames;
+
+  /** Null if the names are listed, or if the node lets everybody in anyway. */
+  private final @Nullable NodeHosts hosts;
+
   private volatile Predicate<String> isUser = name -> false;
 
-  /**
-   * @param allowedNames empty to allow any name
-   */
-  NodeRule(List<String> allowedNames) {
-    this.allowedNames = allowedNames;
+  NodeRule(NodeConfig config) {
+    allowedNames = Objects.requireNonNull(config.network().tls()).peerNames();
+    hosts =
+        allowedNames.isEmpty() && config.network().authenticatesClients()
+            ? new NodeHosts(config)
+            : null;
+  }
+
+  /** Sets the source of the peer addresses of the nodes that have joined. */
+  void include(Supplier<List<String>> peerAddresses) {
+    if (hosts != null) {
+      hosts.setJoined(peerAddresses);
+    }
   }
 
   /** Sets the test for the common names that the access file gives to users. */
@@ -46,10 +61,14 @@ public final class NodeRule {
       return "has none of the names in tls.peer-names";
     }
     // A mistake in the access file must not lock out a name that is known to be a node's.
-    return namesUser(shown)
-            && !shown.getSubjectX500Principal().equals(own.chain.get(0).getSubjectX500Principal())
-        ? "names a user of the access file"
-        : null;
+    if (namesUser(shown)
+        && !shown.getSubjectX500Principal().equals(own.chain.get(0).getSubjectX500Principal())) {
+      return "names a user of the access file";
+    }
+    return hosts == null || hosts.isNamedBy(shown, own)
+        ? null
+        : "has neither a node's host nor this node's subject and issuer (to add a node, list the"
+            + " names of all nodes in tls.peer-names everywhere)";
   }
 
   /** True if the signatures lead to an authority of clients before they reach one of nodes. */
@@ -77,12 +96,12 @@ public final class NodeRule {
     return name != null && isUser.test(name) && !isListed(name);
   }
 
-  boolean allowsAnyName() {
+  boolean listsNoNames() {
     return allowedNames.isEmpty();
   }
 
   boolean hasAllowedName(X509Certificate certificate) {
-    if (allowsAnyName() || isListed(commonNameOrNull(certificate))) {
+    if (listsNoNames() || isListed(commonNameOrNull(certificate))) {
       return true;
     }
     try {
@@ -95,12 +114,13 @@ public final class NodeRule {
   }
 
   private boolean isListed(@Nullable String name) {
-    if (name == null) {
-      return false;
-    }
-    String wildcard = name.replaceFirst("^[\\w-]+\\.", "*.");
-    return allowedNames.stream()
-        .anyMatch(allowed -> allowed.equalsIgnoreCase(name) || allowed.equalsIgnoreCase(wildcard));
+    return name != null && allowedNames.stream().anyMatch(allowed -> covers(allowed, name));
+  }
+
+  /** True if the pattern is the name, or a wildcard for its first label. */
+  static boolean covers(String pattern, String name) {
+    return pattern.equalsIgnoreCase(name)
+        || pattern.equalsIgnoreCase(name.replaceFirst("^[\\w-]+\\.", "*."));
   }
 
   /** Returns null unless the certificate has exactly one common name. */

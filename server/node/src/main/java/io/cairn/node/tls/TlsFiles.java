@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
@@ -35,7 +36,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The TLS files of a node, for all of its ports and calls. New connections use the newest usable
- * files; open ones continue. Thread-safe.
+ * files; open ones continue, unless the client port no longer trusts their certificate.
+ * Thread-safe.
  */
 public final class TlsFiles {
   private static final Logger LOG = LoggerFactory.getLogger(TlsFiles.class);
@@ -43,13 +45,11 @@ public final class TlsFiles {
 
   private final WatchedFiles<Certificates> files;
   private final Flaws flaws;
+  private final ClientConnections clients = new ClientConnections();
   private final FailedHandshakes failures = new FailedHandshakes();
 
   /** Why callers refuse the files in use, or null. A renewal can inherit a flaw. */
   private volatile @Nullable String flaw;
-
-  /** The name of a client's certificate that {@code tls.peer-ca} would accept too; else null. */
-  private volatile @Nullable String almostNode;
 
   private Instant nextWarning = Instant.MIN;
 
@@ -70,7 +70,7 @@ public final class TlsFiles {
     if (tls.peerCa() != null) {
       paths.put(Settings.TLS_PEER_CA, tls.peerCa());
     }
-    NodeRule rule = new NodeRule(tls.peerNames());
+    NodeRule rule = new NodeRule(config);
     files =
         new WatchedFiles<>(
             "The TLS files",
@@ -105,8 +105,12 @@ public final class TlsFiles {
 
   /** Takes files that have changed, and logs once a day if a certificate ends soon. */
   public synchronized void look() {
+    Certificates former = files.value();
     boolean isNew = files.look();
     if (isNew) {
+      if (!files.value().hasAuthoritiesOf(former)) {
+        clients.closeUnless(chain -> isOfClient(chain) || isOfNode(chain));
+      }
       TlsStatus status = status();
       LOG.info(
           "The node uses new TLS files: {}, signed by {}, until {}; it trusts {}",
@@ -146,7 +150,13 @@ public final class TlsFiles {
   public static ChannelFactory<ServerChannel> listening(@Nullable TlsFiles tls, String port) {
     ChannelFactory<ServerChannel> plain =
         new ReflectiveChannelFactory<>(EventLoops.serverChannel());
-    return tls == null ? plain : () -> tls.failures.watch(plain.newChannel(), port);
+    if (tls == null) {
+      return plain;
+    }
+    return () -> {
+      ServerChannel listening = tls.failures.watch(plain.newChannel(), port);
+      return port.equals("client") ? tls.clients.watch(listening) : listening;
+    };
   }
 
   /** Returns the credentials with which a node calls other nodes, on any of their ports. */
@@ -165,13 +175,18 @@ public final class TlsFiles {
 
   /** Only for a node of a cluster: for its calls, and for its metadata port. */
   public TrustManager trustInNodes() {
-    return new CurrentTrust(
+    return CurrentTrust.inNodes(
         files::value, refusal -> failures.onFailure("a caller", "metadata", refusal));
   }
 
   /** Sets the test for the common names of users, whose certificates are not those of nodes. */
   public void setUsers(Predicate<String> isUser) {
     files.value().rule.exclude(isUser);
+  }
+
+  /** Sets the source of the peer addresses of the nodes that have joined the cluster. */
+  public void setNodeAddresses(Supplier<List<String>> peerAddresses) {
+    files.value().rule.include(peerAddresses);
   }
 
   /** True if other nodes may take this node's certificate for that of a user. */
@@ -188,30 +203,10 @@ public final class TlsFiles {
 
   /** True if an authority of {@code tls.client-ca} has signed the chain, which is no node's. */
   public boolean isOfClient(List<X509Certificate> chain) {
-    Certificates now = files.value();
-    boolean isClient = now.clients != null && now.clients.acceptCaller(chain);
-    if (isClient
-        && almostNode == null
-        && now.rule.allowsAnyName()
-        && now.peers != null
-        && now.peers.acceptNode(chain)) {
-      almostNode = Certificates.name(chain.get(0));
-      LOG.warn("{}", adviceOrNull());
-    }
-    return isClient;
+    return files.value().isOfClient(chain);
   }
 
   // Reports
-
-  /** Returns a sentence once a client has called whose removal would make it a node. */
-  public @Nullable String adviceOrNull() {
-    return almostNode == null
-        ? null
-        : "The client certificate "
-            + almostNode
-            + " would count as a node's if its user or its authority"
-            + " were removed, because tls.peer-ca accepts it too: set tls.peer-names.";
-  }
 
   public long failedHandshakes() {
     return failures.count();

@@ -10,7 +10,10 @@ import io.cairn.api.Tokens;
 import io.cairn.node.config.ConfigException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -102,11 +105,10 @@ class AccessFileTest {
         """;
     for (String file : List.of(whole, "\ufeff" + whole.replace("\n", "\r\n"))) {
       Users former = parse(file.getBytes(UTF_8));
-      assertThat(former.advice()).isEmpty();
       for (int end = 0; end < file.length(); end++) {
         Users taken;
         try {
-          taken = AccessFile.replace(former, parse(file.substring(0, end).getBytes(UTF_8)));
+          taken = parse(file.substring(0, end).getBytes(UTF_8));
         } catch (ConfigException refused) {
           continue;
         }
@@ -128,16 +130,49 @@ class AccessFileTest {
         "-a/\n",
         "a/\u200b\n"
       })
-  void aDoubtfulPrefixStartsANodeButDoesNotEnterARunningOne(String read) {
+  void aDoubtfulPrefixIsRefused(String read) {
     String head = "users: {ann: {roles: r, certificate: ann}}\nroles:\n r:\n  read: ";
-    Users sound = parse((head + "'-a/ b/'").getBytes(UTF_8));
-    Users started = AccessFile.replace(null, parse((head + read).getBytes(UTF_8)));
-    Users withoutAnn = parse(("\n" + head.replace("ann", "bob") + read).getBytes(UTF_8));
 
-    assertThat(sound.advice()).isEmpty();
-    assertThat(started.advice()).singleElement().asString().contains("access.yaml, line 4");
-    assertThatThrownBy(() -> AccessFile.replace(sound, started)).hasMessageContaining("line 4");
-    assertThat(AccessFile.replace(started, withoutAnn).names()).containsExactly("bob");
+    assertThat(parse((head + "'-a/ b/'").getBytes(UTF_8)).names()).containsExactly("ann");
+    assertThatThrownBy(() -> parse((head + read).getBytes(UTF_8)))
+        .hasMessageContaining("access.yaml, line 4");
+  }
+
+  @Test
+  void anAnonymousAdministratorIsReported() {
+    assertThat(parse(FILE.getBytes(UTF_8)).advice()).isEmpty();
+    assertThat(parse((FILE + "  anonymous: {roles: admin}\n").getBytes(UTF_8)).advice())
+        .singleElement()
+        .asString()
+        .contains("anonymous");
+  }
+
+  @Test
+  void aFileThatWouldFillTheHeapIsRefusedWithTheLimit() {
+    String prefixes = "roles:\n  big: {read: &all [" + repeat(1_000, "p%s/, ") + "]}\n";
+    Map.of(
+            "users: [" + "a,".repeat(300_000) + "]",
+            "200000 values",
+            "roles:\n  big: {read: &all ["
+                + "p, ".repeat(9_000)
+                + "]}\n"
+                + repeat(40, "  r%s: {read: *all}\n"),
+            "200000 values",
+            prefixes
+                + repeat(300, "  r%s: {}\n")
+                + "users:\n"
+                + repeat(300, "  u%1$s: {roles: [big, r%1$s]}\n"),
+            "limit of 200000 prefixes")
+        .forEach((file, limit) ->
+            assertThatThrownBy(() -> parse(file.getBytes(UTF_8))).hasMessageContaining(limit));
+
+    String shared =
+        prefixes + "users:\n" + repeat(2_000, "  u%1$s: {roles: big, certificate: u%1$s}\n");
+    assertThat(parse(shared.getBytes(UTF_8)).names()).hasSize(2_000);
+  }
+
+  private static String repeat(int times, String format) {
+    return IntStream.range(0, times).mapToObj(format::formatted).collect(Collectors.joining());
   }
 
   @Test

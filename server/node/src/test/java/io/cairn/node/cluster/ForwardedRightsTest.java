@@ -182,7 +182,7 @@ class ForwardedRightsTest {
                     write("people.pem", people.pem()))));
     cluster.start(1, "access.file", accessFile("added"), "advertise", addressOfNode1);
     cluster.start(2, "access.file", accessFile("removed"));
-    cluster.start(3);
+    cluster.start(3, "insecure", "true");
     cluster.awaitInSync(3);
     cluster.propose(new ChangeSetting(ClusterSetting.PLACEMENT_HOLD, 1));
     cluster.transfer(0, 3);

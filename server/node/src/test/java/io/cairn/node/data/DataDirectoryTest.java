@@ -12,16 +12,20 @@ import io.cairn.node.config.NodeConfigLoader;
 import io.cairn.replication.core.TestJvm;
 import java.io.File;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.lang.reflect.Method;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
@@ -57,6 +61,46 @@ class DataDirectoryTest {
     try (DataDirectory directory = open()) {
       assertThat(directory.identity()).isEqualTo(created);
     }
+  }
+
+  @Test
+  @DisabledOnOs(OS.WINDOWS)
+  void otherUsersCannotEnterANewDirectoryAnOldOneOrOneThatItLinksTo() throws IOException {
+    Path data = temporary.resolve("data");
+    open().close();
+    assertThat(mode(data)).isEqualTo("rwx------");
+
+    Path otherDisk = Files.createDirectory(temporary.resolve("journal"));
+    Files.createSymbolicLink(data.resolve("journal"), otherDisk);
+    for (Path old : List.of(data, otherDisk)) {
+      Files.setPosixFilePermissions(old, PosixFilePermissions.fromString("rwxr-xr-x"));
+    }
+    open().close();
+    assertThat(List.of(mode(data), mode(otherDisk))).containsOnly("rwx------");
+  }
+
+  @Test
+  @DisabledOnOs(OS.WINDOWS)
+  void aDirectoryThatIsNotANodesKeepsItsMode() throws IOException {
+    Path home = Files.createDirectories(temporary.resolve("data/letters")).resolveSibling("");
+    Files.setPosixFilePermissions(home, PosixFilePermissions.fromString("rwxr-xr-x"));
+    assertThatThrownBy(this::open).hasMessageContaining("not a Cairn data directory");
+    assertThat(mode(home)).isEqualTo("rwxr-xr-x");
+  }
+
+  private static String mode(Path path) throws IOException {
+    return PosixFilePermissions.toString(Files.getPosixFilePermissions(path));
+  }
+
+  @Test
+  void aSmallFileThatHasBecomeHugeIsDamagedAndNotRead() throws IOException {
+    open().close();
+    for (String name : List.of("node.properties", "node.properties.copy")) {
+      try (RandomAccessFile file = new RandomAccessFile(temporary + "/data/" + name, "rw")) {
+        file.setLength(300 << 20);
+      }
+    }
+    assertThatThrownBy(this::open).hasMessageContaining("larger than the limit of 16 MiB");
   }
 
   @Test

@@ -78,15 +78,15 @@ class CertificateKindsTest {
         new Kind(root.sign("RSA in PKCS1", RSA, BARE_KEY), "", ALL),
         new Kind(root.sign("both uses", BOTH_USES), "", ALL),
         new Kind(root.sign("only servers", SERVER_ONLY), "for servers and clients", ""),
-        new Kind(root.sign("only clients", CLIENT_ONLY), "is not for servers", "client"),
-        new Kind(root.sign("other host", OTHER_HOST), "lacks the node's host 127.0.0.1", ALL),
-        new Kind(root.sign("no host", NO_HOST), "lacks the node's host 127.0.0.1", ALL),
+        new Kind(root.sign("only clients", CLIENT_ONLY), "is not for servers", ""),
+        new Kind(root.sign("other host", OTHER_HOST), "lacks the node's host 127.0.0.1", ""),
+        new Kind(root.sign("no host", NO_HOST), "lacks the node's host 127.0.0.1", ""),
         new Kind(namesake.sign("authority of the same name"), "", ALL),
-        new Kind(team.sign("one intermediate").with(team), "", ALL),
-        new Kind(lower.sign("two and the root").with(lower).with(team).with(root), "", ALL),
+        new Kind(team.sign(plain.name()).with(team), "", ALL),
+        new Kind(lower.sign(plain.name()).with(lower).with(team).with(root), "", ALL),
         new Kind(team.sign("intermediate missing"), "lacks an intermediate", ""),
         new Kind(people.sign("of the clients").with(people).with(team), OPENS, "client"),
-        new Kind(root.sign("alice"), "a user", "client"),
+        new Kind(root.sign("alice"), "a user", ""),
         new Kind(stranger, "by an authority of tls.peer-ca", ""),
         new Kind(root.sign("one day", ONE_DAY), "", ALL),
         new Kind(root.sign("ended", Duration.ofDays(-1)), "is valid only from", ""),
@@ -124,9 +124,7 @@ class CertificateKindsTest {
   @ParameterizedTest
   @MethodSource("kinds")
   void atARenewal(Kind kind) throws Exception {
-    if (!kind.flaw.isEmpty()) {
-      renew(plain);
-    }
+    renew(plain);
     renew(kind.certificate);
     assertReports(running.node(1), kind);
     assertShows(running, kind.flaw.isEmpty() ? kind.certificate : plain);

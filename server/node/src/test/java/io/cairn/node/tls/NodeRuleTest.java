@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.cairn.node.config.NodeConfigLoader;
+import io.cairn.node.tls.TestCertificate.Trait;
 import java.io.ByteArrayInputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,7 +36,7 @@ class NodeRuleTest {
   @Test
   void theNearerAuthorityDecides() throws Exception {
     TlsFiles files = open(root, low, root.sign("own"));
-    assertThat(files.isOfNode(chain(between.sign("other"), between))).isTrue();
+    assertThat(files.isOfNode(chain(between.sign("other", Trait.REMOTE_HOST), between))).isTrue();
     assertRefused(files, "tls.client-ca", low.sign("program"), low, between);
     assertRefused(files, "tls.client-ca", low.sign("program"), between, low);
 
@@ -44,14 +45,29 @@ class NodeRuleTest {
   }
 
   @Test
-  void aClientThatItsRemovalWouldMakeANodeIsReported() throws Exception {
-    TlsFiles files = open(root, low, root.sign("own"));
-    TlsFiles withNames = open(root, low, root.sign("own"), "own");
-    List<X509Certificate> program = chain(low.sign("program"), low, between);
+  void byDefaultOnlyTheMembersHostsAndTheOwnSubjectAreNodes() throws Exception {
+    TlsFiles files = open(root, TestCertificate.authority("people"), root.sign("own"));
+    assertThat(files.isOfNode(chain(root.sign("other")))).isTrue();
+    assertThat(files.isOfNode(chain(root.sign("own", Trait.OTHER_HOST)))).isTrue();
 
-    assertThat(files.isOfClient(program) && withNames.isOfClient(program)).isTrue();
-    assertThat(files.adviceOrNull()).contains("CN=program", "set tls.peer-names");
-    assertThat(withNames.adviceOrNull()).isNull();
+    assertRefused(files, "tls.peer-names", root.sign("web", Trait.OTHER_HOST));
+    assertRefused(files, "tls.peer-names", root.sign("web", Trait.WILDCARD));
+    assertRefused(files, "tls.peer-names", low.sign("own", Trait.NO_HOST), low, between);
+    // Many certificates have 127.0.0.1, such as those of a client CA that has been removed.
+    assertRefused(files, "tls.peer-names", low.sign("shop"), low, between);
+  }
+
+  @Test
+  void aWildcardCountsIfThisNodeHasItToo() throws Exception {
+    TlsFiles files = open(root, low, root.sign("own", Trait.WILDCARD));
+    assertThat(files.isOfNode(chain(root.sign("renewed", Trait.WILDCARD)))).isTrue();
+  }
+
+  @Test
+  void anAuthorityForBothNodesAndClientsNeedsNames() throws Exception {
+    TestCertificate both = TestCertificate.authority("people").with(root);
+    assertThatThrownBy(() -> open(root, both, root.sign("own")))
+        .hasMessageContaining("tls.peer-names");
   }
 
   @Test
@@ -86,7 +102,10 @@ class NodeRuleTest {
             "tls.client-ca", write("clients", clients.pem()),
             "tls.peer-ca", write("peers", peers.pem()),
             "tls.peer-names", String.join(",", names),
-            "access.file", "users");
+            "access.file", "users",
+            "node-id", "1",
+            "cluster.name", "shop",
+            "cluster.members", "1=127.0.0.1:1/2,2=10.0.0.2:1/2,3=node3.a.test:1/2");
     return new TlsFiles(NodeConfigLoader.load(settings, Map.of(), null).config());
   }
 

@@ -57,6 +57,10 @@ public record TestCertificate(String name, KeyPair keys, String pem, String keyP
     CLIENT_ONLY("30130603551d25040c300a06082b06010505070302"),
     BOTH_USES("301d0603551d250416301406082b0601050507030106082b06010505070302"),
     OTHER_HOST("300f0603551d110408300687047f000002"),
+    /** 10.0.0.2. */
+    REMOTE_HOST("300f0603551d110408300687040a000002"),
+    /** *.a.test. */
+    WILDCARD("30130603551d11040c300a82082a2e612e74657374"),
     NO_HOST("30090603551d1304023000"),
     RSA(""),
     SHORT_RSA(""),
@@ -161,7 +165,10 @@ public record TestCertificate(String name, KeyPair keys, String pem, String keyP
     String type = has.contains(Trait.RSA) || has.contains(Trait.SHORT_RSA) ? "RSA" : "EC";
     byte[] extension =
         hex(has.stream().map(trait -> trait.extension).collect(Collectors.joining()));
-    if (Collections.disjoint(has, List.of(Trait.AUTHORITY, Trait.OTHER_HOST, Trait.NO_HOST))) {
+    if (Collections.disjoint(
+        has,
+        List.of(
+            Trait.AUTHORITY, Trait.OTHER_HOST, Trait.REMOTE_HOST, Trait.WILDCARD, Trait.NO_HOST))) {
       extension = Bytes.concat(extension, IS_FOR_LOOPBACK);
     }
     Duration day = Duration.ofDays(1);

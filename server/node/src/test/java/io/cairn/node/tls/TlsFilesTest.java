@@ -94,6 +94,14 @@ class TlsFilesTest {
   }
 
   @Test
+  void tooManyCertificatesAreRefusedUnchecked() throws Exception {
+    write("clients", authority.pem().repeat(501));
+    assertRefused("more than the limit of 500 certificates");
+    write("chain", Files.readString(folder.resolve("chain")).repeat(21));
+    assertRefused("more than the limit of 20 certificates");
+  }
+
+  @Test
   void theAuthorityOfTheOwnCertificateStays() throws Exception {
     write("peers", TestCertificate.authority("next").pem());
     assertRefused("remove the old one last");
@@ -114,8 +122,8 @@ class TlsFilesTest {
     for (TestCertificate same :
         new TestCertificate[] {authority, authority.signAuthority("below")}) {
       write("clients", same.pem());
-      assertRefused("every client would be a node");
-      assertThatThrownBy(() -> open(true)).hasMessageContaining("every client would be a node");
+      assertRefused("could pass as nodes");
+      assertThatThrownBy(() -> open(true)).hasMessageContaining("could pass as nodes");
       assertThat(open(false).problemOrNull()).isNull();
     }
   }

@@ -1,0 +1,166 @@
+package io.cairn.node.cluster;
+
+import io.cairn.node.access.Access;
+import io.cairn.node.config.NodeConfig;
+import io.cairn.node.data.Protections;
+import io.cairn.node.peer.PeerCalls;
+import io.cairn.node.thread.FailStop;
+import io.cairn.node.thread.NodeThread;
+import io.cairn.peer.v1.AccessAnswer;
+import io.cairn.peer.v1.AccessQuestion;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps a node without an access file from serving the data of a closed cluster, by polling the
+ * members. An empty data directory cannot remember that the cluster is closed, so a new node serves
+ * no client until most members have answered, and stops if any is stricter than itself. A node that
+ * has passed this check stops only if most members close, so that one stray file stops no cluster.
+ *
+ * <p>Runs on a thread of its own.
+ */
+public final class OpenNodeCheck implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(OpenNodeCheck.class);
+  private static final long WAITING_PAUSE_MILLIS = 50;
+  private static final long SERVING_PAUSE_MILLIS = 1_000;
+
+  /** Stands for the answer of a release that has no access files. */
+  private static final AccessAnswer OLDER = AccessAnswer.newBuilder().setOpen(true).build();
+
+  private final NodeConfig config;
+  private final Protections protections;
+  private final Access access;
+  private final ClusterNode cluster;
+  private final FailStop failStop;
+  private final NodeThread thread;
+
+  /** The answers of the current poll, by node id. Empty for a member that has failed to answer. */
+  private final Map<Integer, CompletableFuture<Optional<AccessAnswer>>> poll = new TreeMap<>();
+
+  private boolean hasPassed;
+
+  /** True for a node of a cluster with TLS that has neither users nor the word to be open. */
+  public static boolean isNeeded(NodeConfig config) {
+    NodeConfig.Network network = config.network();
+    return config.cluster() != null
+        && network.tls() != null
+        && network.accessFile() == null
+        && !network.insecure();
+  }
+
+  /** True if the node must serve no client until the check has passed. */
+  public static boolean holdsBack(NodeConfig config, Protections protections) {
+    return isNeeded(config) && !protections.isClusterOpen();
+  }
+
+  /** Starts the check, on a node that has joined its cluster. */
+  public OpenNodeCheck(
+      NodeConfig config,
+      Protections protections,
+      Access access,
+      ClusterNode cluster,
+      FailStop failStop) {
+    this.config = config;
+    this.protections = protections;
+    this.access = access;
+    this.cluster = cluster;
+    this.failStop = failStop;
+    hasPassed = protections.isClusterOpen();
+    thread = new NodeThread("cairn-open-check", failStop);
+    thread.execute(this::turn);
+  }
+
+  private void turn() {
+    if (poll.values().stream().allMatch(CompletableFuture::isDone)) {
+      List<Integer> members = cluster.quorum().memberIds();
+      judge(members);
+      ask(members);
+    }
+    thread.after(hasPassed ? SERVING_PAUSE_MILLIS : WAITING_PAUSE_MILLIS, this::turn);
+  }
+
+  /**
+   * @param members empty until the node has found its metadata quorum
+   */
+  private void judge(List<Integer> members) {
+    int open = members.contains(config.nodeId()) ? 1 : 0;
+    List<Integer> closed = new ArrayList<>();
+    String lacking = "";
+    for (var asked : poll.entrySet()) {
+      AccessAnswer answer = asked.getValue().join().orElse(null);
+      String setting = answer == null ? null : lackingOrNull(answer);
+      if (setting != null) {
+        closed.add(asked.getKey());
+        lacking = setting;
+      } else if (answer != null && members.contains(asked.getKey())) {
+        open++;
+      }
+    }
+    if (hasPassed ? !members.isEmpty() && 2 * closed.size() > members.size() : !closed.isEmpty()) {
+      access.holdBack(true);
+      record(false);
+      failStop.fail(
+          "It would open a closed cluster",
+          new IllegalStateException(
+              "nodes %s have %s, and this node has not. Set it here too, or set insecure: true if everybody may read and change this node's data."
+                  .formatted(closed, lacking)));
+    } else if (!hasPassed && 2 * open > members.size() && failStop.failureOrNull() == null) {
+      hasPassed = true;
+      record(true);
+      access.holdBack(false);
+    }
+  }
+
+  /** Returns the setting by which a member keeps out callers whom this node would serve. */
+  private @Nullable String lackingOrNull(AccessAnswer member) {
+    if (!member.getOpen()) {
+      return "access.file";
+    }
+    return member.getRequiresCertificate() && !config.network().requiresCertificate()
+        ? "tls.client-ca"
+        : null;
+  }
+
+  private void record(boolean isOpen) {
+    try {
+      protections.recordClusterOpen(isOpen);
+    } catch (IOException failed) {
+      LOG.warn("Whether the cluster is open cannot be recorded: {}", failed.toString());
+    }
+  }
+
+  private void ask(List<Integer> members) {
+    Set<Integer> others = new TreeSet<>(members);
+    if (others.isEmpty() && config.cluster() != null) {
+      config.cluster().members().forEach(member -> others.add(member.nodeId()));
+    }
+    others.remove(config.nodeId());
+    poll.clear();
+    for (int nodeId : others) {
+      CompletableFuture<Optional<AccessAnswer>> end = new CompletableFuture<>();
+      poll.put(nodeId, end);
+      cluster
+          .accessFiles()
+          .ask(
+              nodeId,
+              AccessQuestion.getDefaultInstance(),
+              (answer, status) ->
+                  end.complete(Optional.ofNullable(PeerCalls.isOlder(status) ? OLDER : answer)));
+    }
+  }
+
+  @Override
+  public void close() {
+    thread.close();
+  }
+}
