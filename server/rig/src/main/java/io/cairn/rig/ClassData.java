@@ -111,7 +111,7 @@ public record ClassData(Path archive, String id) {
     command.addAll(training);
     command.add(folder.toString());
     Process process =
-        new ProcessBuilder(command)
+        Program.withoutInheritedOptions(command)
             .directory(folder.toFile())
             .redirectErrorStream(true)
             .redirectOutput(ProcessBuilder.Redirect.DISCARD)

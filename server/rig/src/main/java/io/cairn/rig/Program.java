@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -59,7 +60,20 @@ public interface Program {
     }
     words.add("@" + writeArgumentFile(classPath, folder));
     words.addAll(List.of(NodeMain.class.getName(), folder.toString()));
-    return () -> new ProcessBuilder(new ArrayList<>(words));
+    return () -> withoutInheritedOptions(words);
+  }
+
+  /**
+   * Returns a command whose JVM gets only the options that it is given. Those in the environment
+   * are meant for this process: a second collector or an agent's port would fail the start.
+   */
+  static ProcessBuilder withoutInheritedOptions(List<String> words) {
+    ProcessBuilder command = new ProcessBuilder(new ArrayList<>(words));
+    command
+        .environment()
+        .keySet()
+        .removeAll(Set.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS"));
+    return command;
   }
 
   /** A class path may be longer than a command line: 32 K characters on Windows. */

@@ -13,6 +13,24 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Isolated("changes the property of the class path")
 class ProgramTest {
   @Test
+  void aNodeInheritsNoJvmOptionsFromTheEnvironment(@TempDir Path folder) throws Exception {
+    ProcessBuilder parent = new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-cp", System.getProperty("java.class.path"), Parent.class.getName(), folder.toString());
+    parent.environment().put("JAVA_TOOL_OPTIONS", "-XX:+UseG1GC");
+
+    Process java = parent.redirectErrorStream(true).start();
+    String printed = new String(java.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertThat(java.waitFor()).as(printed).isZero();
+  }
+
+  /** Ends with the exit code of a JVM that has another collector. */
+  static final class Parent {
+    static void main(String[] args) throws Exception {
+      Program program = Program.java(List.of("-XX:+UseSerialGC", "-version"), Path.of(args[0]));
+      System.exit(program.command().inheritIO().start().waitFor());
+    }
+  }
+
+  @Test
   void aLongClassPathArrivesWholeAndIsNotOnTheCommandLine(@TempDir Path folder) throws Exception {
     String own = System.getProperty("java.class.path");
     String odd = "\\new folder\\#1 it's\\t.jar";

@@ -2,6 +2,7 @@ package io.cairn.cli.data;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.cairn.rig.Program;
 import io.cairn.rig.WindowsProcesses;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -82,7 +83,7 @@ public final class LockedProcess implements AutoCloseable {
 
   private static Process startGuard(long token, Duration patience) throws IOException {
     ProcessBuilder builder =
-        new ProcessBuilder("/bin/sh", "-c", GUARD)
+        Program.withoutInheritedOptions(List.of("/bin/sh", "-c", GUARD))
             .redirectOutput(Redirect.DISCARD)
             .redirectError(Redirect.DISCARD);
     Map<String, String> environment = builder.environment();

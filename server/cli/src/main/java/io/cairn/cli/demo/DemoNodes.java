@@ -33,16 +33,12 @@ public final class DemoNodes {
 
   private DemoNodes() {}
 
-  /** The nodes share this machine: little memory, and only the compiler that starts quickly. */
+  /**
+   * The nodes share this machine: little memory, and only the compiler that starts quickly. The
+   * launcher lets the user's options win over these.
+   */
   static Program program(Path launcher) {
-    return () -> {
-      ProcessBuilder command = Program.cairn(launcher).command();
-      Map<String, String> environment = command.environment();
-      environment.putIfAbsent("CAIRN_HEAP", "256m");
-      environment.merge(
-          "CAIRN_JAVA_OPTS", "-XX:TieredStopAtLevel=1", (users, own) -> own + " " + users);
-      return command;
-    };
+    return Program.cairn(launcher).with(Map.of("_CAIRN_DEFAULTS", "-Xmx256m -XX:TieredStopAtLevel=1"));
   }
 
   static ShardDescription shard(DescribeResponse cluster) {
