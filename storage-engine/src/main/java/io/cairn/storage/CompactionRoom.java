@@ -1,5 +1,6 @@
 package io.cairn.storage;
 
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyOptions;
@@ -39,8 +40,11 @@ final class CompactionRoom {
   // Guarded by lock
   private long standingRoomBytes = Long.MAX_VALUE;
 
-  /** Null if a change has failed, which may have been applied nevertheless. */
+  /** Null if they must be set again, as after a failed change that may have been applied. */
   private volatile @Nullable Limits limits;
+
+  /** The lowest offset of the snapshots that have ended after writes, since the last {@link #fit}. */
+  private final AtomicLong endedSnapshotOffset = new AtomicLong(Long.MAX_VALUE);
 
   /** Also sets the options with which the store opens. */
   CompactionRoom(
@@ -71,6 +75,7 @@ final class CompactionRoom {
     try {
       standingRoomBytes = roomBytes;
       deleteObsoleteFiles(handles);
+      noticeEndedSnapshots(handles);
       limit(handles, roomBytes, false);
       return isBehind(handles);
     } finally {
@@ -86,6 +91,24 @@ final class CompactionRoom {
     if (handles.db.getLongProperty("rocksdb.obsolete-sst-files-size") > 0) {
       handles.db.disableFileDeletions();
       handles.db.enableFileDeletions();
+    }
+  }
+
+  /** Notes the end of a snapshot during which the store was written. */
+  void onSnapshotEnded(long appliedOffset) {
+    endedSnapshotOffset.accumulateAndGet(appliedOffset, Math::min);
+  }
+
+  /**
+   * RocksDB rewrites the files in which a snapshot has kept old values. But it notices the
+   * snapshot's end only at the next flush, compaction or change of options, or else after ten
+   * minutes. So the limits are set again if the files have writes that are newer than the snapshot.
+   */
+  private void noticeEndedSnapshots(RocksHandles handles) throws RocksDBException {
+    long offset = endedSnapshotOffset.getAndSet(Long.MAX_VALUE);
+    if (offset != Long.MAX_VALUE
+        && offset < handles.readAppliedOffset(handles.persistedReadOptions)) {
+      limits = null;
     }
   }
 

@@ -230,7 +230,7 @@ public interface KeyValueStore extends AutoCloseable {
 
   /**
    * Keeps the store's own compactions within so much disk space, until the next call. It stops them
-   * while the largest would not fit. Reads no data.
+   * while the largest would not fit, and starts those that drop what ended cursors have kept.
    *
    * @return true if they have work left, which {@link #reclaim} then does in smaller steps
    */

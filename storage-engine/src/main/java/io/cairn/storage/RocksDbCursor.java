@@ -261,6 +261,9 @@ final class RocksDbCursor implements StoreCursor, OpenCursor {
     if (!freed) {
       freed = true;
       keys.close();
+      if (writtenSinceBytes() > 0) {
+        handles.room.onSnapshotEnded(appliedOffset);
+      }
     }
   }
 }

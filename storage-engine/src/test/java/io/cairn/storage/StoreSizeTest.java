@@ -269,6 +269,42 @@ class StoreSizeTest {
     await().until(() -> tablesOnDisk() == handles.db.getLiveFilesMetaData().size());
   }
 
+  @Test
+  void theValuesThatAScanKeptGoWhenItEnds() throws Exception {
+    RocksHandles handles = store.handles();
+    put(0, 40_000, 1_000);
+    store.flush();
+    long liveBytes = store.statistics().diskBytes();
+    try (StoreCursor _ = store.scan(ScanRange.all())) {
+      put(0, 40_000, 1_000);
+      store.flush();
+      handles.db.compactRange(handles.data);
+      store.fitCompactions(Long.MAX_VALUE);
+      assertThat(store.statistics().diskBytes()).isCloseTo(2 * liveBytes, withinPercentage(5));
+    }
+
+    store.fitCompactions(Long.MAX_VALUE);
+
+    await()
+        .untilAsserted(() ->
+            assertThat(store.statistics().diskBytes()).isCloseTo(liveBytes, withinPercentage(5)));
+  }
+
+  @Test
+  void aScanThatKeptNothingInTheFilesCausesNoWork() throws Exception {
+    put(0, 100, 100);
+    store.flush();
+    store.fitCompactions(Long.MAX_VALUE);
+    long before = store.handles().property("current-super-version-number");
+    try (StoreCursor _ = store.scan(ScanRange.all())) {
+      put(0, 100, 100);
+    }
+
+    store.fitCompactions(Long.MAX_VALUE);
+
+    assertThat(store.handles().property("current-super-version-number")).isEqualTo(before);
+  }
+
   private int tablesOnDisk() {
     return directory.resolve("store").toFile().list((in, name) -> name.endsWith(".sst")).length;
   }
