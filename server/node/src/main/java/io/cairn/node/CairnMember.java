@@ -177,8 +177,11 @@ public final class CairnMember implements EmbeddedNode {
    * inherit it, and libraries look for their services in it.
    */
   private static <T> T inProgram(Supplier<T> start) {
-    JvmRequirements.check();
-    FutureTask<T> task = new FutureTask<>(start::get);
+    FutureTask<T> task =
+        new FutureTask<>(() -> {
+          JvmRequirements.check();
+          return start.get();
+        });
     Thread thread = new Thread(task, "cairn-start");
     thread.setContextClassLoader(CairnMember.class.getClassLoader());
     thread.start();

@@ -2,6 +2,7 @@ package io.cairn.rig;
 
 import com.google.protobuf.ByteString;
 import io.cairn.api.Forwarding;
+import io.cairn.api.GrpcProviders;
 import io.cairn.v1.ClusterGrpc;
 import io.cairn.v1.Consistency;
 import io.cairn.v1.DescribeRequest;
@@ -198,6 +199,7 @@ public final class LocalNode implements AutoCloseable {
       throw doesNotRun();
     }
     if (channel == null) {
+      GrpcProviders.complete();
       channel =
           NettyChannelBuilder.forTarget("dns:///" + address())
               .usePlaintext()

@@ -27,6 +27,9 @@ public final class TestNode {
           "-XX:TieredStopAtLevel=1",
           "-XX:+UseSerialGC",
           "-XX:-UsePerfData",
+          "-XX:+DisplayVMOutputToStderr",
+          "--enable-native-access=ALL-UNNAMED",
+          "--sun-misc-unsafe-memory-access=allow",
           "-Dcairn.disk.gib=8", // a large disk that is nearly full still has room for shards
           "-Dslf4j.provider=" + NodeLog.class.getName(),
           "-Dslf4j.internal.verbosity=ERROR",

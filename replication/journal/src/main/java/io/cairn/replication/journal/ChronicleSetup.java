@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import net.openhft.chronicle.core.Jvm;
+import net.openhft.chronicle.core.UnsafeMemory;
 import net.openhft.chronicle.core.io.BackgroundResourceReleaser;
 import net.openhft.chronicle.core.onoes.ExceptionHandler;
 import net.openhft.chronicle.core.shutdown.PriorityHook;
@@ -30,7 +31,7 @@ public final class ChronicleSetup {
   private ChronicleSetup() {}
 
   /** Must be called before any other use of Chronicle Queue. */
-  static synchronized void ensure() {
+  public static synchronized void ensure() {
     if (done) {
       return;
     }
@@ -38,6 +39,8 @@ public final class ChronicleSetup {
     for (String feature : new String[] {"analytics", "announcer", "disk.monitor"}) {
       System.setProperty("chronicle." + feature + ".disable", "true");
     }
+    // Fails now if the JVM denies sun.misc.Unsafe, rather than later on one of the log's threads.
+    UnsafeMemory.MEMORY.arrayBaseOffset(byte[].class);
     ExceptionHandler others = Jvm.error();
     Jvm.setErrorExceptionHandler((source, message, thrown) -> {
       if (!report(message, thrown)) {

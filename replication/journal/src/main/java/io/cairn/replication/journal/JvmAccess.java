@@ -3,6 +3,7 @@ package io.cairn.replication.journal;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
+import java.lang.management.ManagementFactory;
 import java.lang.reflect.Constructor;
 import java.util.List;
 import net.openhft.chronicle.core.Jvm;
@@ -53,6 +54,9 @@ final class JvmAccess {
       throw new IllegalStateException(
           "the log needs access to parts of the JDK: start java with " + FLAGS, e);
     }
+    if (!library.isNativeAccessEnabled()) {
+      allowNativeAccess();
+    }
     ensured = true;
   }
 
@@ -73,13 +77,17 @@ final class JvmAccess {
         addOpens.invoke(Object.class.getModule(), name, library);
       }
     }
-    allowNativeAccess(lookup);
   }
 
-  /** Enables native access, only to avoid a warning of the JVM. */
-  private static void allowNativeAccess(MethodHandles.Lookup lookup) {
+  /** Enables native access, only to avoid a warning of the JVM. A user's refusal stands. */
+  private static void allowNativeAccess() {
     try {
-      lookup
+      if (ManagementFactory.getRuntimeMXBean()
+          .getInputArguments()
+          .contains("--illegal-native-access=deny")) {
+        return;
+      }
+      trustedLookup()
           .findStatic(
               Module.class,
               "implAddEnableNativeAccessToAllUnnamed",

@@ -1,11 +1,12 @@
 package io.cairn.node.process;
 
 import io.cairn.node.data.NodeStartException;
+import io.cairn.replication.journal.ChronicleSetup;
 import java.lang.reflect.Field;
 
 /**
- * Checks that a program's JVM lets Chronicle Queue use {@code sun.misc.Unsafe}. Otherwise the start
- * would fail in a class initializer, with an error that names no cure.
+ * Prepares a program's JVM for a node, and names the cure if it does not let Chronicle Queue use
+ * {@code sun.misc.Unsafe}. Otherwise the start would fail in a class initializer.
  */
 public final class JvmRequirements {
 
@@ -14,7 +15,18 @@ public final class JvmRequirements {
 
   private JvmRequirements() {}
 
+  /** Must run before a native library is loaded, of which the JVM would otherwise warn. */
   public static void check() {
+    try {
+      ChronicleSetup.ensure();
+    } catch (RuntimeException | LinkageError failed) {
+      checkUnsafe();
+      throw failed;
+    }
+  }
+
+  /** Runs only after a failure, because the JVM's warning names the first user of the class. */
+  private static void checkUnsafe() {
     try {
       Class<?> unsafe = Class.forName("sun.misc.Unsafe");
       Field instance = unsafe.getDeclaredField("theUnsafe");
