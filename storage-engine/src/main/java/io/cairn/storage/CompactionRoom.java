@@ -43,7 +43,9 @@ final class CompactionRoom {
   /** Null if they must be set again, as after a failed change that may have been applied. */
   private volatile @Nullable Limits limits;
 
-  /** The lowest offset of the snapshots that have ended after writes, since the last {@link #fit}. */
+  /**
+   * The lowest offset of the snapshots that have ended after writes, since the last {@link #fit}.
+   */
   private final AtomicLong endedSnapshotOffset = new AtomicLong(Long.MAX_VALUE);
 
   /** Also sets the options with which the store opens. */

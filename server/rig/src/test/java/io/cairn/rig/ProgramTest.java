@@ -14,7 +14,13 @@ import org.junit.jupiter.api.parallel.Isolated;
 class ProgramTest {
   @Test
   void aNodeInheritsNoJvmOptionsFromTheEnvironment(@TempDir Path folder) throws Exception {
-    ProcessBuilder parent = new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-cp", System.getProperty("java.class.path"), Parent.class.getName(), folder.toString());
+    ProcessBuilder parent =
+        new ProcessBuilder(
+            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+            "-cp",
+            System.getProperty("java.class.path"),
+            Parent.class.getName(),
+            folder.toString());
     parent.environment().put("JAVA_TOOL_OPTIONS", "-XX:+UseG1GC");
 
     Process java = parent.redirectErrorStream(true).start();

@@ -38,7 +38,8 @@ public final class DemoNodes {
    * launcher lets the user's options win over these.
    */
   static Program program(Path launcher) {
-    return Program.cairn(launcher).with(Map.of("_CAIRN_DEFAULTS", "-Xmx256m -XX:TieredStopAtLevel=1"));
+    return Program.cairn(launcher)
+        .with(Map.of("_CAIRN_DEFAULTS", "-Xmx256m -XX:TieredStopAtLevel=1"));
   }
 
   static ShardDescription shard(DescribeResponse cluster) {
