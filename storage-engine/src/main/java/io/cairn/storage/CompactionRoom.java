@@ -40,6 +40,9 @@ final class CompactionRoom {
   // Guarded by lock
   private long standingRoomBytes = Long.MAX_VALUE;
 
+  /** Added to a limit in order to change it, because RocksDB skips options that stay the same. */
+  private int extraByte;
+
   /** Null if they must be set again, as after a failed change that may have been applied. */
   private volatile @Nullable Limits limits;
 
@@ -104,12 +107,13 @@ final class CompactionRoom {
   /**
    * RocksDB rewrites the files in which a snapshot has kept old values. But it notices the
    * snapshot's end only at the next flush, compaction or change of options, or else after ten
-   * minutes. So the limits are set again if the files have writes that are newer than the snapshot.
+   * minutes. So a limit is changed if the files have writes that are newer than the snapshot.
    */
   private void noticeEndedSnapshots(RocksHandles handles) throws RocksDBException {
     long offset = endedSnapshotOffset.getAndSet(Long.MAX_VALUE);
     if (offset != Long.MAX_VALUE
         && offset < handles.readAppliedOffset(handles.persistedReadOptions)) {
+      extraByte ^= 1;
       limits = null;
     }
   }
@@ -159,7 +163,7 @@ final class CompactionRoom {
       handles.db.setOptions(
           handles.data,
           MutableColumnFamilyOptions.builder()
-              .setMaxCompactionBytes(wanted.stepBytes)
+              .setMaxCompactionBytes(wanted.stepBytes + extraByte)
               .setTargetFileSizeBase(wanted.fileBytes)
               .setDisableAutoCompactions(wanted.isPaused || isHeld)
               .build());
