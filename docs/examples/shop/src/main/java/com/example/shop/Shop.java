@@ -30,12 +30,11 @@ public final class Shop {
         return;
       }
       long delivered = 10; // a real shop would call its supplier here, outside the transaction
-      store.transact(
-          tx -> {
-            tx.guardedBy(lock); // commits only if this process still holds the lock
-            tx.increment("shop/stock/" + item, delivered);
-            return null;
-          });
+      store.transact(tx -> {
+        tx.guardedBy(lock); // commits only if this process still holds the lock
+        tx.increment("shop/stock/" + item, delivered);
+        return null;
+      });
     }
   }
 
@@ -43,16 +42,15 @@ public final class Shop {
   private static long sell(DistributedKVStore store, String item, long amount) {
     String order = "shop/orders/" + UUID.randomUUID();
     // If another client changes the stock before the commit, the function runs again.
-    return store.transact(
-        tx -> {
-          long left = quantity(tx.get("shop/stock/" + item)) - amount;
-          if (left < 0) {
-            throw new IllegalStateException("Not enough " + item); // nothing is written
-          }
-          tx.put("shop/stock/" + item, Long.toString(left));
-          tx.put(order, amount + " " + item);
-          return left;
-        });
+    return store.transact(tx -> {
+      long left = quantity(tx.get("shop/stock/" + item)) - amount;
+      if (left < 0) {
+        throw new IllegalStateException("Not enough " + item); // nothing is written
+      }
+      tx.put("shop/stock/" + item, Long.toString(left));
+      tx.put(order, amount + " " + item);
+      return left;
+    });
   }
 
   private static long quantity(String valueOrNull) {
@@ -70,6 +68,7 @@ public final class Shop {
     Path token = fileOrNull("CAIRN_CLIENT_TOKEN_FILE");
     if (token != null) {
       builder.tokenFile(token);
+      builder.insecure(Boolean.parseBoolean(System.getenv("CAIRN_CLIENT_INSECURE")));
     }
     return DistributedKVStore.over(builder.build());
   }
