@@ -66,7 +66,7 @@ final class BlockInput extends InputStream {
   }
 
   private ByteBuffer block() throws IOException {
-    if (!block.hasRemaining()) {
+    while (!block.hasRemaining()) {
       nextBlock();
     }
     return block;

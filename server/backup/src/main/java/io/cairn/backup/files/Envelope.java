@@ -4,7 +4,6 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
-import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -28,7 +27,10 @@ record Envelope(byte[] file, DataInputStream body, int crc) {
   static final int FORMAT = 1;
 
   /** No file that Cairn writes comes near this size. */
-  private static final long MAX_BYTES = 256 << 20;
+  private static final int MAX_BYTES = 128 << 20;
+
+  /** Twice the largest value that a node can be configured to accept. */
+  private static final int MAX_FIELD_BYTES = 32 << 20;
 
   private static final byte[] MAGIC = "CAIRNBAK".getBytes(StandardCharsets.US_ASCII);
   private static final int HEADER_BYTES = MAGIC.length + 2 * Integer.BYTES;
@@ -63,7 +65,11 @@ record Envelope(byte[] file, DataInputStream body, int crc) {
   static Envelope read(Target target, String name, long listedBytes) throws IOException {
     String place = target.place(name);
     if (listedBytes > MAX_BYTES) {
-      throw new BadFileException(place, "is foreign: no file of a backup is so large");
+      throw new BadFileException(
+          place,
+          "is foreign: it is above the limit of "
+              + (MAX_BYTES >> 20)
+              + " MiB for a backup's files");
     }
     byte[] file;
     try {
@@ -127,8 +133,13 @@ record Envelope(byte[] file, DataInputStream body, int crc) {
 
   static byte[] readBytes(DataInputStream in) throws IOException {
     int length = in.readInt();
-    if (length < 0 || length > MAX_BYTES) {
-      throw new EOFException("a field of " + length + " bytes");
+    if (length < 0 || length > MAX_FIELD_BYTES) {
+      throw new IOException(
+          "a field of "
+              + length
+              + " bytes is above the limit of "
+              + (MAX_FIELD_BYTES >> 20)
+              + " MiB");
     }
     byte[] bytes = new byte[length];
     in.readFully(bytes);

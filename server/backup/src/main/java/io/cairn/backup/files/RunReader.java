@@ -2,6 +2,7 @@ package io.cairn.backup.files;
 
 import io.cairn.backup.files.Run.CutFile;
 import java.io.DataInputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.HashMap;
@@ -49,16 +50,21 @@ public record RunReader(Target target, Run run) {
   }
 
   public Part part(int number) throws IOException {
-    Envelope file = open(Run.partName(run.name(), number));
+    String name = Run.partName(run.name(), number);
+    Envelope file = open(name);
     DataInputStream in = file.body();
-    return new Part(
-        number,
-        file.crc(),
-        in.readInt(),
-        Envelope.readBytes(in),
-        in.readLong(),
-        file.file(),
-        file.position());
+    try {
+      return new Part(
+          number,
+          file.crc(),
+          in.readInt(),
+          Envelope.readBytes(in),
+          in.readLong(),
+          file.file(),
+          file.position());
+    } catch (IOException cause) {
+      throw malformed(name, cause);
+    }
   }
 
   /** Reads a piece of a part again, and checks that it has not changed. */
@@ -79,8 +85,18 @@ public record RunReader(Target target, Run run) {
 
   public StoredCut cut(CutFile cut) throws IOException {
     DataInputStream in = open(cut.name()).body();
-    in.skipNBytes(Integer.BYTES);
-    return StoredCut.read(in);
+    try {
+      in.skipNBytes(Integer.BYTES);
+      return StoredCut.read(in);
+    } catch (IOException cause) {
+      throw malformed(cut.name(), cause);
+    }
+  }
+
+  /** Names a file that has the right checksum, but fields that Cairn does not write. */
+  private BadFileException malformed(String file, IOException cause) {
+    String why = cause instanceof EOFException ? "it ends early" : cause.getMessage();
+    return new BadFileException(target.place(file), "is malformed: " + why);
   }
 
   private Envelope open(String file) throws IOException {

@@ -22,6 +22,9 @@ import java.util.List;
 public record StoredCut(
     long timeMillis, Origin origin, Frontier bounds, long number, List<Gap> gaps) {
 
+  /** Far more ranges, nodes or gaps than a cluster has, and few enough for a small heap. */
+  private static final int MAX_ITEMS = 250_000;
+
   /** Returns the keys in the gaps of one kind. */
   public KeySelection keys(Gap.Kind kind) {
     return KeySelection.of(gaps.stream().filter(gap -> gap.kind() == kind).map(Gap::keys).toList());
@@ -68,11 +71,19 @@ public record StoredCut(
   }
 
   static StoredCut read(DataInputStream in) throws IOException {
+    try {
+      return readFields(in);
+    } catch (IllegalArgumentException malformed) {
+      throw new IOException(malformed.getMessage(), malformed);
+    }
+  }
+
+  private static StoredCut readFields(DataInputStream in) throws IOException {
     long timeMillis = in.readLong();
     String clusterId = in.readUTF();
     String randomId = in.readUTF();
     List<Frontier.Span> spans = new ArrayList<>();
-    for (int left = in.readInt(); left > 0; left--) {
+    for (int left = readCount(in); left > 0; left--) {
       Range keys = readRange(in);
       spans.add(new Frontier.Span(keys, new Bound(in.readInt(), in.readLong(), in.readLong())));
     }
@@ -81,15 +92,23 @@ public record StoredCut(
     List<Gap> gaps = new ArrayList<>();
     if (in.available() > 0) {
       number = in.readLong();
-      for (int left = in.readInt(); left > 0; left--) {
+      for (int left = readCount(in); left > 0; left--) {
         storeIds.add(in.readUTF());
       }
-      for (int left = in.readInt(); left > 0; left--) {
+      for (int left = readCount(in); left > 0; left--) {
         gaps.add(new Gap(Gap.Kind.valueOf(in.readUTF()), readRange(in)));
       }
     }
     Origin origin = new Origin(clusterId, randomId, storeIds);
     return new StoredCut(timeMillis, origin, Frontier.of(spans), number, gaps);
+  }
+
+  private static int readCount(DataInputStream in) throws IOException {
+    int count = in.readInt();
+    if (count > MAX_ITEMS) {
+      throw new IOException("a list of " + count + " items is above the limit of " + MAX_ITEMS);
+    }
+    return count;
   }
 
   private static Range readRange(DataInputStream in) throws IOException {

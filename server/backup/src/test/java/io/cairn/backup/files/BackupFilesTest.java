@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.cairn.backup.BackupClock;
 import io.cairn.backup.BackupDirectory;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,6 +20,8 @@ import java.util.zip.CRC32C;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The files of backups, without a node. */
 class BackupFilesTest {
@@ -78,6 +81,37 @@ class BackupFilesTest {
 
     assertNamed(part(2), "is foreign: it was written as " + Run.partName(run.name(), 1));
     assertNamed(part(3), "is foreign");
+  }
+
+  @Test
+  void aHugeFileIsRefusedUnread() throws IOException {
+    try (RandomAccessFile sparse = new RandomAccessFile(part(2).toFile(), "rw")) {
+      sparse.setLength(250 << 20);
+    }
+
+    assertNamed(part(2), "is foreign: it is above the limit of 128 MiB");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "2000000000, 0, above the limit",
+    "1, 250000000, above the limit",
+    "1, 9, ends early"
+  })
+  void aCutThatClaimsTooMuchIsNamed(int spans, int keyBytes, String why) throws IOException {
+    Run.CutFile cut = Run.list(target).get(0).cuts().get(0);
+    Envelope.Fields fields =
+        out -> {
+          out.write(new byte[Integer.BYTES + Long.BYTES + 2 * Short.BYTES]);
+          out.writeInt(spans);
+          out.writeInt(keyBytes);
+        };
+    Files.write(
+        folder.resolve(cut.name()), Envelope.seal(cut.name(), fields, ByteBuffer.allocate(0)));
+
+    assertThatThrownBy(() -> new RunReader(target, cut.run()).cut(cut))
+        .isInstanceOf(BadFileException.class)
+        .hasMessageContainingAll(cut.name(), why);
   }
 
   @Test
