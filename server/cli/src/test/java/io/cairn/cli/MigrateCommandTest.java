@@ -6,8 +6,11 @@ import io.cairn.cli.TestShell.Result;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.node.releases.Recording;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class MigrateCommandTest {
@@ -23,6 +26,11 @@ class MigrateCommandTest {
     assertThat(result.exitCode()).as(result.err()).isZero();
     assertThat(result.err()).contains("Copying shard 0 from node 1 (4 of 4).", "Verifying");
     assertThat(result.out()).contains("verified 159 keys", "--data-dir " + folder + "/new");
+
+    if (!OS.WINDOWS.isCurrentOs()) {
+      assertThat(Files.getPosixFilePermissions(folder.resolve("new")))
+          .isEqualTo(PosixFilePermissions.fromString("rwx------"));
+    }
 
     Result again = new TestShell().run(command);
     assertThat(again.exitCode()).isEqualTo(ExitCode.FAILED);

@@ -28,6 +28,7 @@ final class NewDirectory implements Closeable {
     unfinished = path.resolve(DirectoryFormat.UNFINISHED);
     DurableFiles.createDirectory(path);
     checkUnused();
+    DurableFiles.makePrivate(path);
     lock =
         DurableFiles.open(
             path.resolve(DataDirectory.LOCK), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
