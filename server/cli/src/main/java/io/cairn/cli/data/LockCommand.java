@@ -13,6 +13,7 @@ import io.cairn.client.CairnException;
 import io.cairn.client.ConsistencyLevel;
 import io.cairn.client.Lock;
 import io.cairn.client.LockHolder;
+import io.cairn.client.Txn;
 import io.cairn.client.VersionedValue;
 import java.io.IOException;
 import java.time.Duration;
@@ -31,8 +32,8 @@ import picocli.CommandLine.Parameters;
     name = "lock",
     description = {
       "Run a command while holding a distributed lock.",
-      "Exits with the command's exit code. If the lock is lost because the cluster was"
-          + " unreachable for too long, the command is terminated and the exit code is 1."
+      "Exits with the command's exit code. If the lock is lost because it was deleted or the"
+          + " cluster was unreachable for too long, the command is terminated and the exit code is 1."
     },
     footer = {
       "  cairn lock jobs/nightly -- ./nightly.sh",
@@ -105,7 +106,7 @@ public final class LockCommand extends ClientCommand {
                       + " came free too late, or expired before a node confirmed it: try again,"
                       + " or give a longer --ttl.");
         }
-        return runUnder(lock);
+        return runUnder(client, lock);
       }
     } catch (CairnException failure) {
       if (failure.reason() == Failure.CANCELLED) {
@@ -127,7 +128,7 @@ public final class LockCommand extends ClientCommand {
   }
 
   /** Waits until the command exits. Ends it if this process gets a signal or loses the lock. */
-  private int runUnder(Lock lock) throws IOException {
+  private int runUnder(CairnClient client, Lock lock) throws IOException {
     // After a kill, the lock stays taken for two thirds of its time to live at least.
     try (LockedProcess process = new LockedProcess(command, lock.token(), patience(3))) {
       CompletableFuture<Process> exit = process.onExit();
@@ -140,11 +141,25 @@ public final class LockCommand extends ClientCommand {
         throw new IllegalStateException(impossible);
       }
       if (exit.isDone()) {
-        return exit.join().exitValue();
+        if (isStillHeld(client, lock)) {
+          return exit.join().exitValue();
+        }
+        say("cairn: the lock " + name + " was lost, so the command may not have run alone.");
+        return ExitCode.FAILED;
       }
       say("cairn: the lock " + name + " is lost, so the command is ended.");
       process.end(patience(8)); // the next holder may begin after the last eighth
       return ExitCode.FAILED;
+    }
+  }
+
+  /** Asks the cluster, because only the next renewal would notice that the lock was deleted. */
+  private static boolean isStillHeld(CairnClient client, Lock lock) {
+    boolean isWithinTtl = lock.isHeld();
+    try {
+      return client.txn(new Txn().guardedBy(lock)).done();
+    } catch (CairnException unreachable) {
+      return isWithinTtl;
     }
   }
 
