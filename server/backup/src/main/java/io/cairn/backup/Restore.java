@@ -327,6 +327,16 @@ public final class Restore implements AutoCloseable {
     return selection.cut();
   }
 
+  /** True if the cut may lack keys or writes in the restored range. */
+  public boolean hasGaps() {
+    return !selection.gaps().isEmpty();
+  }
+
+  /** True if this repeats an unfinished restore, whose cut it takes. */
+  public boolean continues() {
+    return continues;
+  }
+
   public long keysToDelete() {
     return keysToDelete;
   }

@@ -59,7 +59,7 @@ public final class SalvagedBackup implements Salvage.Sink {
     List<Gap> gaps = new ArrayList<>();
     found.missing().ranges().forEach(keys -> gaps.add(new Gap(Gap.Kind.MISSING, keys)));
     found.inDoubt().ranges().forEach(keys -> gaps.add(new Gap(Gap.Kind.IN_DOUBT, keys)));
-    found.behind().ranges().forEach(keys -> gaps.add(new Gap(Gap.Kind.BEHIND, keys)));
+    found.mayBeOutdated().ranges().forEach(keys -> gaps.add(new Gap(Gap.Kind.BEHIND, keys)));
     return gaps;
   }
 

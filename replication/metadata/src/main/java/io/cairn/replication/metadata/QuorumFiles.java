@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.jspecify.annotations.Nullable;
 
 /** Reads the files of a member of the metadata quorum that does not run. It changes nothing. */
 public final class QuorumFiles {
@@ -45,12 +46,26 @@ public final class QuorumFiles {
     return read(directory, false, true);
   }
 
+  /** Returns how many members the quorum had when this one last ran; 0 if that is not known. */
+  public static int memberCount(Path directory) throws IOException {
+    Findings findings = new Findings();
+    Path group = groupOrNull(directory, findings);
+    byte[] bytes =
+        group == null ? null : findings.readOrNull(new MemberFolder(directory, group).members());
+    return bytes == null
+        ? 0
+        : LogEntryProto.parseFrom(bytes).getConfigurationEntry().getPeersCount();
+  }
+
+  private static @Nullable Path groupOrNull(Path directory, Findings findings) throws IOException {
+    return findings.list(directory).stream().filter(QuorumFiles::isGroup).findFirst().orElse(null);
+  }
+
   private static ClusterMetadata read(Path directory, boolean hashed, boolean onlyAgreed)
       throws IOException {
     ClusterMetadata metadata = ClusterMetadata.empty();
     Findings findings = new Findings();
-    Path group =
-        findings.list(directory).stream().filter(QuorumFiles::isGroup).findFirst().orElse(null);
+    Path group = groupOrNull(directory, findings);
     if (group == null) {
       return metadata;
     }

@@ -49,7 +49,8 @@ public final class Salvage {
    * @param missing the ranges that no replica has in full. Keys that were found there may be old.
    * @param inDoubt the keys whose transaction is left out, because its decision may be lost
    * @param behind the other ranges that may lack confirmed writes
-   * @param hasAllNodes true if no node of the cluster was left out
+   * @param mayLackMajority true if the members that were left out could have acknowledged writes on
+   *     their own, to any key
    */
   public record Result(
       NodeIdentity identity,
@@ -57,11 +58,16 @@ public final class Salvage {
       KeySelection missing,
       KeySelection inDoubt,
       KeySelection behind,
-      boolean hasAllNodes) {
+      boolean mayLackMajority) {
 
-    /** True if keys or writes are known to be lacking. */
+    /** Returns the keys that are not missing, but may lack confirmed writes for any reason. */
+    public KeySelection mayBeOutdated() {
+      return mayLackMajority ? KeySelection.ALL.without(missing) : behind;
+    }
+
+    /** True unless the salvage is sure to have every confirmed write. */
     public boolean hasGaps() {
-      return !missing.isEmpty() || !inDoubt.isEmpty() || !behind.isEmpty();
+      return !missing.isEmpty() || !inDoubt.isEmpty() || !mayBeOutdated().isEmpty();
     }
   }
 
@@ -154,6 +160,6 @@ public final class Salvage {
         missing.or(unread),
         inDoubt,
         behind.without(missing),
-        sources.hasAllNodes());
+        sources.mayLackMajority());
   }
 }

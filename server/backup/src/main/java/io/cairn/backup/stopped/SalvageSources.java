@@ -14,11 +14,10 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -36,6 +35,12 @@ final class SalvageSources {
   private final ClusterMetadata metadata;
   private final Lineage lineage;
 
+  /**
+   * The disks of the members whose metadata can be read, with the size of the quorum that each
+   * knew.
+   */
+  private final Map<UUID, Integer> members = new HashMap<>();
+
   private final Map<Integer, List<ReplicaRemains>> replicas = new TreeMap<>();
 
   /**
@@ -52,6 +57,9 @@ final class SalvageSources {
         ClusterMetadata known =
             node.identity().clusterName().isEmpty() ? node.soleMetadata() : node.clusterMetadata();
         latest = known.version() > latest.version() ? known : latest;
+        if (!known.nodes().isEmpty()) {
+          members.put(node.identity().storeUuid(), node.memberCount());
+        }
       } catch (IOException damaged) {
         onTrouble.accept(
             "The metadata in " + node.path() + " is not used: " + damaged.getMessage());
@@ -174,11 +182,19 @@ final class SalvageSources {
     return metadata.isMerged(shard);
   }
 
-  /** True if the metadata is known, and each of its nodes is here. */
-  boolean hasAllNodes() {
-    Set<UUID> disks = new HashSet<>();
-    nodes.forEach(node -> disks.add(node.identity().storeUuid()));
-    return !metadata.nodes().isEmpty()
-        && metadata.nodes().values().stream().allMatch(node -> disks.contains(node.storeId()));
+  /**
+   * True if the members that are not here may be a majority. They could then have elected leaders
+   * and acknowledged writes, of which no directory here has any trace.
+   */
+  boolean mayLackMajority() {
+    if (nodes.getFirst().identity().clusterName().isEmpty()) {
+      return false; // a standalone node
+    }
+    int size = members.values().stream().reduce(0, Math::max);
+    long present =
+        metadata.nodes().values().stream()
+            .filter(node -> members.containsKey(node.storeId()))
+            .count();
+    return size == 0 || size - present >= ShardMetadata.majority(size);
   }
 }

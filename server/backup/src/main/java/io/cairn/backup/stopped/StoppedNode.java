@@ -84,6 +84,11 @@ public final class StoppedNode implements Closeable {
     return QuorumFiles.read(path.resolve(DataDirectory.CLUSTER_METADATA), hashedShards > 0);
   }
 
+  /** The number of members in the metadata quorum; 0 unless the node was one of them. */
+  int memberCount() throws IOException {
+    return QuorumFiles.memberCount(path.resolve(DataDirectory.CLUSTER_METADATA));
+  }
+
   /** The metadata that the node had without a cluster; empty if it has none. */
   ClusterMetadata soleMetadata() throws IOException {
     try (SoleMetadata sole =

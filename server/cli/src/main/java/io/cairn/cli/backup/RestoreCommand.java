@@ -31,7 +31,8 @@ import picocli.CommandLine.Option;
       "First verifies the files and prints a plan: the source cluster, the age and gaps"
           + " of the restore point (cut), and the number of keys to delete and write.",
       "A restore is not atomic, so stop the programs that use these keys. To resume an"
-          + " interrupted restore, repeat the command with --replace."
+          + " interrupted restore, repeat the command with --replace.",
+      "Exit code 3 if the keys were restored, but the restore point has gaps among them."
     },
     footer = {
       "  cairn restore /backups --prefix users/ --to-time 2026-12-24T17:30:00Z --replace",
@@ -58,7 +59,7 @@ public final class RestoreCommand extends BulkCommand {
       order = 5,
       description =
           "First delete the existing keys in the restored range. Asks for confirmation in a"
-              + " terminal.")
+              + " terminal. A script must add --to-time or --yes.")
   boolean replace;
 
   @Option(
@@ -102,10 +103,7 @@ public final class RestoreCommand extends BulkCommand {
       description = "Check and print the plan, but change nothing.")
   boolean dryRun;
 
-  @Option(
-      names = "--yes",
-      order = 12,
-      description = "Do not ask for confirmation. Implied without a terminal.")
+  @Option(names = "--yes", order = 12, description = "Do not ask for confirmation.")
   boolean yes;
 
   @Option(
@@ -178,15 +176,15 @@ public final class RestoreCommand extends BulkCommand {
       try (Restore restore = Restore.plan(backups, client, request())) {
         if (dryRun) {
           say("This was a dry run. Nothing was changed.");
-          return ExitCode.OK;
+          return exitCodeOf(restore);
         }
         long planNanos = System.nanoTime() - beganNanos;
-        if (!isConfirmed(restore.keysToDelete())) {
+        if (!isConfirmed(restore)) {
           say("Nothing was changed.");
           return ExitCode.FAILED;
         }
         write(restore, planNanos);
-        return ExitCode.OK;
+        return exitCodeOf(restore);
       }
     }
   }
@@ -201,12 +199,31 @@ public final class RestoreCommand extends BulkCommand {
   }
 
   /** Asks only where the question is seen. A script that captures stderr would wait for ever. */
-  private boolean isConfirmed(long keysToDelete) throws IOException {
-    if (yes || keysToDelete == 0 || !shell().inputIsTerminal() || !shell().errorsAreTerminal()) {
+  private boolean isConfirmed(Restore restore) throws IOException {
+    if (yes || restore.keysToDelete() == 0) {
       return true;
     }
-    return shell()
-        .confirms("This deletes " + Restore.keys(keysToDelete) + " at " + endpoints() + ".");
+    String deletion =
+        "This deletes " + Restore.keys(restore.keysToDelete()) + " at " + endpoints() + ".";
+    if (shell().inputIsTerminal() && shell().errorsAreTerminal()) {
+      return shell().confirms(deletion);
+    }
+    boolean isChosen = time != null || restore.continues();
+    if (!isChosen) {
+      say(
+          deletion
+              + " The newest restore point may be from after the loss: choose one with --to-time,"
+              + " or add --yes to use the newest.");
+    }
+    return isChosen;
+  }
+
+  private int exitCodeOf(Restore restore) {
+    if (!restore.hasGaps()) {
+      return ExitCode.OK;
+    }
+    say("The restore point has the gaps that are named above, so the exit code is 3.");
+    return ExitCode.UNHEALTHY;
   }
 
   private void write(Restore restore, long planNanos) throws InterruptedException {

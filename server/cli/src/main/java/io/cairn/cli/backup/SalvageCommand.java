@@ -25,7 +25,7 @@ import picocli.CommandLine.Option;
     description = {
       "Make a backup from the data directories of stopped nodes, when their cluster cannot start again.",
       "Pass all surviving directories; they are not modified. Then restore into a new cluster.",
-      "Exit code 3 if the backup was created, but is known to be incomplete."
+      "Exit code 3 if the backup was created, but may lack acknowledged writes."
     },
     footer = {
       "  cairn backup salvage /salvaged --data-dir node3",
@@ -100,10 +100,10 @@ final class SalvageCommand extends BaseCommand {
               + ". Their replica was damaged or not in sync, so they may lack confirmed writes"
               + " and parts of transactions.");
     }
-    if (!result.hasAllNodes()) {
+    if (result.mayLackMajority()) {
       say(
-          "Not all nodes were given. Writes that the others acknowledged while these nodes"
-              + " were stopped or cut off are not in the backup, and nothing here would show it.");
+          "BEHIND: possibly all keys. Too few nodes were given to be sure: a majority of the members"
+              + " may have acknowledged writes while these nodes were stopped or cut off.");
     }
     say(
         "Next: `cairn restore %1$s --prepare DATA-DIR`, start a cluster with a new name on that, then `cairn restore %1$s`."

@@ -74,7 +74,7 @@ class CreateAndFollowTest {
     assertThat(ok("scan")).isEqualTo("cart/1\tpears\nuser/1\tada\nuser/2\tgrace\n");
     assertThat(ok("get", "user/2", "-o", "json")).contains("ttl_millis");
 
-    ok("restore", backups.toString(), "--replace");
+    ok("restore", backups.toString(), "--replace", "--yes");
     assertThat(ok("scan")).isEqualTo("cart/1\tpears\n");
   }
 

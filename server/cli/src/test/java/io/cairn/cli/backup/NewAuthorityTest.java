@@ -130,7 +130,7 @@ class NewAuthorityTest {
       long calls = counted.get();
       assertThat(follow.awaitCut().run().name()).isEqualTo(run);
       assertThat(follow.stop()).doesNotContain("Waiting for the cluster");
-      TestShell.Result restored = shell.run("restore", backups.toString(), "--replace");
+      TestShell.Result restored = shell.run("restore", backups.toString(), "--replace", "--yes");
       assertThat(restored.exitCode()).as(restored.err()).isZero();
       assertThat(program.increment("count".getBytes(UTF_8), 0)).isPositive().isEqualTo(calls);
     }

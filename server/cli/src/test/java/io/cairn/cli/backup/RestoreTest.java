@@ -93,13 +93,20 @@ class RestoreTest {
   private TestShell.Result restore(Path backups, String... options) {
     return shell.run(
         Stream.concat(
-                Stream.of("restore", backups.toString(), "--lower-versions"), Stream.of(options))
+                Stream.of("restore", backups.toString(), "--lower-versions", "--yes"),
+                Stream.of(options))
             .toArray(String[]::new));
   }
 
   private List<String> restored(String... options) {
     TestShell.Result result = restore(folder, options);
     assertThat(result.exitCode()).as(result.err()).isZero();
+    return rows();
+  }
+
+  private List<String> restoredWithGaps(String... options) {
+    TestShell.Result result = restore(folder, options);
+    assertThat(result.exitCode()).as(result.err()).isEqualTo(ExitCode.UNHEALTHY);
     return rows();
   }
 
@@ -225,11 +232,14 @@ class RestoreTest {
     "012, '', --verbose, a=live",
     "012, yes, --verbose, b=1",
     "012, '', --yes, b=1",
-    "0, '', --verbose, b=1",
-    "12, '', --verbose, b=1"
+    "012, no, --to-time=1970-01-02T00:00Z, a=live",
+    "0, '', --verbose, a=live",
+    "12, '', --verbose, a=live",
+    "'', '', --yes, b=1",
+    "'', '', --to-time=1970-01-02T00:00Z, b=1"
   })
-  void atATerminalItAsksBeforeItDeletes(String terminals, String answer, String option, String left)
-      throws IOException {
+  void itDeletesOnlyAfterAConfirmationOrForAChosenTime(
+      String terminals, String answer, String option, String left) throws IOException {
     cut(run, 1, 9, 9, put("b", "1", 1));
     shell.run("put", "a", "live");
 
@@ -306,8 +316,9 @@ class RestoreTest {
     shell.run("put", "d", "live");
     assertThat(restore(folder, "--replace").err())
         .contains("of this cluster", "2 keys in MISSING ranges", "left out");
-    assertThat(restored("--into", "x/"))
+    assertThat(restoredWithGaps("--into", "x/"))
         .containsExactly("b=1", "d=live", "x/b=1", "x/d=old", "x/e=found");
+    assertThat(restored("--prefix", "b", "--into", "y")).as("outside the gap").contains("y=1");
   }
 
   @Test
@@ -315,7 +326,7 @@ class RestoreTest {
     salvageWithAGap(new Origin("lost", "", List.of()));
     shell.run("put", "d", "live");
     shell.run("put", "d2", "live");
-    assertThat(restored()).containsExactly("b=1", "d=live", "d2=live", "e=found");
+    assertThat(restoredWithGaps()).containsExactly("b=1", "d=live", "d2=live", "e=found");
     shell.run("put", "f", "live");
 
     assertThat(restore(folder, "--replace").err())

@@ -158,7 +158,10 @@ class SalvageTest {
   private String salvaged() {
     try (CairnNode node = TestNode.start(own.resolve("restored"), SMALL);
         CairnClient client = TestNodes.clientOf(node).build()) {
-      run(node, "restore", backup(), "--lower-versions");
+      TestShell.Result restored = TestNode.shell(node).run("restore", backup(), "--lower-versions");
+      assertThat(restored.exitCode())
+          .as(restored.err())
+          .isEqualTo(new TestShell().run("backup", "list", backup()).exitCode());
       VersionedValue lease = client.get("lease".getBytes(UTF_8));
       if (lease != null) {
         assertThat(lease.ttlMillis()).isBetween(HOURS.toMillis(9), HOURS.toMillis(10) + 60_000);

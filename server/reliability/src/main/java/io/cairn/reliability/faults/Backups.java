@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 
@@ -157,13 +158,9 @@ final class Backups {
     restarted.kill();
     List<Object> words = new ArrayList<>(List.of("backup", "salvage", backups));
     survivors.forEach(member -> words.add("--data-dir=" + member.data()));
-    try {
-      Shell.run(cluster.command(words.toArray()));
-    } catch (IOException warned) { // a merged shard may not be deleted yet; the restore decides
-      trial.tell(String.valueOf(warned.getMessage()));
-    }
+    trial.tell(Shell.run(Set.of(0, Standalone.HAS_GAPS), cluster.command(words.toArray())));
     withCopy(copy -> {
-      copy.restore(backups, Instant.now(), Keys.BOOKINGS, Keys.IDLE);
+      copy.restoreSalvage(backups, Keys.BOOKINGS, Keys.IDLE);
       check("the salvage", copy.client(), Long.MAX_VALUE, Long.MAX_VALUE);
     });
   }
