@@ -142,19 +142,20 @@ class SavedFilesTest {
   }
 
   @Test
-  void formulasAreReportedOrKeptText() {
-    String rows = "@a\t=1+1\nb\t-3.5\nc\t -A1;=A2\n";
+  void formulasStayTextUnlessTheUserWantsThem() {
+    String rows = "@a\t=1+1\nb\t-3.5\nc\t -A1;=A2\nd\t＝1\n";
     importing(rows, "tsv");
     for (String format : List.of("csv", "tsv")) {
-      Result plain = TestNode.shell(node).run("export", "--format", format);
-      Result escaped = TestNode.shell(node).run("export", "--format", format, "--escape-formulas");
+      Result plain = TestNode.shell(node).run("export", "--format", format, "--no-escape-formulas");
+      Result escaped = TestNode.shell(node).run("export", "--format", format);
+      assertThat(escaped.out()).doesNotContain("=1+1", "＝");
+      assertThat(TestNode.shell(node).run("export", "--format", format, "--escape-formulas").ok())
+          .isEqualTo(escaped.out());
       clear();
       importing(escaped.outBytes(), format);
 
       assertThat(plain.out()).contains("=1+1");
-      assertThat(plain.err()).contains("2 rows have", "--escape-formulas");
       assertThat(escaped.out()).contains("\\x3d1+1", "-3.5").doesNotContain("=", "@", "-A");
-      assertThat(escaped.err()).doesNotContain("formula");
       assertThat(scan()).isEqualTo(rows);
     }
   }

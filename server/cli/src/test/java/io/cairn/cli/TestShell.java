@@ -58,7 +58,11 @@ public final class TestShell {
   }
 
   public Result run(String... args) {
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    return run(new ByteArrayOutputStream(), args);
+  }
+
+  /** Runs a command whose stdout the test observes while it is written. */
+  public Result run(ByteArrayOutputStream out, String... args) {
     ByteArrayOutputStream err = new ByteArrayOutputStream();
     Shell shell =
         new Shell(

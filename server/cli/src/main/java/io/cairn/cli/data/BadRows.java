@@ -20,6 +20,8 @@ final class BadRows {
   private final List<String> unreported = new ArrayList<>();
   private boolean anyGood;
   private long count;
+  private String firstBad = "";
+  private long notes;
 
   BadRows(Shell shell, Progress progress, int maxMessages) {
     this.shell = shell;
@@ -31,6 +33,15 @@ final class BadRows {
     count++;
     if (count <= maxMessages) {
       unreported.add(place + ": " + why);
+      firstBad = count == 1 ? unreported.getLast() : firstBad;
+      reportIfAnyGood();
+    }
+  }
+
+  /** Reports a remark about the file that does not stop the import, unless there were too many. */
+  synchronized void note(String sentence) {
+    if (++notes <= maxMessages) {
+      unreported.add(sentence);
       reportIfAnyGood();
     }
   }
@@ -59,7 +70,7 @@ final class BadRows {
    */
   synchronized void checkFile(boolean atEnd) throws WrongFileException {
     if (!anyGood && count >= (atEnd ? 1 : maxMessages)) {
-      throw new WrongFileException("cannot be read in this format; " + unreported.get(0));
+      throw new WrongFileException("cannot be read in this format; " + firstBad);
     }
   }
 

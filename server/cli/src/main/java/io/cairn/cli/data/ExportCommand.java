@@ -1,5 +1,6 @@
 package io.cairn.cli.data;
 
+import io.cairn.api.Failure;
 import io.cairn.cli.rows.Notation;
 import io.cairn.cli.rows.Row;
 import io.cairn.cli.rows.RowFormat;
@@ -12,6 +13,7 @@ import io.cairn.cli.shell.LevelOption;
 import io.cairn.cli.shell.Progress;
 import io.cairn.cli.shell.Units;
 import io.cairn.client.CairnClient;
+import io.cairn.client.CairnException;
 import io.cairn.client.CloseableIterator;
 import io.cairn.client.KeyValue;
 import io.cairn.client.ScanOptions;
@@ -21,6 +23,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -36,26 +39,29 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "export",
     description = {
-      "Write keys and values in key order to a file or stdout, as TSV, CSV or JSON Lines.",
-      "`cairn import` reads each format back losslessly. The file appears only when it"
-          + " is complete."
+      "Write a snapshot of the keys and values to a file or stdout, as JSON Lines, TSV or CSV.",
+      "`cairn import` reads each format back losslessly. Only jsonl can hold keys that expire.",
+      "The file appears only when it is complete, and only its owner can read it."
     },
     footer = {
-      "  cairn export backup.tsv",
-      "  cairn export backup.jsonl --prefix user/",
-      "  cairn export --header --delimiter ';' sheet.csv",
+      "  cairn export backup.jsonl",
+      "  cairn export users.tsv --prefix user/ --overwrite",
+      "  cairn export --header --delimiter ';' --drop-ttls sheet.csv",
       "  cairn export --format jsonl | gzip > backup.jsonl.gz"
     })
 public final class ExportCommand extends BulkCommand {
 
   private static final int BUFFER_BYTES = 256 * 1024;
 
+  /** How often the export to a file begins, if failovers or moves of shards end its snapshot. */
+  private static final int MAX_ATTEMPTS = 3;
+
   @Parameters(
       paramLabel = "FILE",
       arity = "0..1",
       defaultValue = "-",
       description =
-          "The file; an existing one is replaced. A pipe or a device is written to directly. Default: -, which is stdout.")
+          "The file. A pipe or a device is written to directly. Default: -, which is stdout.")
   String file;
 
   @Option(
@@ -73,11 +79,22 @@ public final class ExportCommand extends BulkCommand {
 
   @Option(
       names = "--escape-formulas",
+      negatable = true,
       order = 7,
       description =
           "Stop spreadsheets from evaluating cells: write =1+1 as \\x3d1+1. Import reverses"
-              + " this automatically.")
-  boolean escapesFormulas;
+              + " this automatically. Default: on.")
+  @Nullable Boolean escapesFormulas;
+
+  @Option(
+      names = "--drop-ttls",
+      order = 8,
+      description =
+          "Export keys that expire as if they did not. An import then keeps them for ever.")
+  boolean dropsTtls;
+
+  @Option(names = "--overwrite", order = 9, description = "Replace the file if it is not empty.")
+  boolean overwrites;
 
   @Mixin DelimiterOption delimiter;
   @Mixin RangeOptions range;
@@ -90,7 +107,8 @@ public final class ExportCommand extends BulkCommand {
     bytes.check();
     options();
     delimiter.orNull(format());
-    if (escapesFormulas && (!format().isTable() || bytes.notation() == Notation.BASE64)) {
+    if (Boolean.TRUE.equals(escapesFormulas)
+        && (!format().isTable() || bytes.notation() == Notation.BASE64)) {
       throw CliException.usage("--escape-formulas is for tsv and csv only, without --base64.");
     }
     if (header && !format().isTable()) {
@@ -99,7 +117,7 @@ public final class ExportCommand extends BulkCommand {
   }
 
   private ScanOptions options() {
-    return moment.addTo(ScanOptions.in(range.range(bytes)).at(consistency.level));
+    return moment.addTo(ScanOptions.in(range.range(bytes)).at(consistency.level), true);
   }
 
   private RowFormat format() {
@@ -118,11 +136,10 @@ public final class ExportCommand extends BulkCommand {
 
   @Override
   protected int run(CairnClient client) throws IOException {
-    range.refusePrinted(client, bytes, consistency.level);
     try (Progress progress = new Progress(shell(), "export")) {
       Totals totals =
           file.equals("-")
-              ? write(client, shell().out(), progress)
+              ? writeStream(client, shell().out(), progress)
               : writeFile(client, Path.of(file).toAbsolutePath(), progress);
       progress.erase();
       say(
@@ -132,16 +149,6 @@ public final class ExportCommand extends BulkCommand {
                   Units.bytes(totals.bytes),
                   Units.duration(Duration.ofNanos(progress.nanos())),
                   Units.rate(totals.rows, progress.nanos())));
-      if (totals.expiring > 0 && format().isTable()) {
-        say(
-            "%s of the keys expire, which a %s file cannot store: use --format jsonl to keep that."
-                .formatted(Units.count(totals.expiring), format()));
-      }
-      if (totals.formulas > 0) {
-        say(
-            (totals.formulas == 1 ? "1 row has" : Units.count(totals.formulas) + " rows have")
-                + " a cell that a spreadsheet would run as a formula; --escape-formulas keeps it text.");
-      }
       if (totals.marked > 0) {
         say(
             (totals.marked == 1 ? "1 row is" : Units.count(totals.marked) + " rows are")
@@ -165,28 +172,35 @@ public final class ExportCommand extends BulkCommand {
       try (OutputStream out =
           new BufferedOutputStream(
               Files.newOutputStream(named, StandardOpenOption.WRITE), BUFFER_BYTES)) {
-        return write(client, out, progress);
+        return writeStream(client, out, progress);
       }
     }
-    return replaceFile(client, Files.exists(named) ? named.toRealPath() : named, progress);
+    Path target = Files.exists(named) ? named.toRealPath() : named;
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return replaceFile(client, target, progress);
+      } catch (CairnException failed) {
+        if (failed.reason() != Failure.MOMENT_LOST || attempt == MAX_ATTEMPTS) {
+          throw failed;
+        }
+        progress.erase();
+        say("The snapshot was lost, so the export starts over.");
+      }
+    }
   }
 
   /** Writes a temporary file beside the target, syncs it, renames it, and syncs the folder. */
   private Totals replaceFile(CairnClient client, Path target, Progress progress)
       throws IOException {
-    Path folder = Objects.requireNonNull(target.getParent());
+    refuseOverwrite(target);
     Path temporary =
-        folder.resolve(target.getFileName() + ".part-" + ProcessHandle.current().pid());
+        target.resolveSibling(target.getFileName() + ".part-" + ProcessHandle.current().pid());
     temporary.toFile().deleteOnExit(); // also when the command is interrupted
-    try (FileChannel channel =
-        FileChannel.open(
-            temporary,
-            StandardOpenOption.CREATE,
-            StandardOpenOption.TRUNCATE_EXISTING,
-            StandardOpenOption.WRITE)) {
+    try (FileChannel channel = PrivateFiles.createSuccessor(temporary, target)) {
       OutputStream out = new BufferedOutputStream(Channels.newOutputStream(channel), BUFFER_BYTES);
       Totals totals = write(client, out, progress);
       channel.force(true);
+      refuseOverwrite(target); // again, because another export may have finished meanwhile
       DurableFiles.move(temporary, target);
       return totals;
     } finally {
@@ -194,15 +208,35 @@ public final class ExportCommand extends BulkCommand {
     }
   }
 
+  /** An earlier export may be the only copy of its keys. */
+  private void refuseOverwrite(Path target) throws IOException {
+    if (!overwrites && Files.exists(target) && Files.size(target) > 0) {
+      throw CliException.failed(
+          target + " already exists. Choose another name, or add --overwrite to replace it.");
+    }
+  }
+
+  /** Rows in a stream cannot be taken back, so a failure is marked behind them. */
+  private Totals writeStream(CairnClient client, OutputStream out, Progress progress)
+      throws IOException {
+    try {
+      return write(client, out, progress);
+    } catch (CairnException | CliException failed) {
+      if (!isShown()) {
+        out.write((RowWriter.FAILURE_MARK + "\n").getBytes(StandardCharsets.UTF_8));
+      }
+      throw failed;
+    }
+  }
+
   private static final class Totals {
     private long rows;
     private long bytes;
-    private long expiring;
     private long marked;
-    private long formulas;
   }
 
   private Totals write(CairnClient client, OutputStream out, Progress progress) throws IOException {
+    range.refusePrinted(client, bytes, consistency.level);
     long expectedRows =
         range.isEverything() && shell().errorsAreTerminal() ? keysOnNode(client) : 0;
     RowWriter writer = writer(out);
@@ -213,9 +247,7 @@ public final class ExportCommand extends BulkCommand {
     try (CloseableIterator<KeyValue> entries = client.scan(options())) {
       while (entries.hasNext()) {
         KeyValue entry = entries.next();
-        Row row = new Row(entry.key(), entry.value().value(), entry.value().ttlMillis());
-        writer.write(row, !entries.hasNext());
-        totals.expiring += entry.value().ttlMillis() == 0 ? 0 : 1;
+        writer.write(rowOf(entry), !entries.hasNext());
         totals.rows++;
         totals.bytes += entry.key().length + (long) entry.value().value().length;
         progress.update(totals.rows, totals.rows, expectedRows);
@@ -223,15 +255,28 @@ public final class ExportCommand extends BulkCommand {
     }
     out.flush();
     totals.marked = writer.markedRows();
-    totals.formulas = writer.formulaRows();
     return totals;
   }
 
+  private Row rowOf(KeyValue entry) {
+    long ttlMillis = dropsTtls ? 0 : entry.value().ttlMillis();
+    if (ttlMillis != 0 && format().isTable()) {
+      throw CliException.failed(
+          "Some keys expire, which %s cannot store. Export them as jsonl, or add --drop-ttls."
+              .formatted(format()));
+    }
+    return new Row(entry.key(), entry.value().value(), Row.expiryOf(ttlMillis));
+  }
+
+  private boolean isShown() {
+    return file.equals("-") && shell().outputIsTerminal();
+  }
+
   private RowWriter writer(OutputStream out) {
-    boolean isShown = file.equals("-") && shell().outputIsTerminal();
     Notation notation =
-        isShown && bytes.notation() == Notation.PLAIN ? Notation.ESCAPED : bytes.notation();
+        isShown() && bytes.notation() == Notation.PLAIN ? Notation.ESCAPED : bytes.notation();
     String between = Objects.requireNonNullElse(delimiter.orNull(format()), ",");
-    return new RowWriter(format(), notation, between.charAt(0), escapesFormulas, out);
+    return new RowWriter(
+        format(), notation, between.charAt(0), !Boolean.FALSE.equals(escapesFormulas), out);
   }
 }

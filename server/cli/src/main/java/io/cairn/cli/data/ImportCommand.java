@@ -2,6 +2,7 @@ package io.cairn.cli.data;
 
 import io.cairn.cli.rows.ReadOptions;
 import io.cairn.cli.rows.RowFormat;
+import io.cairn.cli.rows.RowLimit;
 import io.cairn.cli.rows.RowReader;
 import io.cairn.cli.rows.TextInput;
 import io.cairn.cli.rows.WrongFileException;
@@ -14,7 +15,7 @@ import io.cairn.cli.shell.OptionRange;
 import io.cairn.cli.shell.Progress;
 import io.cairn.cli.shell.Units;
 import io.cairn.client.CairnClient;
-import io.cairn.node.config.Settings;
+import io.cairn.v1.Limits;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.Charset;
@@ -42,7 +43,8 @@ import picocli.CommandLine.Parameters;
           + " any byte",
       "csv    key, comma or semicolon, value; with quotes as spreadsheets write them",
       "jsonl  {\"key\": \"...\", \"value\": \"...\"}, or key_base64 and value_base64 for bytes that are not text;",
-      "       \"ttl_millis\": 60000 for a key that expires; an array of such objects is read too",
+      "       \"expires\": \"2026-12-24T17:30:00Z\" for a key that expires, or else \"ttl_millis\": 60000,",
+      "       which counts from the import; an array of such objects is read too",
       "lines  each line is a key, unchanged; its value is the line's number"
     },
     footer = {
@@ -51,18 +53,11 @@ import picocli.CommandLine.Parameters;
       "  cairn import --header --columns sku,price --encoding windows-1252 products.csv",
       "  cairn import --format lines /usr/share/dict/words",
       "  zcat rows.tsv.gz | cairn import --format tsv -",
-      "  cairn export | cairn import --endpoints other:7400 --format tsv -       copy a store"
+      "  cairn export --format jsonl | cairn import --endpoints other:7400 --format jsonl -     copy a store"
     })
 public final class ImportCommand extends BulkCommand {
 
   private static final int MAX_MESSAGES = 20;
-
-  /**
-   * The longest line that export can write for the largest key and value that a node can be
-   * configured to accept. Escaping turns one byte into at most six (a control character in JSON).
-   */
-  static final int MAX_LINE_BYTES =
-      Math.toIntExact(6 * (Settings.MAX_KEY.max() + Settings.MAX_VALUE.max()) + 1024);
 
   @Parameters(paramLabel = "FILE", description = "The file; - is stdin.")
   String file;
@@ -123,11 +118,6 @@ public final class ImportCommand extends BulkCommand {
   protected void checkArguments() {
     OptionRange.check("--in-flight", inFlight, 1, 5000);
     bytes.check();
-    options();
-    encodingOrNull();
-  }
-
-  private ReadOptions options() {
     RowFormat known = format();
     if (!known.isTable()
         && (Boolean.TRUE.equals(header) || Boolean.TRUE.equals(quoted) || !columns.isEmpty())) {
@@ -136,8 +126,19 @@ public final class ImportCommand extends BulkCommand {
     if (!columns.isEmpty() && columns.size() != 2) {
       throw CliException.usage("--columns needs two columns: the key's and the value's.");
     }
+    delimiter.orNull(known);
+    encodingOrNull();
+  }
+
+  private ReadOptions options(Limits limits) {
     return new ReadOptions(
-        known, bytes.notation(), header, quoted, delimiter.orNull(known), columns, MAX_LINE_BYTES);
+        format(),
+        bytes.notation(),
+        header,
+        quoted,
+        delimiter.orNull(format()),
+        columns,
+        RowLimit.maxBytes(limits));
   }
 
   private @Nullable Charset encodingOrNull() {
@@ -171,9 +172,7 @@ public final class ImportCommand extends BulkCommand {
         Progress progress = new Progress(shell(), "import")) {
       BadRows badRows = new BadRows(shell(), progress, MAX_MESSAGES);
       TextInput text = TextInput.open(in, encodingOrNull());
-      List<String> notes = new ArrayList<>();
-      RowReader rows = options().open(text, notes::add);
-      notes.forEach(shell().err()::println);
+      RowReader rows = options(client.describe().getLimits()).open(text, badRows::note);
       ImportRun run = new ImportRun(rows, badRows);
       ImportRun.Summary summary =
           run.run(
@@ -204,6 +203,9 @@ public final class ImportCommand extends BulkCommand {
   private void tell(ImportRun.Summary summary, long nanos) {
     if (summary.failure() != null) {
       say("cairn: " + summary.failure());
+    }
+    if (summary.expiredRows() > 0) {
+      say(Units.count(summary.expiredRows(), "row") + " had expired; such keys are now absent.");
     }
     say(
         "%s: %s (%s) in %s, %s; %s"

@@ -24,8 +24,24 @@ final class ImportRun implements BulkWriter.Listener<ImportRun.NumberedRow> {
   private static final long PAUSE_MILLIS = 500;
   private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  record NumberedRow(long number, byte[] key, byte[] value, long ttlMillis)
-      implements BulkWriter.Entry {}
+  /**
+   * @param value null if the row has expired. Its key is then deleted, as it would have been if the
+   *     import had come just before the expiry.
+   */
+  record NumberedRow(long number, byte[] key, byte @Nullable [] value, long expiresMillis)
+      implements BulkWriter.Entry {
+
+    static NumberedRow of(long number, Row row) {
+      long expires = row.expiresMillis();
+      boolean hasExpired = expires != 0 && expires <= System.currentTimeMillis();
+      return new NumberedRow(number, row.key(), hasExpired ? null : row.value(), expires);
+    }
+
+    @Override
+    public long ttlMillis() {
+      return Row.ttlOf(expiresMillis);
+    }
+  }
 
   /**
    * The result of an import.
@@ -34,7 +50,7 @@ final class ImportRun implements BulkWriter.Listener<ImportRun.NumberedRow> {
    * @param bytes size of their keys and values
    * @param failure why the import ended early, as a sentence; null if it did not
    */
-  record Summary(long rows, long bytes, long badRows, @Nullable String failure) {}
+  record Summary(long rows, long bytes, long expiredRows, long badRows, @Nullable String failure) {}
 
   private final RowReader rows;
   private final BadRows badRows;
@@ -43,6 +59,7 @@ final class ImportRun implements BulkWriter.Listener<ImportRun.NumberedRow> {
   // The writer calls its listener on one thread at a time.
   private volatile long confirmedRows;
   private long confirmedBytes;
+  private long expiredRows;
 
   ImportRun(RowReader rows, BadRows badRows) {
     this.rows = rows;
@@ -69,7 +86,7 @@ final class ImportRun implements BulkWriter.Listener<ImportRun.NumberedRow> {
       }
       writer.finish();
     }
-    return new Summary(confirmedRows, confirmedBytes, badRows.count(), failure);
+    return new Summary(confirmedRows, confirmedBytes, expiredRows, badRows.count(), failure);
   }
 
   private void putAll(BulkWriter<NumberedRow> writer, Runnable onProgress)
@@ -84,7 +101,7 @@ final class ImportRun implements BulkWriter.Listener<ImportRun.NumberedRow> {
           check(row);
           badRows.onGoodRow();
           anyPut = true;
-          writer.add(new NumberedRow(rows.number(), row.key(), row.value(), row.ttlMillis()));
+          writer.add(NumberedRow.of(rows.number(), row));
         }
       } catch (BadRowException e) {
         badRows.add(place(rows.number()), e.getMessage() + ".");
@@ -116,8 +133,13 @@ final class ImportRun implements BulkWriter.Listener<ImportRun.NumberedRow> {
   @Override
   @SuppressWarnings("NonAtomicVolatileUpdate")
   public void onWritten(NumberedRow row) {
-    confirmedRows++;
-    confirmedBytes += row.key.length + (long) row.value.length;
+    byte[] value = row.value;
+    if (value == null) {
+      expiredRows++;
+    } else {
+      confirmedRows++;
+      confirmedBytes += row.key.length + (long) value.length;
+    }
   }
 
   @Override

@@ -3,23 +3,33 @@ package io.cairn.cli.data;
 import io.cairn.cli.shell.CliException;
 import io.cairn.client.ConsistencyLevel;
 import io.cairn.client.ScanOptions;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The option that reads a whole range as it was at one moment. */
 final class MomentOption {
   @Option(
       names = "--one-moment",
+      negatable = true,
       order = 83,
       description =
           "Read a consistent snapshot across shards, with no partial transactions. Fails if"
-              + " a node that holds the snapshot is lost.")
-  boolean isWanted;
+              + " a node that holds the snapshot is lost. Default: only for a strong export.")
+  @Nullable Boolean isWanted;
 
-  ScanOptions addTo(ScanOptions options) {
-    if (isWanted && options.level() != ConsistencyLevel.STRONG) {
+  /**
+   * @param byDefault true to read a snapshot unless the user has asked for less
+   */
+  ScanOptions addTo(ScanOptions options, boolean byDefault) {
+    boolean isStrong = options.level() == ConsistencyLevel.STRONG;
+    if (!Objects.requireNonNullElse(isWanted, byDefault && isStrong)) {
+      return options;
+    }
+    if (!isStrong) {
       throw CliException.usage(
           "--one-moment is always strong: ask for no other consistency or staleness.");
     }
-    return isWanted ? options.atOneMoment() : options;
+    return options.atOneMoment();
   }
 }

@@ -2,6 +2,7 @@ package io.cairn.cli.data;
 
 import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.LevelOption;
+import io.cairn.cli.shell.Units;
 import io.cairn.client.CairnClient;
 import io.cairn.client.Condition;
 import java.io.IOException;
@@ -29,11 +30,6 @@ import picocli.CommandLine.Parameters;
     })
 public final class PutCommand extends KeyCommand {
 
-  /**
-   * The most bytes read as a value: far above any sensible value limit, and well within the heap.
-   */
-  private static final int MAX_INPUT_BYTES = 64 << 20;
-
   @Parameters(
       index = "1",
       paramLabel = "VALUE",
@@ -55,7 +51,7 @@ public final class PutCommand extends KeyCommand {
 
   @Override
   protected int run(CairnClient client) throws IOException {
-    byte[] valueBytes = value.equals("-") ? readInput() : notation.parse("VALUE", value);
+    byte[] valueBytes = value.equals("-") ? readInput(client) : notation.parse("VALUE", value);
     byte[] keyBytes = keyBytes(client, consistency.level);
     Condition condition = conditions.conditionOrNull(notation);
     return condition == null
@@ -63,10 +59,13 @@ public final class PutCommand extends KeyCommand {
         : report(client.putIf(keyBytes, valueBytes, condition, ttl.with()));
   }
 
-  private byte[] readInput() throws IOException {
-    byte[] input = shell().in().readNBytes(MAX_INPUT_BYTES + 1);
-    if (input.length > MAX_INPUT_BYTES) {
-      throw CliException.failed("The value on stdin is larger than 64 MiB; nothing was written.");
+  private byte[] readInput(CairnClient client) throws IOException {
+    int maxBytes = client.describe().getLimits().getMaxValueBytes();
+    byte[] input = shell().in().readNBytes(maxBytes + 1);
+    if (input.length > maxBytes) {
+      throw CliException.failed(
+          "The value on stdin is larger than limits.max-value (%s); nothing was written."
+              .formatted(Units.bytes(maxBytes)));
     }
     return input;
   }

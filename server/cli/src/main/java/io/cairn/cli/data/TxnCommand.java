@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.cairn.cli.rows.BadRowException;
 import io.cairn.cli.rows.LineReader;
 import io.cairn.cli.rows.Notation;
+import io.cairn.cli.rows.RowLimit;
 import io.cairn.cli.rows.Text;
 import io.cairn.cli.rows.TextInput;
 import io.cairn.cli.rows.WrongFileException;
@@ -12,6 +13,7 @@ import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.ClientCommand;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.Json;
+import io.cairn.cli.shell.Units;
 import io.cairn.client.CairnClient;
 import io.cairn.client.Condition;
 import io.cairn.client.KeyRange;
@@ -19,6 +21,7 @@ import io.cairn.client.Txn;
 import io.cairn.client.TxnResult;
 import io.cairn.client.VersionedValue;
 import io.cairn.client.WriteOption;
+import io.cairn.v1.Limits;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,7 +49,8 @@ import picocli.CommandLine.Mixin;
       "  cairn txn < moves.txt"
     })
 public final class TxnCommand extends ClientCommand {
-  private static final int MAX_LINE_BYTES = 64 << 20;
+  /** A node accepts this many checks, gets and writes for each key of limits.max-keys. */
+  private static final int STATEMENTS_PER_KEY = 4;
 
   @Mixin TtlOption ttl;
   @Mixin DataFormat format;
@@ -57,10 +61,14 @@ public final class TxnCommand extends ClientCommand {
   /** The input line of each condition, to quote when that condition does not hold. */
   private final List<String> conditions = new ArrayList<>();
 
-  @Override
-  protected void checkArguments() {
+  private long statements;
+
+  /** The size of the keys and values so far. */
+  private long dataBytes;
+
+  private void readInput(Limits limits) {
     try {
-      addAll(new LineReader(TextInput.open(shell().in(), null), MAX_LINE_BYTES));
+      addAll(new LineReader(TextInput.open(shell().in(), null), RowLimit.maxBytes(limits)), limits);
     } catch (WrongFileException wrong) {
       throw CliException.usage("stdin " + wrong.getMessage());
     } catch (IOException failed) {
@@ -68,13 +76,28 @@ public final class TxnCommand extends ClientCommand {
     }
   }
 
-  private void addAll(LineReader lines) throws IOException {
+  private void addAll(LineReader lines, Limits limits) throws IOException {
     try {
       for (byte[] line = lines.nextOrNull(); line != null; line = lines.nextOrNull()) {
         add(line);
+        checkSize(limits);
       }
     } catch (BadRowException bad) {
       throw CliException.usage("Line " + lines.number() + ": " + bad.getMessage() + ".");
+    }
+  }
+
+  private void checkSize(Limits limits) {
+    long maxStatements = (long) STATEMENTS_PER_KEY * limits.getMaxKeysPerRequest();
+    if (statements > maxStatements) {
+      throw CliException.failed(
+          "The transaction has more than %s, four times limits.max-keys; nothing was written."
+              .formatted(Units.count(maxStatements, "statement")));
+    }
+    if (dataBytes > limits.getMaxMessageBytes()) {
+      throw CliException.failed(
+          "The transaction is larger than limits.max-message (%s); nothing was written."
+              .formatted(Units.bytes(limits.getMaxMessageBytes())));
     }
   }
 
@@ -87,6 +110,7 @@ public final class TxnCommand extends ClientCommand {
     if (words[0].isEmpty() && words.length == 1) {
       return;
     }
+    statements++;
     if (words[0].equals("clear-all") && words.length == 1) {
       txn.clear(KeyRange.all());
       return;
@@ -99,13 +123,13 @@ public final class TxnCommand extends ClientCommand {
           "'clear' is not followed by a prefix; 'clear-all' deletes every key");
     }
     if (key.length == 0) {
-      throw new BadRowException("'" + words[0] + "' is not followed by a key");
+      throw new BadRowException("'" + Text.excerpt(words[0]) + "' is not followed by a key");
     }
     WriteOption[] options = ttl.with();
     switch (words[0]) {
       case "if" -> {
         txn.check(key, condition(rest));
-        conditions.add(text.strip());
+        conditions.add(Text.excerpt(text.strip()));
       }
       case "put" -> {
         // The value may end with spaces.
@@ -122,19 +146,19 @@ public final class TxnCommand extends ClientCommand {
       }
       default ->
           throw new BadRowException(
-              "'" + words[0] + "' is none of if, clear, put, delete, increment, get");
+              "'" + Text.excerpt(words[0]) + "' is none of if, clear, put, delete, increment, get");
     }
   }
 
   private static byte[] alone(byte[] key, @Nullable String rest) throws BadRowException {
     if (rest != null) {
       throw new BadRowException(
-          "'" + rest + "' is unexpected here; a space in a key is written \\x20");
+          "'" + Text.excerpt(rest) + "' is unexpected here; a space in a key is written \\x20");
     }
     return key;
   }
 
-  private static Condition condition(@Nullable String text) throws BadRowException {
+  private Condition condition(@Nullable String text) throws BadRowException {
     String[] words = (text == null ? "" : text).split(" ", 2);
     if (words.length == 1 && words[0].equals("absent")) {
       return Condition.absent();
@@ -152,20 +176,23 @@ public final class TxnCommand extends ClientCommand {
         "the key is not followed by absent, present, version N or value VALUE");
   }
 
-  private static byte[] bytes(String text) throws BadRowException {
-    return Notation.ESCAPED.read(text.getBytes(UTF_8));
+  private byte[] bytes(String text) throws BadRowException {
+    byte[] bytes = Notation.ESCAPED.read(text.getBytes(UTF_8));
+    dataBytes += bytes.length;
+    return bytes;
   }
 
   private static long number(String text) throws BadRowException {
     try {
       return Long.parseLong(text);
     } catch (NumberFormatException e) {
-      throw new BadRowException("'" + text + "' is not a whole number");
+      throw new BadRowException("'" + Text.excerpt(text) + "' is not a whole number");
     }
   }
 
   @Override
   protected int run(CairnClient client) {
+    readInput(client.describe().getLimits());
     TxnResult result = client.txn(txn);
     for (int i = 0; i < result.found().size(); i++) {
       print(gets.get(i), result.found().get(i));

@@ -15,16 +15,12 @@ import io.cairn.client.Change;
 import io.cairn.client.ChangeBatch;
 import io.cairn.client.Changes;
 import io.cairn.client.WatchOptions;
-import io.cairn.files.DurableFiles;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -139,7 +135,7 @@ public final class WatchCommand extends ClientCommand {
     if (deletes) {
       options = options.only(Change.Type.DELETE, Change.Type.EXPIRED, Change.Type.RANGE_DELETE);
     }
-    byte[] cursor = readCursorOrNull();
+    byte[] cursor = cursorFile == null ? null : new CursorFile(cursorFile).readOrNull(client);
     if (cursor != null) {
       options = options.from(cursor);
     } else if (snapshot) {
@@ -197,7 +193,9 @@ public final class WatchCommand extends ClientCommand {
       some.forEach(change -> print(change, out));
       printed += some.size();
       out.flush();
-      writeCursor(batch.cursor());
+      if (cursorFile != null) {
+        new CursorFile(cursorFile).write(batch.cursor());
+      }
       if (left() <= 0) {
         changes.next(Duration.ZERO); // saves this batch's cursor in --cursor-key
         break;
@@ -240,34 +238,5 @@ public final class WatchCommand extends ClientCommand {
       json.name("version").value(change.version());
       json.name("modified").value(Instant.ofEpochMilli(change.modifiedMillis()).toString());
     });
-  }
-
-  // The cursor file
-
-  private byte @Nullable [] readCursorOrNull() throws IOException {
-    Path file = cursorFile;
-    if (file == null || !Files.exists(file)) {
-      return null;
-    }
-    try {
-      return Base64.getDecoder().decode(Files.readString(file).strip());
-    } catch (IllegalArgumentException damaged) {
-      throw CliException.failed(file + " is not a cursor file.", damaged);
-    }
-  }
-
-  /** Replaces the cursor file. After a crash or a power cut, it holds a complete cursor. */
-  private void writeCursor(byte[] cursor) throws IOException {
-    Path file = cursorFile;
-    if (file != null) {
-      Path next = file.resolveSibling(file.getFileName() + ".next");
-      Files.writeString(
-          next,
-          Base64.getEncoder().encodeToString(cursor) + "\n",
-          StandardOpenOption.CREATE,
-          StandardOpenOption.TRUNCATE_EXISTING,
-          StandardOpenOption.DSYNC);
-      DurableFiles.moveUnforced(next, file);
-    }
   }
 }

@@ -19,7 +19,12 @@ interface CellReader {
       @Override
       public @Nullable List<String> nextOrNull() throws IOException, BadRowException {
         byte[] line = lines.nextOrNull();
-        return line == null ? null : List.of(Text.decode(line).split("\t", -1));
+        if (line == null) {
+          return null;
+        }
+        String[] cells = Text.decode(line).split("\t", RowLimit.MAX_COLUMNS + 1);
+        RowLimit.checkColumns(cells.length);
+        return List.of(cells);
       }
 
       @Override

@@ -140,8 +140,10 @@ final class CsvCells implements CellReader {
       }
       throw Objects.requireNonNull(e.getCause());
     }
+    CSVRecord record = records.next();
+    RowLimit.checkColumns(record.size());
     List<String> cells = new ArrayList<>();
-    for (String cell : records.next()) {
+    for (String cell : record) {
       cells.add(Text.decode(cell.getBytes(ISO_8859_1)));
     }
     return cells;

@@ -1,14 +1,23 @@
 package io.cairn.cli.rows;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.util.HexFormat;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Finds the cells that a spreadsheet would compute, and makes text of them. */
 final class Formulas {
-  /** The second part matters to a spreadsheet that divides the row at another delimiter. */
-  private static final Pattern START = Pattern.compile("(^[\\s\"]*+|[,;]\"*+(?==))([-+=@])");
+  /**
+   * The second part matters to a spreadsheet that divides the row at another delimiter. East Asian
+   * ones also compute after a full-width sign.
+   */
+  private static final Pattern START = Pattern.compile("(^[\\s\"]*+|[,;]\"*+(?==))([-+=@－＋＝＠])");
 
   private static final Pattern NUMBER = Pattern.compile("[-+][\\d.,]*+([eE][-+]?\\d++)?");
+
+  /** The backslash is doubled for a replacement string. */
+  private static final HexFormat ESCAPES = HexFormat.of().withPrefix("\\\\x");
 
   private Formulas() {}
 
@@ -24,7 +33,7 @@ final class Formulas {
     return isFormula(cell)
         ? START
             .matcher(cell)
-            .replaceAll(start -> "$1\\\\x" + Integer.toHexString(start.group(2).charAt(0)))
+            .replaceAll(start -> "$1" + ESCAPES.formatHex(start.group(2).getBytes(UTF_8)))
         : cell;
   }
 }

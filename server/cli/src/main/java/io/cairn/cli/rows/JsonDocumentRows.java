@@ -48,6 +48,9 @@ final class JsonDocumentRows implements RowReader {
       number++;
       return JsonLinesCodec.readObject(json);
     } catch (EOFException | MalformedJsonException e) {
+      if (String.valueOf(e.getMessage()).startsWith("Nesting limit")) {
+        throw new WrongFileException("is nested more than " + json.getNestingLimit() + " deep.");
+      }
       Matcher place = PLACE.matcher(json.toString());
       throw new WrongFileException("is not valid JSON" + (place.find() ? place.group() : "") + ".");
     } catch (CharacterCodingException e) {

@@ -9,13 +9,16 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.StringWriter;
+import java.time.DateTimeException;
+import java.time.Instant;
 import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One JSON object per line: {@code {"key": "a", "value": "b"}}. Bytes that are not well-formed
- * UTF-8 are in {@code key_base64} and {@code value_base64} instead. A key that expires has a third
- * field, {@code ttl_millis}.
+ * UTF-8 are in {@code key_base64} and {@code value_base64} instead. A key that expires has that
+ * time in {@code expires}, and the time that it had left in {@code ttl_millis}. A reader uses the
+ * latter only without the former, because a file ages.
  */
 public final class JsonLinesCodec {
 
@@ -60,22 +63,39 @@ public final class JsonLinesCodec {
     byte[] key = null;
     byte[] value = null;
     long ttlMillis = 0;
+    long expiresMillis = 0;
     while (json.hasNext()) {
       String name = json.nextName();
       switch (name) {
         case "key", "key_base64" -> key = readBytes(json, name, "key", key);
         case "value", "value_base64" -> value = readBytes(json, name, "value", value);
         case "ttl_millis" -> ttlMillis = readTtl(json);
+        case "expires" -> expiresMillis = readExpiry(json);
         case "version", "modified" -> json.skipValue(); // `scan -o json` prints them
         default ->
             throw new BadRowException(
-                "unknown field \"" + Printable.line(name) + "\"; a row has \"key\" and \"value\"");
+                "unknown field \""
+                    + Printable.line(Text.excerpt(name))
+                    + "\"; a row has \"key\" and \"value\"");
       }
     }
     if (key == null || value == null) {
       throw new BadRowException("no \"" + (key == null ? "key" : "value") + "\"");
     }
-    return new Row(key, value, ttlMillis);
+    return new Row(key, value, expiresMillis == 0 ? Row.expiryOf(ttlMillis) : expiresMillis);
+  }
+
+  private static long readExpiry(JsonReader json) throws IOException, BadRowException {
+    if (json.peek() == JsonToken.NULL) {
+      json.nextNull();
+      return 0;
+    }
+    try {
+      return Math.max(1, Instant.parse(json.nextString()).toEpochMilli());
+    } catch (DateTimeException | ArithmeticException | IllegalStateException e) {
+      throw new BadRowException(
+          "\"expires\" is not a time with its zone, such as \"2026-12-24T17:30:00Z\"");
+    }
   }
 
   private static long readTtl(JsonReader json) throws IOException, BadRowException {
@@ -127,16 +147,17 @@ public final class JsonLinesCodec {
       json.beginObject();
       writeBytes(json, "key", row.key());
       writeBytes(json, "value", row.value());
-      writeTtl(json, row.ttlMillis());
+      writeExpiry(json, row.expiresMillis());
       json.endObject();
     }
     return Printable.line(line.toString());
   }
 
   /** Writes nothing for a key that does not expire. */
-  public static void writeTtl(JsonWriter json, long millis) throws IOException {
-    if (millis != 0) {
-      json.name("ttl_millis").value(millis);
+  public static void writeExpiry(JsonWriter json, long expiresMillis) throws IOException {
+    if (expiresMillis != 0) {
+      json.name("ttl_millis").value(Row.ttlOf(expiresMillis));
+      json.name("expires").value(Instant.ofEpochMilli(expiresMillis).toString());
     }
   }
 

@@ -22,6 +22,9 @@ public final class LineReader {
   private final ByteArrayOutputStream line = new ByteArrayOutputStream();
   private long number;
 
+  /** True if the rest of a line that was too long is still unread. */
+  private boolean isWithinLine;
+
   /**
    * @param maxLineBytes longer lines are skipped: {@link #nextOrNull} throws for them
    */
@@ -40,38 +43,52 @@ public final class LineReader {
    * Returns the next line without its ending, or null at the end. After a {@link BadRowException}
    * the next call continues with the next line.
    *
-   * @throws BadRowException when the line is longer than the limit; it has been read to its end
+   * @throws BadRowException when the line is longer than the limit, as soon as that is known
    */
   public byte @Nullable [] nextOrNull() throws IOException, BadRowException {
-    if (position == limit && !fill()) {
+    while (isWithinLine && hasMore()) {
+      position = endOfLine();
+      isWithinLine = !passLineEnd();
+    }
+    if (!hasMore()) {
       return null;
     }
     number++;
     line.reset();
-    long length = 0;
-    boolean hasEnded;
     do {
-      int end = position;
-      while (end < limit && buffer[end] != lineEnd) {
-        end++;
+      int end = endOfLine();
+      if (end - position > maxLineBytes - line.size()) {
+        isWithinLine = true;
+        throw new BadRowException(RowLimit.exceeded(maxLineBytes));
       }
-      length += end - position;
-      if (length <= maxLineBytes) {
-        line.write(buffer, position, end - position);
-      }
-      hasEnded = end < limit;
-      position = hasEnded ? end + 1 : end;
-    } while (!hasEnded && fill());
-    if (length > maxLineBytes) {
-      throw new BadRowException("longer than " + maxLineBytes + " bytes");
-    }
+      line.write(buffer, position, end - position);
+      position = end;
+    } while (!passLineEnd() && hasMore());
     byte[] bytes = line.toByteArray();
-    return length > 0 && bytes[bytes.length - 1] == '\r'
+    return bytes.length > 0 && bytes[bytes.length - 1] == '\r'
         ? Arrays.copyOf(bytes, bytes.length - 1)
         : bytes;
   }
 
-  private boolean fill() throws IOException {
+  /** Returns the position of the next line end, or else the end of the buffered bytes. */
+  private int endOfLine() {
+    int end = position;
+    while (end < limit && buffer[end] != lineEnd) {
+      end++;
+    }
+    return end;
+  }
+
+  private boolean passLineEnd() {
+    boolean isThere = position < limit;
+    position += isThere ? 1 : 0;
+    return isThere;
+  }
+
+  private boolean hasMore() throws IOException {
+    if (position < limit) {
+      return true;
+    }
     int count = in.read(buffer);
     if (count < 0) {
       return false;

@@ -11,6 +11,7 @@ record LineRows(LineReader lines, ReadOptions options) implements RowReader {
   public @Nullable Row nextOrNull() throws IOException, BadRowException {
     for (byte[] line = lines.nextOrNull(); line != null; line = lines.nextOrNull()) {
       String text = Text.withoutMarks(Text.decode(line));
+      RowWriter.refuseFailureMark(text);
       if (options.format() == RowFormat.JSONL && !text.isBlank()) {
         return JsonLinesCodec.decode(text);
       }

@@ -15,6 +15,11 @@ import org.apache.commons.csv.QuoteMode;
  */
 public final class RowWriter {
 
+  /**
+   * Ends a stream whose export has failed. It is a row in no format, so other programs stop too.
+   */
+  public static final String FAILURE_MARK = "CAIRN_EXPORT_FAILED";
+
   private final RowFormat format;
   private final Notation notation;
   private final boolean escapesFormulas;
@@ -23,7 +28,6 @@ public final class RowWriter {
   private final CSVFormat quotedCsv;
   private long rows;
   private long markedRows;
-  private long formulaRows;
 
   /**
    * @param delimiter for CSV
@@ -71,12 +75,10 @@ public final class RowWriter {
     print(key + "\t" + (TableStart.hasDoubledQuotes(value) ? escapeFirst(value) : value) + "\n");
   }
 
-  /** True if the row has a formula that must be escaped. Counts the rows whose formula stays. */
   private boolean escapesFormula(String key, String value) {
-    boolean has =
-        notation != Notation.BASE64 && (Formulas.isFormula(key) || Formulas.isFormula(value));
-    formulaRows += has && !escapesFormulas ? 1 : 0;
-    return has && escapesFormulas;
+    return escapesFormulas
+        && notation != Notation.BASE64
+        && (Formulas.isFormula(key) || Formulas.isFormula(value));
   }
 
   private static String escapeFirst(String cell) {
@@ -128,13 +130,14 @@ public final class RowWriter {
     return rows == 0 && key.matches("(?is)\"?sep=.*");
   }
 
-  private void print(String text) throws IOException {
-    out.write(text.getBytes(UTF_8));
+  static void refuseFailureMark(String line) throws WrongFileException {
+    if (line.equals(FAILURE_MARK)) {
+      throw new WrongFileException("is incomplete, because the export that wrote it has failed.");
+    }
   }
 
-  /** Returns the number of rows that a spreadsheet would compute. */
-  public long formulaRows() {
-    return formulaRows;
+  private void print(String text) throws IOException {
+    out.write(text.getBytes(UTF_8));
   }
 
   /** Returns the number of CSV rows that had to be escaped. */

@@ -120,7 +120,9 @@ final class TableRows implements RowReader {
           "has no column '"
               + name
               + "'"
-              + (header.isEmpty() ? "; names need --header." : ", only " + header + "."));
+              + (header.isEmpty()
+                  ? "; names need --header."
+                  : ", only " + Text.excerpt(header.toString()) + "."));
     }
     return index < 0 ? Integer.parseInt(name) - 1 : index;
   }
@@ -197,6 +199,9 @@ final class TableRows implements RowReader {
     }
     if (row == null) {
       return null;
+    }
+    if (row.size() == 1) {
+      RowWriter.refuseFailureMark(row.get(0));
     }
     if (row.size() <= Math.max(keyColumn, valueColumn)) {
       throw new BadRowException(

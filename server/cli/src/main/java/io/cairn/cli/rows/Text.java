@@ -1,5 +1,6 @@
 package io.cairn.cli.rows;
 
+import com.google.common.base.Ascii;
 import com.google.common.base.Utf8;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
@@ -9,6 +10,8 @@ public final class Text {
 
   static final int BYTE_ORDER_MARK_BYTES = 3;
   static final String BYTE_ORDER_MARK = "\uFEFF";
+
+  private static final int EXCERPT_CHARS = 200;
 
   private Text() {}
 
@@ -28,6 +31,11 @@ public final class Text {
     } catch (IllegalArgumentException unpaired) {
       return null;
     }
+  }
+
+  /** Returns as much of a user's text as a message should repeat. */
+  public static String excerpt(String text) {
+    return Ascii.truncate(text, EXCERPT_CHARS, "...");
   }
 
   static String decode(byte[] line) throws BadRowException {

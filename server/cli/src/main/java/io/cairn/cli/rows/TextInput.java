@@ -35,6 +35,7 @@ public final class TextInput extends InputStream {
   private int length;
   private boolean ended;
   private long bytesRead;
+  private long maxRowBytes;
   private long allowedBytes = Long.MAX_VALUE;
 
   /**
@@ -137,6 +138,7 @@ public final class TextInput extends InputStream {
 
   /** Lets reading fail after about this many more bytes, for parsers without a limit. */
   void allow(long bytes) {
+    maxRowBytes = bytes;
     allowedBytes = bytes + START_BYTES;
   }
 
@@ -159,7 +161,10 @@ public final class TextInput extends InputStream {
 
   private int readRest(byte[] buffer, int offset, int wanted) throws IOException {
     if (allowedBytes < 0) {
-      throw new WrongFileException("has a row that is too long; a closing quote may be missing.");
+      throw new WrongFileException(
+          "has a row that is "
+              + RowLimit.exceeded(maxRowBytes)
+              + "; a closing quote may be missing.");
     }
     try {
       int count = ended ? -1 : rest.read(buffer, offset, wanted);

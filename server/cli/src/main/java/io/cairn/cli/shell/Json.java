@@ -2,6 +2,7 @@ package io.cairn.cli.shell;
 
 import com.google.gson.stream.JsonWriter;
 import io.cairn.cli.rows.JsonLinesCodec;
+import io.cairn.cli.rows.Row;
 import io.cairn.client.VersionedValue;
 import java.io.IOException;
 import java.io.StringWriter;
@@ -49,7 +50,7 @@ public final class Json {
       JsonLinesCodec.writeBytes(json, "key", key);
       JsonLinesCodec.writeBytes(json, "value", value.value());
       json.name("version").value(value.version());
-      JsonLinesCodec.writeTtl(json, value.ttlMillis());
+      JsonLinesCodec.writeExpiry(json, Row.expiryOf(value.ttlMillis()));
       json.name("modified").value(Instant.ofEpochMilli(value.modifiedMillis()).toString());
     });
   }

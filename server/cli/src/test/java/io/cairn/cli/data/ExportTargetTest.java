@@ -5,18 +5,25 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.cli.TestNode;
 import io.cairn.cli.TestShell.Result;
+import io.cairn.cli.shell.ExitCode;
 import io.cairn.node.CairnNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests {@code cairn export} to a path that already exists. */
+/** Tests which paths {@code cairn export} writes to, and who can read the files of commands. */
 class ExportTargetTest {
 
   private static final String ROWS = "a\t1\nb\t2\n";
@@ -34,7 +41,49 @@ class ExportTargetTest {
   }
 
   private static Result export(Path target) {
-    return TestNode.shell(node).run("export", "--format", "tsv", target.toString());
+    return TestNode.shell(node).run("export", "--format", "tsv", "--overwrite", target.toString());
+  }
+
+  @Test
+  void aFileWithContentIsKeptWithoutOverwrite() throws IOException {
+    Path file = Files.writeString(folder.resolve("rows.tsv"), "the only copy");
+
+    Result refused = TestNode.shell(node).run("export", file.toString());
+
+    assertThat(refused.exitCode()).isEqualTo(ExitCode.FAILED);
+    assertThat(refused.err()).contains("--overwrite");
+    assertThat(file).hasContent("the only copy");
+  }
+
+  @ParameterizedTest
+  @DisabledOnOs(OS.WINDOWS)
+  @CsvSource({
+    ", rw-------",
+    "rw-------, rw-------",
+    "rw-r--r--, rw-------",
+    "r--------, r--------"
+  })
+  void onlyTheOwnerCanReadAnExport(@Nullable String before, String after) throws IOException {
+    Path file = folder.resolve("rows.tsv");
+    if (before != null) {
+      Files.setPosixFilePermissions(
+          Files.createFile(file), PosixFilePermissions.fromString(before));
+    }
+
+    TestNode.shell(node).run("export", file.toString()).ok();
+
+    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file))).isEqualTo(after);
+  }
+
+  @Test
+  @DisabledOnOs(OS.WINDOWS)
+  void onlyTheOwnerCanReadACursorFile() throws IOException {
+    Path file = folder.resolve("place");
+
+    TestNode.shell(node).run("watch", "--snapshot", "--limit=1", "--cursor-file=" + file).ok();
+
+    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
+        .isEqualTo("rw-------");
   }
 
   @Test

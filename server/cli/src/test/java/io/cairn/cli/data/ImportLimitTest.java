@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.cairn.cli.rows.Notation;
 import io.cairn.cli.rows.Row;
 import io.cairn.cli.rows.RowFormat;
+import io.cairn.cli.rows.RowLimit;
 import io.cairn.cli.rows.TestFiles;
 import io.cairn.node.config.Settings;
+import io.cairn.v1.Limits;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
@@ -29,7 +31,12 @@ class ImportLimitTest {
 
     byte[] line = TestFiles.write(format, Notation.PLAIN, List.of(row));
 
-    assertThat((long) line.length * scale).isLessThan(ImportCommand.MAX_LINE_BYTES + 100L * scale);
+    Limits limits =
+        Limits.newBuilder()
+            .setMaxKeyBytes(row.key().length)
+            .setMaxValueBytes(row.value().length)
+            .build();
+    assertThat(line.length).isLessThan(RowLimit.maxBytes(limits));
   }
 
   private static byte[] filled(long length, byte b) {

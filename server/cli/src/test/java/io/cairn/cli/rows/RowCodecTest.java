@@ -61,6 +61,8 @@ class RowCodecTest {
         "JSONL | {\"key\":\"a\",\"value\":\"b\"    | does not end",
         "JSONL | {\"key\":\"\\ud800\",\"value\":\"b\"} | surrogate",
         "JSONL | {key:\"a\"}                       | not a JSON object",
+        "JSONL | {\"expires\":\"2027-01-01\"}     | not a time with its zone",
+        "JSONL | {\"expires\":[]}                  | not a time with its zone",
         "JSONL | [1]                               | not a JSON object",
       })
   void badRowsSayWhy(RowFormat format, String line, String why) {
@@ -88,7 +90,7 @@ class RowCodecTest {
     byte[] file = bytes("a,\"" + "x".repeat(300_000));
 
     assertThatThrownBy(() -> TestFiles.read(RowFormat.CSV, Notation.PLAIN, file))
-        .hasMessageContaining("too long");
+        .hasMessageContaining("a closing quote may be missing");
   }
 
   @Test
@@ -118,7 +120,7 @@ class RowCodecTest {
     assertThat(next(reader)).hasSize(5);
     assertThatThrownBy(reader::nextOrNull)
         .isInstanceOf(BadRowException.class)
-        .hasMessageContaining("100000");
+        .hasMessageContaining("100,000");
     assertThat(reader.number()).isEqualTo(2);
     assertThat(next(reader)).asString(StandardCharsets.UTF_8).isEqualTo("next");
     assertThat(reader.number()).isEqualTo(3);
