@@ -102,7 +102,9 @@ class ExportContentTest {
   @Test
   void theTimeOfExpiryCountsAndNotTheTimeThatWasLeft() {
     Instant expires = Instant.now().plus(Duration.ofHours(1));
-    String row = "{\"key\":\"a\",\"value\":\"\",\"expires\":\"%s\",\"ttl_millis\":86400000}".formatted(expires);
+    String row =
+        "{\"key\":\"a\",\"value\":\"\",\"expires\":\"%s\",\"ttl_millis\":86400000}"
+            .formatted(expires);
 
     importing("jsonl", row).ok();
 
