@@ -85,7 +85,7 @@ final class RocksOptions {
         .setBytesPerSync(1 << 20)
         .setMaxManifestFileSize(MANIFEST_FILE_BYTES)
         .setManifestPreallocationSize(MANIFEST_PREALLOCATED_BYTES)
-        .setInfoLogLevel(InfoLogLevel.INFO_LEVEL)
+        .setInfoLogLevel(InfoLogLevel.WARN_LEVEL) // at INFO, the file LOG has keys
         .setMaxLogFileSize(LOG_FILE_BYTES)
         .setKeepLogFileNum(LOG_FILES);
   }

@@ -3,6 +3,7 @@ package io.cairn.storage;
 import io.cairn.storage.StoreException.Category;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
@@ -14,6 +15,7 @@ final class StoreErrors {
       Pattern.compile("While (pread|reading file|prefetching)(?!.*Is a directory)");
   private static final Pattern SYNC =
       Pattern.compile("(?i)While (fsync|fdatasync|sync_file_range)");
+  private static final Pattern HEX_KEY = Pattern.compile("'[0-9A-F]+'");
 
   private final String place;
   private final AtomicReference<@Nullable StoreException> damage = new AtomicReference<>();
@@ -27,10 +29,17 @@ final class StoreErrors {
     this.place = place;
   }
 
-  StoreException of(String action, RocksDBException e) {
+  StoreException of(String action, RocksDBException failure) {
+    RocksDBException e = withoutKeys(failure);
     return noted(
         new StoreException(
             category(e), place + ": " + action + " failed: " + e.getMessage() + advice(e), e));
+  }
+
+  /** Messages reach the log and the status, and some of RocksDB's have keys. */
+  private static RocksDBException withoutKeys(RocksDBException e) {
+    Matcher keys = HEX_KEY.matcher(String.valueOf(e.getMessage()));
+    return keys.find() ? new RocksDBException(keys.replaceAll("(hidden)"), e.getStatus()) : e;
   }
 
   StoreException corruption(String what) {

@@ -43,6 +43,18 @@ class StoreErrorsTest {
     assertThat(errors.damageOrNull()).isNull();
   }
 
+  @Test
+  void keysAreTakenOutOfRocksDbsMessages() {
+    RocksDBException cause =
+        new RocksDBException(
+            "L1 has overlapping ranges: file #7 largest key: '73656372' seq:1, type:1",
+            new Status(Status.Code.Corruption, Status.SubCode.None, "x"));
+    StoreException failure = new StoreErrors("store").of("open", cause);
+    assertThat(failure).hasMessageContaining("file #7 largest key: (hidden) seq:1");
+    assertThat(failure.getCause()).hasMessageNotContaining("73656372");
+    assertThat(failure.category()).isEqualTo(Category.CORRUPTION);
+  }
+
   private static Category category(Status.Code code, Status.SubCode subCode) {
     return StoreErrors.category(new RocksDBException("x", new Status(code, subCode, "state")));
   }
