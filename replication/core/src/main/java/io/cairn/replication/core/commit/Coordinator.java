@@ -139,7 +139,16 @@ public final class Coordinator {
    * @param shard the deciding shard
    */
   public Coordinator(int shard, CommitNode node) {
+    this(shard, node, 0);
+  }
+
+  /**
+   * @param lastNumber the numbers of transactions count on from here. They become write ids, so a
+   *     client that could predict one could use it first, and that part would count as a retry.
+   */
+  public Coordinator(int shard, CommitNode node, long lastNumber) {
     this.shard = shard;
+    number = lastNumber;
     this.node = node;
   }
 

@@ -12,6 +12,7 @@ import io.cairn.replication.core.commit.Outcome;
 import io.cairn.replication.core.commit.Participant;
 import io.cairn.replication.core.transaction.OpenTransactions;
 import io.cairn.replication.core.transaction.TransactionId;
+import java.security.SecureRandom;
 import java.util.function.Consumer;
 
 /**
@@ -19,6 +20,8 @@ import java.util.function.Consumer;
  * thread of {@link Commits}.
  */
 final class ShardCommit extends ShardHost implements CommitNode {
+  private static final SecureRandom RANDOM = new SecureRandom();
+
   final Coordinator coordinator;
   final Participant participant;
   private final Commits commits;
@@ -26,7 +29,7 @@ final class ShardCommit extends ShardHost implements CommitNode {
   ShardCommit(Shard shard, Shards shards, DiskReads diskReads, ReplyLane lane, Commits commits) {
     super(shard, shards, diskReads, lane, Trace.NONE);
     this.commits = commits;
-    coordinator = new Coordinator(shard.number(), this);
+    coordinator = new Coordinator(shard.number(), this, RANDOM.nextLong(1L << 62));
     participant = new Participant(shard.number(), this);
   }
 
