@@ -62,6 +62,6 @@ final class PlanText {
 
   /** Returns the key as one word for a shell, in the notation of --escaped. */
   static String quoted(Key key) {
-    return "'" + key.toString().replace("'", "\\x27") + "'";
+    return "'" + key.toEscapedText().replace("'", "\\x27") + "'";
   }
 }

@@ -36,7 +36,7 @@ class AuditTest extends OwnNodeTest {
 
   @Test
   void aNodeWithoutAccessFileLogsGraveCallsWithTheirCallerAndNoOthers() throws Exception {
-    start();
+    start(Map.of("shown-key-bytes", "32"));
     kv.put(TestNodes.put("k", "v"));
     kv.clear(CLEAR);
     PipelineCaller stream = PipelineCaller.open(channel);

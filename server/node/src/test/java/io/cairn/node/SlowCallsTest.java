@@ -46,11 +46,11 @@ class SlowCallsTest extends OwnNodeTest {
     startFailing(Map.of("slow-call", SLOW_MILLIS + "ms", "split-keys", "m"));
     KvGrpc.KvFutureStub async = KvGrpc.newFutureStub(channel);
 
-    String key = "a\n2027 INFO \"forged\"\033" + "é".repeat(50);
+    String key = "carts/\n2027 INFO \"forged\"\033" + "é".repeat(50);
     expect(
         () -> whileSyncsHang(() -> async.put(TestNodes.put(key, "v".repeat(1000))), () -> {}),
         "Put on shard 0 by \\(anybody\\) at 127.0.0.1:\\d+ took \\d+ ms: OK; fsync \\d+ ms.*;"
-            + " 11\\d\\d bytes in, \\d+ out; key \"a\\\\x0a2027 INFO \\\\\"forged\\\\\"\\\\x1bé{5}\"\\.{3}");
+            + " 11\\d\\d bytes in, \\d+ out; key \"carts/#\\p{XDigit}{8}\"");
 
     expect(
         () ->
@@ -64,13 +64,13 @@ class SlowCallsTest extends OwnNodeTest {
 
     CountDownLatch disk = new CountDownLatch(1);
     engines.holdReads(disk);
-    MultiGetRequest read = MultiGetRequest.newBuilder().addKeys(bytes("cold")).build();
+    MultiGetRequest read = MultiGetRequest.newBuilder().addKeys(bytes("c/1")).build();
     try {
       expect(
           () ->
               assertThatThrownBy(
                   () -> kv.withDeadlineAfter(DEADLINE_MILLIS, MILLISECONDS).multiGet(read)),
-          "MultiGet on shard 0 .*: CANCELLED; disk-read \\d+ ms.*key \"cold\"");
+          "MultiGet on shard 0 .*: CANCELLED; disk-read \\d+ ms.*key \"c/1\"");
     } finally {
       disk.countDown();
     }

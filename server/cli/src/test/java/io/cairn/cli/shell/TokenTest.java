@@ -33,6 +33,27 @@ class TokenTest {
   }
 
   @Test
+  void anOperatorSplitsShardsWithoutSeeingTheirKeys() throws Exception {
+    Path access =
+        Files.writeString(
+            folder.resolve("access.yaml"),
+            "users: {root: {roles: admin, tokens: '%s'}, anonymous: {roles: operator}}"
+                .formatted(Tokens.hash("token")));
+    Map<String, String> settings = Map.of("access.file", access.toString(), "split-keys", "secret");
+    try (CairnNode node = TestNode.start(folder.resolve("data"), settings)) {
+      TestShell operator = new TestShell(Map.of("CAIRN_ENDPOINTS", TestNodes.address(node)));
+
+      Result split = operator.run("cluster", "split", "user/m", "--timeout", "60s");
+      assertThat(split.err()).isEmpty();
+      assertThat(split.out()).contains("Shard 2 is new");
+      assertThat(operator.run("cluster", "split", "user/m").out()).contains("nothing to do");
+      assertThat(operator.run("cluster", "status", "--all").out())
+          .contains("(hidden")
+          .doesNotContain("secret");
+    }
+  }
+
+  @Test
   void commandsWorkWithinTheRightsOfTheToken() throws Exception {
     Path token = folder.resolve("token");
     String hash = new TestShell().run("token", "new", token.toString()).out().strip();

@@ -7,6 +7,7 @@ import com.google.common.collect.Sets;
 import com.google.protobuf.TextFormat;
 import io.cairn.api.Printable;
 import io.cairn.node.config.NodeConfig;
+import io.cairn.node.trace.KeyText;
 import io.cairn.node.trace.LogThrottle;
 import io.cairn.v1.BackupsRequest;
 import io.cairn.v1.ChangeRequest;
@@ -23,7 +24,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -39,10 +39,9 @@ final class CallLog {
   /** Limits the lines of a request that has not succeeded, and so may exceed the node's limits. */
   private static final int MAX_UNCHECKED_LINES = 1_000;
 
-  /** A key as {@link KeyRights#quoted} writes it. */
-  private static final Pattern QUOTED_KEY = Pattern.compile("\"(?:[^\"\\\\]|\\\\.)*\"(?:\\.{3})?");
+  private static final int MAX_RUN_NAME_BYTES = 100;
 
-  private final boolean showsKeys;
+  private final KeyText keys;
   private final Runnable onRefusal;
   private final Map<String, LogThrottle> anonymousHosts =
       CacheBuilder.newBuilder().maximumSize(1_000).<String, LogThrottle>build().asMap();
@@ -50,7 +49,7 @@ final class CallLog {
   private @Nullable Set<String> names; // of the access file in use; guarded by this
 
   CallLog(NodeConfig.Network network, Runnable onRefusal) {
-    showsKeys = network.shownKeyBytes() > 0;
+    keys = new KeyText(network.shownKeyBytes());
     this.onRefusal = onRefusal;
   }
 
@@ -79,14 +78,14 @@ final class CallLog {
     }
   }
 
-  void refused(Origin origin, User user, String denied) {
+  void refused(Origin origin, User user, KeyRights.Denial denial) {
     onRefusal.run();
     String more =
         refusals
             .computeIfAbsent(user.name(), name -> new LogThrottle())
             .passOrNull(System.nanoTime());
     if (more != null) {
-      AUDIT.info("{} at {} may not {}{}", user.name(), origin.address(), shown(denied), more);
+      AUDIT.info("{} at {} may not {}{}", user.name(), origin.address(), denial.text(keys), more);
     }
   }
 
@@ -117,11 +116,10 @@ final class CallLog {
   private List<String> deeds(Object request, int maxLines) {
     Object bare = unwrapped(request);
     if (bare instanceof ChangeRequest change) {
-      ChangeRequest.Builder shown = change.toBuilder();
-      if (!showsKeys && change.hasSplitShard()) {
-        shown.getSplitShardBuilder().clearAt();
-      }
-      String text = TextFormat.printer().printToString(shown).replaceAll("\n *", " ").strip();
+      String text =
+          change.getSplitShard().getAt().isEmpty()
+              ? TextFormat.printer().printToString(change).replaceAll("\n *", " ").strip()
+              : "split_shard { at: " + keys.of(change.getSplitShard().getAt()) + " }";
       return numbered("change the cluster, ", LINES.splitToList(Printable.line(text)), maxLines);
     } else if (bare instanceof BackupsRequest note) {
       return switch (note.getChangeCase()) {
@@ -130,10 +128,10 @@ final class CallLog {
                 "record cut "
                     + note.getStoredCut().getCut()
                     + " of the backup "
-                    + KeyRights.quoted(note.getStoredCut().getRunBytes()));
+                    + KeyText.quoted(note.getStoredCut().getRunBytes(), MAX_RUN_NAME_BYTES));
         case DISMISS_CUT -> List.of("forget the last backup");
-        case BEGIN_RESTORE -> List.of("restore " + describe(note.getBeginRestore().getKeys()));
-        case END_RESTORE -> List.of("end the restore of " + describe(note.getEndRestore()));
+        case BEGIN_RESTORE -> List.of("restore " + keys.of(note.getBeginRestore().getKeys()));
+        case END_RESTORE -> List.of("end the restore of " + keys.of(note.getEndRestore()));
         case CHANGE_NOT_SET -> List.of();
       };
     } else if (bare instanceof WatchRequest watch
@@ -141,7 +139,7 @@ final class CallLog {
             || watch.getRangesList().contains(KeyRange.getDefaultInstance()))) {
       return List.of(watch.getSnapshot() ? "copy and watch all keys" : "watch all keys");
     } else if (bare instanceof ClearRequest clear) {
-      return List.of("clear " + describe(clear.getRange()));
+      return List.of("clear " + keys.of(clear.getRange()));
     } else if (bare instanceof TxnRequest txn
         && txn.getWritesCount() > 0
         && txn.getWrites(0).hasClear()) { // a valid transaction lists its ranges first
@@ -151,18 +149,9 @@ final class CallLog {
               .map(TxnWrite::getClear)
               .distinct()
               .toList();
-      return numbered("clear in a transaction ", Lists.transform(ranges, this::describe), maxLines);
+      return numbered("clear in a transaction ", Lists.transform(ranges, keys::of), maxLines);
     }
     return List.of();
-  }
-
-  private String describe(KeyRange range) {
-    return shown(KeyRights.describe(range));
-  }
-
-  /** Takes the keys out of a text, if the operator has switched them off. */
-  private String shown(String text) {
-    return showsKeys ? text : QUOTED_KEY.matcher(text).replaceAll("(hidden)");
   }
 
   private static List<String> numbered(String deed, List<String> parts, int maxLines) {

@@ -4,7 +4,6 @@ import com.google.protobuf.Message;
 import io.cairn.api.FailureStatus;
 import io.cairn.node.trace.SlowCalls;
 import io.cairn.node.trace.Trace;
-import io.cairn.v1.DescribeResponse;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
@@ -90,13 +89,9 @@ final class GuardedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
   }
 
   @Override
-  @SuppressWarnings("unchecked") // R is DescribeResponse
   public void sendMessage(R message) {
     response = message;
-    super.sendMessage(
-        message instanceof DescribeResponse cluster
-            ? (R) KeyRights.withReadable(origin.user(), cluster)
-            : message);
+    super.sendMessage(Redaction.of(message, origin.user()));
   }
 
   @Override

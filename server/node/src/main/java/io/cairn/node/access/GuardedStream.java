@@ -1,7 +1,6 @@
 package io.cairn.node.access;
 
 import io.cairn.api.FailureStatus;
-import io.cairn.v1.WatchResponse;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
@@ -45,7 +44,7 @@ final class GuardedStream<Q, R> extends SimpleForwardingServerCall<Q, R> {
         if (!isRefused) {
           origin.count(message, null);
           log.began(origin, message);
-          super.onMessage(message);
+          super.onMessage(Redaction.of(message, origin.user()));
         }
       }
 
@@ -93,18 +92,14 @@ final class GuardedStream<Q, R> extends SimpleForwardingServerCall<Q, R> {
   }
 
   @Override
-  @SuppressWarnings("unchecked") // R is WatchResponse
   public synchronized void sendMessage(R message) {
     origin.count(request, message);
-    R clipped =
-        message instanceof WatchResponse changes
-            ? (R) KeyRights.clipRangeDeletes(origin.user(), changes)
-            : message;
+    R redacted = Redaction.of(message, origin.user());
     if (!origin.user().equals(admitted)) {
       check(); // a new file is in use, and its turn of checks has not reached this stream yet
     }
     if (!isClosed) {
-      super.sendMessage(clipped);
+      super.sendMessage(redacted);
     }
   }
 

@@ -3,17 +3,12 @@ package io.cairn.node.access;
 import com.google.protobuf.ByteString;
 import io.cairn.node.trace.KeyText;
 import io.cairn.v1.BackupsRequest;
-import io.cairn.v1.Change;
-import io.cairn.v1.ChangeType;
-import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.KeyRange;
 import io.cairn.v1.MultiGetRequest;
 import io.cairn.v1.PipelineOperation;
-import io.cairn.v1.ReadableKeys;
 import io.cairn.v1.TxnRequest;
 import io.cairn.v1.TxnWrite;
 import io.cairn.v1.WatchRequest;
-import io.cairn.v1.WatchResponse;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,36 +16,42 @@ import org.jspecify.annotations.Nullable;
  * allocates nothing. Otherwise it returns the first thing that the user may not do.
  */
 final class KeyRights {
-  private static final int QUOTED_BYTES = 100;
+
+  /** What a user may not do. */
+  @FunctionalInterface
+  interface Denial {
+    /** Returns the words that follow "may not". */
+    String text(KeyText keys);
+  }
 
   private KeyRights() {}
 
-  static @Nullable String read(User user, ByteString key) {
-    return user.read().has(key) ? null : "read the key " + quoted(key);
+  static @Nullable Denial read(User user, ByteString key) {
+    return user.read().has(key) ? null : keys -> "read the key " + keys.of(key);
   }
 
-  static @Nullable String read(User user, KeyRange range) {
-    return user.read().has(range) ? null : "read " + describe(range);
+  static @Nullable Denial read(User user, KeyRange range) {
+    return user.read().has(range) ? null : keys -> "read " + keys.of(range);
   }
 
-  static @Nullable String write(User user, ByteString key) {
-    return user.write().has(key) ? null : "write the key " + quoted(key);
+  static @Nullable Denial write(User user, ByteString key) {
+    return user.write().has(key) ? null : keys -> "write the key " + keys.of(key);
   }
 
-  static @Nullable String write(User user, KeyRange range) {
-    return user.write().has(range) ? null : "clear " + describe(range);
+  static @Nullable Denial write(User user, KeyRange range) {
+    return user.write().has(range) ? null : keys -> "clear " + keys.of(range);
   }
 
-  static @Nullable String multiGet(User user, MultiGetRequest request) {
-    String denied = null;
+  static @Nullable Denial multiGet(User user, MultiGetRequest request) {
+    Denial denied = null;
     for (int i = 0; denied == null && i < request.getKeysCount(); i++) {
       denied = read(user, request.getKeys(i));
     }
     return denied;
   }
 
-  static @Nullable String txn(User user, TxnRequest request) {
-    String denied = null;
+  static @Nullable Denial txn(User user, TxnRequest request) {
+    Denial denied = null;
     for (int i = 0; denied == null && i < request.getWritesCount(); i++) {
       TxnWrite write = request.getWrites(i);
       denied =
@@ -75,8 +76,8 @@ final class KeyRights {
   }
 
   /** A feed sends only keys of its ranges, whatever its cursor names. */
-  static @Nullable String watch(User user, WatchRequest request) {
-    String denied =
+  static @Nullable Denial watch(User user, WatchRequest request) {
+    Denial denied =
         request.getRangesCount() == 0 ? read(user, KeyRange.getDefaultInstance()) : null;
     for (int i = 0; denied == null && i < request.getRangesCount(); i++) {
       denied = read(user, request.getRanges(i));
@@ -84,23 +85,23 @@ final class KeyRights {
     return denied;
   }
 
-  static @Nullable String backups(User user, BackupsRequest request) {
+  static @Nullable Denial backups(User user, BackupsRequest request) {
     return switch (request.getChangeCase()) {
       case STORED_CUT, DISMISS_CUT ->
           user.has(Duty.BACK_UP)
               ? null
-              : "change the note of the last backup, which needs " + Duty.BACK_UP.holders;
+              : _ -> "change the note of the last backup, which needs " + Duty.BACK_UP.holders;
       case BEGIN_RESTORE -> restore(user, request.getBeginRestore().getKeys());
       case END_RESTORE -> restore(user, request.getEndRestore());
       case CHANGE_NOT_SET -> null;
     };
   }
 
-  private static @Nullable String restore(User user, KeyRange range) {
-    return user.write().has(range) ? null : "restore " + describe(range);
+  private static @Nullable Denial restore(User user, KeyRange range) {
+    return user.write().has(range) ? null : keys -> "restore " + keys.of(range);
   }
 
-  static @Nullable String operation(User user, PipelineOperation operation) {
+  static @Nullable Denial operation(User user, PipelineOperation operation) {
     return switch (operation.getRequestCase()) {
       case GET -> read(user, operation.getGet().getKey());
       case MULTI_GET -> multiGet(user, operation.getMultiGet());
@@ -113,41 +114,5 @@ final class KeyRights {
       case TXN -> txn(user, operation.getTxn());
       case REQUEST_NOT_SET -> null; // the node refuses it as invalid
     };
-  }
-
-  /** Hides the ends of somebody's range delete, if they are keys that the user may not read. */
-  static WatchResponse clipRangeDeletes(User user, WatchResponse response) {
-    WatchResponse.Builder clipped = null;
-    for (int i = 0; i < response.getChangesCount(); i++) {
-      Change change = response.getChanges(i);
-      if (change.getType() == ChangeType.CHANGE_TYPE_RANGE_DELETE) {
-        KeyRange range = user.read().clip(change.getKey(), change.getEnd());
-        clipped = clipped == null ? response.toBuilder() : clipped;
-        clipped.setChanges(i, change.toBuilder().setKey(range.getStart()).setEnd(range.getEnd()));
-      }
-    }
-    return clipped == null ? response : clipped.build();
-  }
-
-  /** Adds the keys that the user may read, unless these are all keys. */
-  static DescribeResponse withReadable(User user, DescribeResponse cluster) {
-    return user.read().has(KeyRange.getDefaultInstance())
-        ? cluster
-        : cluster.toBuilder()
-            .setReadable(ReadableKeys.newBuilder().addAllRanges(user.read().ranges()))
-            .build();
-  }
-
-  static String describe(KeyRange range) {
-    if (!range.getPrefix().isEmpty()) {
-      return "all keys with the prefix " + quoted(range.getPrefix());
-    }
-    return "all keys"
-        + (range.getStart().isEmpty() ? "" : " from " + quoted(range.getStart()))
-        + (range.getEnd().isEmpty() ? "" : " before " + quoted(range.getEnd()));
-  }
-
-  static String quoted(ByteString key) {
-    return KeyText.quoted(key, QUOTED_BYTES);
   }
 }

@@ -48,6 +48,10 @@ final class KeySet {
     return ranges;
   }
 
+  boolean isAll() {
+    return starts.length == 1 && starts[0].length == 0 && ends[0].length == 0;
+  }
+
   boolean has(ByteString key) {
     int index = indexAtOrBefore(key);
     return index >= 0 && compareToEnd(key, ends[index]) < 0;
@@ -68,6 +72,27 @@ final class KeySet {
     return prefix.isEmpty()
         ? !range.getEnd().isEmpty() && compare(range.getEnd(), end) <= 0
         : sharedBytes(prefix, end) < prefix.size();
+  }
+
+  /** True if the set has a key of the range. An empty end means no upper bound. */
+  boolean overlaps(ByteString start, ByteString end) {
+    int next = indexAtOrBefore(start) + 1;
+    return has(start)
+        || (next < starts.length && (end.isEmpty() || compare(end, starts[next]) > 0));
+  }
+
+  /**
+   * Returns the widest range around a key that has no key of the set.
+   *
+   * @param key not in the set
+   */
+  KeyRange gapAround(ByteString key) {
+    int before = indexAtOrBefore(key);
+    return KeyRange.newBuilder()
+        .setStart(before < 0 ? ByteString.EMPTY : ByteString.copyFrom(ends[before]))
+        .setEnd(
+            before + 1 < starts.length ? ByteString.copyFrom(starts[before + 1]) : ByteString.EMPTY)
+        .build();
   }
 
   /** Narrows a range that has keys of the set, so that its ends tell nothing about other keys. */

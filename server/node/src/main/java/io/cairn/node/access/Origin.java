@@ -3,6 +3,8 @@ package io.cairn.node.access;
 import com.google.protobuf.Message;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.node.access.KeyRights.Denial;
+import io.cairn.node.trace.KeyText;
 import io.cairn.node.trace.Trace;
 import io.cairn.v1.PipelineAnswer;
 import io.cairn.v1.PipelineOperation;
@@ -152,9 +154,9 @@ public final class Origin {
   <Q> @Nullable FailureStatus refusalOrNull(String call, Rules.Rule<Q> rule, @Nullable Q request) {
     User user = user();
     if (!user.has(rule.duty())) {
-      return refuse(user, "call " + call + ", which needs " + rule.duty().holders);
+      return refuse(user, _ -> "call " + call + ", which needs " + rule.duty().holders);
     }
-    String denied = request == null ? null : rule.keys().apply(user, request);
+    Denial denied = request == null ? null : rule.keys().apply(user, request);
     return denied == null ? null : refuse(user, denied);
   }
 
@@ -162,7 +164,7 @@ public final class Origin {
   public @Nullable FailureStatus admitOrRefuse(PipelineOperation operation) {
     Origin caller = onBehalfOf(operation.getPrincipal());
     User user = caller.user();
-    String denied = user.has(Duty.ADMINISTER) ? null : KeyRights.operation(user, operation);
+    Denial denied = user.has(Duty.ADMINISTER) ? null : KeyRights.operation(user, operation);
     if (denied != null) {
       return caller.refuse(user, denied);
     }
@@ -220,8 +222,9 @@ public final class Origin {
     return access.sampler().isOn() && !isRelayed;
   }
 
-  private FailureStatus refuse(User user, String denied) {
-    access.log().refused(this, user, denied);
+  private FailureStatus refuse(User user, Denial denial) {
+    access.log().refused(this, user, denial);
+    String denied = denial.text(KeyText.MASKED);
     if (user.equals(User.WRONG_TOKEN)) {
       return FailureStatus.ofRead(
           Failure.UNAUTHENTICATED, "No user in this node's access file has the token.");

@@ -3,6 +3,7 @@ package io.cairn.node.access;
 import static io.cairn.node.access.KeyRights.read;
 import static io.cairn.node.access.KeyRights.write;
 
+import io.cairn.node.access.KeyRights.Denial;
 import io.cairn.v1.ChangeFeedGrpc;
 import io.cairn.v1.ClusterGrpc;
 import io.cairn.v1.HoldRequest;
@@ -21,7 +22,7 @@ final class Rules {
    * @param duty is checked when the call begins
    * @param keys checks each request; see {@link KeyRights}
    */
-  record Rule<Q>(Duty duty, BiFunction<User, Q, @Nullable String> keys) {}
+  record Rule<Q>(Duty duty, BiFunction<User, Q, @Nullable Denial> keys) {}
 
   private static final Map<String, Rule<?>> RULES = new HashMap<>();
 
@@ -56,7 +57,7 @@ final class Rules {
   private Rules() {}
 
   private static <Q> void keys(
-      MethodDescriptor<Q, ?> method, BiFunction<User, Q, @Nullable String> keys) {
+      MethodDescriptor<Q, ?> method, BiFunction<User, Q, @Nullable Denial> keys) {
     RULES.put(method.getFullMethodName(), new Rule<>(Duty.USE, keys));
   }
 

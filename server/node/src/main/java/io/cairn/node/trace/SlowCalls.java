@@ -34,7 +34,7 @@ public final class SlowCalls {
   private static final long COUNTED_NANOS = MILLISECONDS.toNanos(100);
 
   private final long loggedNanos;
-  private final int shownKeyBytes;
+  private final KeyText keys;
   private final ToIntFunction<byte[]> shardOf;
   private final NodeMetrics metrics;
   private final JvmPauses pauses = new JvmPauses();
@@ -49,7 +49,7 @@ public final class SlowCalls {
   public SlowCalls(NodeConfig config, ToIntFunction<byte[]> shardOf, NodeMetrics metrics) {
     long millis = config.network().slowCallMillis();
     loggedNanos = millis == 0 ? Long.MAX_VALUE : MILLISECONDS.toNanos(millis);
-    shownKeyBytes = config.network().shownKeyBytes();
+    keys = new KeyText(config.network().shownKeyBytes());
     this.shardOf = shardOf;
     this.metrics = metrics;
     // Prometheus would miss the first incident of a series that does not begin at zero.
@@ -125,7 +125,7 @@ public final class SlowCalls {
         + " bytes in, "
         + (response == null ? 0 : response.getSerializedSize())
         + " out"
-        + (shownKeyBytes == 0 ? "" : "; key " + KeyText.quoted(key, shownKeyBytes));
+        + (keys.shownBytes() == 0 ? "" : "; key " + keys.of(key));
   }
 
   private Counter secondsOf(Cause cause) {

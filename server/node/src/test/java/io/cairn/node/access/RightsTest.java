@@ -90,7 +90,8 @@ class RightsTest {
     writeUsers("[kept/, lost/]");
     node =
         TestNodes.start(
-            folder.resolve("data"), Map.of("access.file", file.toString(), "slow-call", "1ms"));
+            folder.resolve("data"),
+            Map.of("access.file", file.toString(), "slow-call", "1ms", "shown-key-bytes", "100"));
     root = client("root");
     for (String key : List.of("customers/anna", "orders/1", "users/bert")) {
       root.put(bytes(key), bytes("value of " + key));
@@ -205,9 +206,9 @@ class RightsTest {
     assertThat(orders.increment(bytes("orders/count"), 2)).isEqualTo(2);
     assertDenied(
         () -> orders.put(bytes("users/\033[2J"), bytes("x")),
-        "The user orders may not write the key \"users/\\x1b[2J\".");
+        "The user orders may not write the key \"users/#05704e8a\".");
     assertDenied(orders::clear, "may not clear all keys.");
-    assertDenied(() -> orders.transact(txn -> txn.get(bytes("users/bert"))), "users/bert");
+    assertDenied(() -> orders.transact(txn -> txn.get(bytes("users/bert"))), "users/#32987c4b");
     assertDenied(orders::status, "needs the role monitor");
   }
 

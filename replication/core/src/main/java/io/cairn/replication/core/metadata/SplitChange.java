@@ -18,6 +18,9 @@ public sealed interface SplitChange extends ShardChange {
   /** The maximum number of shards in a cluster. */
   int MAX_SHARDS = 4_096;
 
+  /** Ends the refusal of a key that is the shard's first one, or belongs to another shard. */
+  String NOT_INSIDE = "that key is not inside of it";
+
   /**
    * Asks the leader of a shard to divide it, now or as soon as it can.
    *
@@ -33,8 +36,7 @@ public sealed interface SplitChange extends ShardChange {
     public ChangeResult applyTo(ClusterMetadata before, ShardMetadata old) {
       if (at != null && !isInside(before, old, at)) {
         return refused(
-            Refusal.INVALID,
-            "shard " + shard + " cannot be divided at " + at + ": that key is not inside of it");
+            Refusal.INVALID, "shard " + shard + " cannot be divided at " + at + ": " + NOT_INSIDE);
       }
       if (at != null && before.shards().size() >= MAX_SHARDS) {
         return refused(

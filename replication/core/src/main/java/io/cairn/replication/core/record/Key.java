@@ -83,8 +83,14 @@ public final class Key implements Comparable<Key>, Operation.ByteSource {
     return (int) (((hash ^ (hash >>> 32)) * MULTIPLIER) >>> 32);
   }
 
+  /** Returns the form for logs and error messages, which keeps the key secret: {@link KeyMask}. */
   @Override
   public String toString() {
+    return KeyMask.of(this);
+  }
+
+  /** Returns the whole key, with {@code \xNN} for each byte that is not printable ASCII. */
+  public String toEscapedText() {
     StringBuilder text = new StringBuilder(length);
     for (int i = position; i < position + length; i++) {
       int b = bytes[i] & 0xff;

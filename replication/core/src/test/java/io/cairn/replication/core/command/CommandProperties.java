@@ -97,7 +97,8 @@ class CommandProperties {
           .forEach((key, entry) ->
               contents.put(
                   key,
-                  new Stored(entry.value().toString(), entry.offset(), entry.expiryMillis() != 0)));
+                  new Stored(
+                      entry.value().toEscapedText(), entry.offset(), entry.expiryMillis() != 0)));
       assertThat(contents).isEqualTo(map);
       assertThat(node.locksNothing()).isTrue();
     }
@@ -110,7 +111,8 @@ class CommandProperties {
         assertThat(
                 found == null
                     ? null
-                    : new Stored(found.data().toString(), found.version(), found.ttlMillis() != 0))
+                    : new Stored(
+                        found.data().toEscapedText(), found.version(), found.ttlMillis() != 0))
             .isEqualTo(map.get(command.gets().get(i)));
       }
       map.clear();
@@ -167,7 +169,7 @@ class CommandProperties {
               case ABSENT -> stored == null;
               case PRESENT -> stored != null;
               case VERSION -> stored != null && stored.version == check.version();
-              case VALUE -> stored != null && stored.value.equals(check.value().toString());
+              case VALUE -> stored != null && stored.value.equals(check.value().toEscapedText());
             };
         if (!holds || (stored == null && command.keepsValue())) {
           return i + 1;
@@ -191,7 +193,8 @@ class CommandProperties {
             Stored before = write.keepsExpiry() ? next.get(write.key()) : null;
             next.put(
                 write.key(),
-                new Stored(write.value().toString(), 0, before == null ? expires : before.expires));
+                new Stored(
+                    ((Key) write.value()).toEscapedText(), 0, before == null ? expires : before.expires));
           }
           case SET_EXPIRY, EXTEND_EXPIRY ->
               next.computeIfPresent(write.key(), (key, old) -> new Stored(old.value, 0, expires));

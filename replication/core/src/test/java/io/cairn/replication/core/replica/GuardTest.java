@@ -66,7 +66,7 @@ class GuardTest {
             List.of(operation),
             newest -> {
               judged = newest.found(0);
-              String found = judged == null ? null : judged.value().toString();
+              String found = judged == null ? null : judged.value().toEscapedText();
               return java.util.Objects.equals(found, expected) ? List.of(operation) : null;
             });
     return new Proposal(guard, client, 1, 1, firstAttempt, "guarded");

@@ -109,7 +109,10 @@ class OffersTest {
     for (LogRecord record : log) {
       for (OperationCursor cursor = new OperationCursor().wrap(record); cursor.next(); ) {
         if (cursor.kind() == Operation.Kind.PUT) {
-          puts.add(Operation.key(cursor.operation()) + "=" + Operation.value(cursor.operation()));
+          puts.add(
+              Operation.key(cursor.operation()).toEscapedText()
+                  + "="
+                  + Operation.value(cursor.operation()).toEscapedText());
         }
       }
     }

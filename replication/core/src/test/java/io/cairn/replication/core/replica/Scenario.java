@@ -230,8 +230,8 @@ final class Scenario {
     text.append(") of epoch ").append(record.epoch()).append(':');
     OperationCursor cursor = new OperationCursor().wrap(record);
     while (cursor.next()) {
-      Key key = cursor.key();
-      Key value = cursor.value();
+      String key = cursor.key().toEscapedText();
+      String value = cursor.value().toEscapedText();
       text.append(cursor.offset() == record.baseOffset() ? " " : ", ").append(cursor.kind());
       switch (cursor.kind()) {
         case PUT -> text.append(' ').append(key).append('=').append(value);
@@ -249,7 +249,9 @@ final class Scenario {
     if (entry == null) {
       return "nothing pending";
     }
-    return (entry.deleted() ? "deleted" : "value " + entry.value()) + " at " + entry.offset();
+    return (entry.deleted() ? "deleted" : "value " + entry.value().toEscapedText())
+        + " at "
+        + entry.offset();
   }
 
   private String state() {

@@ -1,0 +1,159 @@
+package io.cairn.node.access;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.cairn.v1.BackupStatus;
+import io.cairn.v1.BackupsResponse;
+import io.cairn.v1.Change;
+import io.cairn.v1.ChangeType;
+import io.cairn.v1.DescribeResponse;
+import io.cairn.v1.FeedCursor;
+import io.cairn.v1.FeedPlace;
+import io.cairn.v1.KeyRange;
+import io.cairn.v1.ReadableKeys;
+import io.cairn.v1.ShardDescription;
+import io.cairn.v1.StatusResponse;
+import io.cairn.v1.UnfinishedRestore;
+import io.cairn.v1.WatchRequest;
+import io.cairn.v1.WatchResponse;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.Pattern;
+
+/**
+ * Takes the keys that a user may not read out of the messages that can have any: shard boundaries,
+ * the ends of range deletes, and the ranges of restores. All other answers have only keys within
+ * their request, which {@link KeyRights} has checked.
+ */
+final class Redaction {
+  private static final String HIDDEN = "(hidden)";
+  private static final ByteString HIDDEN_KEY = ByteString.copyFromUtf8(HIDDEN);
+  private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
+
+  /** A key in the options of a restore, which may have been truncated within it. */
+  private static final Pattern QUOTED_KEY = Pattern.compile("'[^']*'?");
+
+  private Redaction() {}
+
+  /** Returns the message as the user may know it. */
+  @SuppressWarnings("unchecked") // each case returns its own type
+  static <M> M of(M message, User user) {
+    KeySet readable = user.read();
+    if (readable.isAll()) {
+      return message;
+    }
+    return (M)
+        switch (message) {
+          case DescribeResponse cluster -> cluster(cluster, readable);
+          case WatchResponse changes -> changes(changes, readable);
+          // A node compares a cursor's keys with boundaries, so a forged one could search for them.
+          case WatchRequest watch when watch.hasCursor() ->
+              watch.toBuilder().setCursor(cursor(watch.getCursor(), readable)).build();
+          case StatusResponse status when status.hasBackups() ->
+              status.toBuilder().setBackups(notes(status.getBackups(), readable)).build();
+          case BackupsResponse notes ->
+              notes.toBuilder().setStatus(notes(notes.getStatus(), readable)).build();
+          default -> message;
+        };
+  }
+
+  /**
+   * Replaces each unreadable boundary by a placeholder in the same gap between readable ranges. The
+   * shards keep their order and each readable key keeps its shard, so clients route as before.
+   */
+  private static DescribeResponse cluster(DescribeResponse cluster, KeySet readable) {
+    DescribeResponse.Builder shown =
+        cluster.toBuilder().setReadable(ReadableKeys.newBuilder().addAllRanges(readable.ranges()));
+    List<ShardDescription.Builder> inKeyOrder =
+        shown.getShardsBuilderList().stream()
+            .sorted(
+                Comparator.comparing(
+                    ShardDescription.Builder::getStart,
+                    ByteString.unsignedLexicographicalComparator()))
+            .toList();
+    for (int i = 0; i < inKeyOrder.size(); i++) {
+      ShardDescription.Builder shard = inKeyOrder.get(i);
+      ByteString start = shard.getStart();
+      if (!start.isEmpty() && !readable.has(start)) {
+        ByteString end =
+            i + 1 < inKeyOrder.size() ? inKeyOrder.get(i + 1).getStart() : ByteString.EMPTY;
+        // Clients carry offsets from one map to the next by the start of each shard, so a shard
+        // that has readable keys always gets the same placeholder: the last of its gap.
+        String name =
+            readable.overlaps(start, end) ? HIDDEN : String.format(Locale.ROOT, "(hidden %04d)", i);
+        shard.setStart(placeholder(start, name, readable));
+      }
+      if (!shard.getSplitAt().isEmpty() && !readable.has(shard.getSplitAt())) {
+        shard.setSplitAt(placeholder(shard.getSplitAt(), HIDDEN, readable));
+      }
+    }
+    return shown.build();
+  }
+
+  /** Returns a key that ends with the name, and lies in the same gap as the unreadable key. */
+  private static ByteString placeholder(ByteString key, String name, KeySet readable) {
+    KeyRange gap = readable.gapAround(key);
+    ByteString prefix = gap.getStart();
+    while (!gap.getEnd().isEmpty() && gap.getEnd().startsWith(prefix)) {
+      if (prefix.equals(gap.getEnd())) {
+        return key; // the gap has only beginnings of the user's own prefix
+      }
+      prefix = prefix.concat(ZERO);
+    }
+    return prefix.concat(ByteString.copyFromUtf8(name));
+  }
+
+  private static WatchResponse changes(WatchResponse changes, KeySet readable) {
+    WatchResponse.Builder shown =
+        changes.toBuilder().setCursor(cursor(changes.getCursor(), readable));
+    for (int i = 0; i < changes.getChangesCount(); i++) {
+      Change change = changes.getChanges(i);
+      if (change.getType() == ChangeType.CHANGE_TYPE_RANGE_DELETE) {
+        KeyRange range = readable.clip(change.getKey(), change.getEnd());
+        shown.setChanges(i, change.toBuilder().setKey(range.getStart()).setEnd(range.getEnd()));
+      }
+    }
+    return shown.build();
+  }
+
+  /**
+   * Narrows each place to readable keys, which changes nothing for a feed of such keys. Each place
+   * that a node sends has a watched key, and a node ignores the others.
+   */
+  private static ByteString cursor(ByteString bytes, KeySet readable) {
+    FeedCursor.Builder cursor;
+    try {
+      cursor = FeedCursor.parseFrom(bytes).toBuilder();
+    } catch (InvalidProtocolBufferException damaged) {
+      return bytes; // the feed refuses it
+    }
+    for (FeedPlace.Builder place : cursor.getPlacesBuilderList()) {
+      if (place.hasStart() && readable.overlaps(place.getStart(), place.getEnd())) {
+        KeyRange keys = readable.clip(place.getStart(), place.getEnd());
+        place.setStart(keys.getStart()).setEnd(keys.getEnd());
+      }
+    }
+    return cursor.build().toByteString();
+  }
+
+  private static BackupStatus notes(BackupStatus notes, KeySet readable) {
+    BackupStatus.Builder shown = notes.toBuilder();
+    for (UnfinishedRestore.Builder restore : shown.getUnfinishedRestoresBuilderList()) {
+      KeyRange keys = restore.getKeys();
+      boolean isReadable = readable.has(keys);
+      if (!isReadable) {
+        restore
+            .clearLease()
+            .setKeys(
+                readable.overlaps(keys.getStart(), keys.getEnd())
+                    ? readable.clip(keys.getStart(), keys.getEnd())
+                    : KeyRange.newBuilder().setStart(HIDDEN_KEY).setEnd(HIDDEN_KEY).build());
+      }
+      if (!isReadable || restore.getOptions().contains("--into ")) { // from another prefix
+        restore.setOptions(QUOTED_KEY.matcher(restore.getOptions()).replaceAll(HIDDEN));
+      }
+    }
+    return shown.build();
+  }
+}
