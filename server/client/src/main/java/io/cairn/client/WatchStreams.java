@@ -382,11 +382,17 @@ final class WatchStreams implements AutoCloseable {
         return null;
       }
       case INVALID_CURSOR -> throw fail(LACKS_KEYS);
-      case LOST ->
-          throw fail(
-              FailureStatus.ofRead(
-                  Failure.FEED_TRIMMED,
-                  "The watch has lost its place in a merge of shards: begin again with a snapshot."));
+      case LOST -> {
+        if (!plan.hasBegun() && options.cursorOrNull() == null) {
+          // Nothing is lost yet. The map may lack boundaries that the user could not read then.
+          onEnd(stream, OTHER_SHARDS);
+          return null;
+        }
+        throw fail(
+            FailureStatus.ofRead(
+                Failure.FEED_TRIMMED,
+                "The watch has lost its place in a merge of shards: begin again with a snapshot."));
+      }
     }
     if (first) {
       route.onBegun(map().heirsOf(stream.planned.shards()), plan.isServed());

@@ -111,7 +111,7 @@ class SecretKeysTest extends OwnNodeTest {
     }
 
     assertThat(answers)
-        .filteredOn(answer -> answer.toByteString().toStringUtf8().contains(ID.substring(0, 6)))
+        .filteredOn(answer -> new String(answer.toByteArray(), UTF_8).contains(ID.substring(0, 6)))
         .map(answer -> answer.getClass().getSimpleName())
         .isEmpty();
     assertThat(client.backups(BackupsRequest.getDefaultInstance()).getUnfinishedRestoresCount())

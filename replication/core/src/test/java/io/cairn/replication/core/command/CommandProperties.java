@@ -194,7 +194,9 @@ class CommandProperties {
             next.put(
                 write.key(),
                 new Stored(
-                    ((Key) write.value()).toEscapedText(), 0, before == null ? expires : before.expires));
+                    ((Key) write.value()).toEscapedText(),
+                    0,
+                    before == null ? expires : before.expires));
           }
           case SET_EXPIRY, EXTEND_EXPIRY ->
               next.computeIfPresent(write.key(), (key, old) -> new Stored(old.value, 0, expires));
