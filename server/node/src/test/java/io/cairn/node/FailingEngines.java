@@ -6,6 +6,7 @@ import io.cairn.node.data.DataDirectory;
 import io.cairn.node.disk.DiskEngines;
 import io.cairn.node.shard.PlainEngines;
 import io.cairn.node.shard.Shard;
+import io.cairn.replication.core.host.History;
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.placement.Placement;
@@ -124,11 +125,12 @@ final class FailingEngines implements PlainEngines {
   }
 
   @Override
-  public void prepareSnapshot(int shard, Function<Path, Shard.Copy> copy) throws IOException {
+  public void prepareSnapshot(int shard, History history, Function<Path, Shard.Copy> copy)
+      throws IOException {
     if (snapshotsToFail.getAndDecrement() > 0) {
       throw new IOException("Auf dem Gerät ist kein Speicherplatz mehr verfügbar");
     }
-    real.prepareSnapshot(shard, copy);
+    real.prepareSnapshot(shard, history, copy);
   }
 
   /** Makes the next split find a disk that is full for a moment, and that says so in German. */

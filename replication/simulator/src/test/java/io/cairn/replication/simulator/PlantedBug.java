@@ -78,6 +78,10 @@ record PlantedBug(String expected, Bias bias, Parts parts) {
               REPLICAS_COME_BACK,
               FAILING_DISKS);
 
+  /** Runs with splits and forced leaders. The normal batch has none, so they have their own. */
+  static final Bias FORCED_AFTER_SPLITS =
+      Bias.NONE.with(RESHAPING, FORCED_LEADERS).without(MERGING, TRANSACTIONS);
+
   /** Runs with many merges. */
   static final Bias MERGED = RESHAPED.with(MERGING, CALM).without(TRANSACTIONS, LOCKS);
 }

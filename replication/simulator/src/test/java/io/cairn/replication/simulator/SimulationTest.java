@@ -125,7 +125,7 @@ class SimulationTest {
       case OUTAGES, UNMOUNTS, MISSING_FOLDERS -> 50;
       case MERGES, KEYS_COPIED -> 40;
       case MERGES_GIVEN_UP -> 25;
-      case OLD_COPIES, TAKEOVERS, FORCED_LEADERS, FEEDS_TRIMMED -> 10;
+      case OLD_COPIES, MISSED_SPLITS, TAKEOVERS, FORCED_LEADERS, FEEDS_TRIMMED -> 10;
       case DELETED_SHARDS_REOPENED, BIT_ROT, REPAIRS, SPLITS_OF_DAMAGED_SHARDS, UNDECIDED -> 0;
       case STORES_DELETED, FILES_SET_ASIDE -> 0;
       case OFFERS_OUT_OF_REACH, RETURNED_WRITES -> 0;
@@ -169,6 +169,16 @@ class SimulationTest {
     System.out.println(seeds + " seeds with bit rot: " + totals);
     assertThat(totals.get(Event.REPAIRS)).isGreaterThanOrEqualTo(seeds);
     assertThat(totals.get(Event.STORES_DELETED)).isGreaterThanOrEqualTo(seeds / 10);
+  }
+
+  @Test
+  void aForcedLeaderOfANewShardHasAllThatItsDiskHad() {
+    int seeds = Math.max(60, SEEDS / 25);
+    Map<Event, Long> totals =
+        runAll(LongStream.range(FIRST_SEED, FIRST_SEED + seeds), PlantedBug.FORCED_AFTER_SPLITS);
+    System.out.println(seeds + " seeds with splits and forced leaders: " + totals);
+    assertThat(totals.get(Event.MISSED_SPLITS)).isGreaterThanOrEqualTo(seeds / 10);
+    assertThat(totals.get(Event.FORCED_LEADERS)).isGreaterThanOrEqualTo(seeds / 10);
   }
 
   @Test

@@ -7,12 +7,15 @@ import static io.cairn.replication.simulator.world.Trait.CONDITIONS;
 import static io.cairn.replication.simulator.world.Trait.DELAYS;
 import static io.cairn.replication.simulator.world.Trait.DEPOSED_LEADERS;
 import static io.cairn.replication.simulator.world.Trait.EXPIRY;
+import static io.cairn.replication.simulator.world.Trait.FIVE_REPLICAS;
 import static io.cairn.replication.simulator.world.Trait.LOCKS;
 import static io.cairn.replication.simulator.world.Trait.LONG_READ_LEASE;
 import static io.cairn.replication.simulator.world.Trait.MERGING;
+import static io.cairn.replication.simulator.world.Trait.OLD_COPIES;
 import static io.cairn.replication.simulator.world.Trait.ONE_REPLICA;
 import static io.cairn.replication.simulator.world.Trait.READERS;
 import static io.cairn.replication.simulator.world.Trait.REPLICAS_COME_BACK;
+import static io.cairn.replication.simulator.world.Trait.RESHAPING;
 import static io.cairn.replication.simulator.world.Trait.RESTLESS_OPERATOR;
 import static io.cairn.replication.simulator.world.Trait.SPARE_NODES;
 import static io.cairn.replication.simulator.world.Trait.STRIKES_AT_RESHAPING;
@@ -37,6 +40,7 @@ import io.cairn.replication.core.replica.Input;
 import io.cairn.replication.core.replica.PeerMessage;
 import io.cairn.replication.core.replica.ReplicaStatus.Role;
 import io.cairn.replication.simulator.node.Parts;
+import io.cairn.replication.simulator.world.Bias;
 import io.cairn.replication.simulator.world.Machine;
 import io.cairn.replication.simulator.world.SimulatedLog;
 import io.cairn.replication.simulator.world.SimulatedStore;
@@ -94,6 +98,17 @@ final class SplitBug {
               return Snapshot.EMPTY;
             }
           });
+
+  /** A node that has missed a split opens the new shard empty, and is then forced to lead it. */
+  static final PlantedBug MISSED_SPLIT_BEGINS_EMPTY =
+      new PlantedBug("I17: a forced leader ", PlantedBug.FORCED_AFTER_SPLITS, emptyUnlessAtSplit());
+
+  /** A node on files from before a split opens the new shard empty, and counts as in sync. */
+  static final PlantedBug SPLIT_OF_OLD_FILES_BEGINS_EMPTY =
+      new PlantedBug(
+          "I17: an old copy ",
+          Bias.NONE.with(RESHAPING, OLD_COPIES).without(ONE_REPLICA, FIVE_REPLICAS),
+          emptyUnlessAtSplit());
 
   /** The new shard repeats a write that the old one has applied. */
   static final PlantedBug FORK_WITHOUT_THE_RETRY_WINDOW =
@@ -305,6 +320,16 @@ final class SplitBug {
               }));
 
   private SplitBug() {}
+
+  /** A parent whose log does not end at the split gives the new shard nothing. */
+  private static Parts emptyUnlessAtSplit() {
+    return new Parts() {
+      @Override
+      public boolean forks(boolean isAtSplit) {
+        return isAtSplit;
+      }
+    };
+  }
 
   static Parts metadata(UnaryOperator<ClusterMetadata> bug) {
     return MutantMachine.inputs(input ->

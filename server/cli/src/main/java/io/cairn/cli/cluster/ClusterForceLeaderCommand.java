@@ -13,10 +13,8 @@ import picocli.CommandLine.Parameters;
     name = "force-leader",
     description = {
       "Let a replica that is NOT in sync lead a shard, because none of its in-sync replicas will come back.",
-      "Acknowledged writes that this replica lacks ARE LOST. Refused while an in-sync"
-          + " replica is running.",
-      "If the node has missed a split, ALL keys of the new shard are lost, even those that it"
-          + " still has. Keep them with `cairn backup salvage` before you force any shard."
+      "Acknowledged writes that this replica lacks ARE LOST. Refused while a running replica is in"
+          + " sync or has more, and for an empty replica unless all replicas run and are empty."
     },
     footer = "  cairn cluster force-leader --shard 0 --accept-data-loss 3")
 final class ClusterForceLeaderCommand extends ClusterChangeCommand {
@@ -44,8 +42,7 @@ final class ClusterForceLeaderCommand extends ClusterChangeCommand {
       throw CliException.usage(
           "This loses all confirmed writes that node "
               + nodeId
-              + " does not have, and after a split that it has missed even more (see --help). If no node"
-              + " that has them will come back, add --accept-data-loss.");
+              + " does not have. If no node that has them will come back, add --accept-data-loss.");
     }
   }
 

@@ -202,6 +202,9 @@ final class ClusterProblems {
 
   /** Checks the members of the metadata quorum. */
   private void lookAtMembers() {
+    if (agreed.getNodesCount() == 0) {
+      return; // without metadata, nothing is known about the other members
+    }
     List<Integer> members = agreed.getMetadataMembersList();
     Set<Integer> known = new TreeSet<>(agreed.getForgottenNodesList());
     agreed.getNodesList().forEach(node -> known.add(node.getNodeId()));
@@ -251,6 +254,12 @@ final class ClusterProblems {
 
   private void lookAtController() {
     List<Integer> members = agreed.getMetadataMembersList();
+    if (agreed.getNodesCount() == 0) {
+      report(
+          suspect(members),
+          "The cluster's metadata is not available, so its nodes and shards are unknown. A majority of cluster.members must run and reach each other; a new cluster needs all of them.");
+      return;
+    }
     if (!hasController && (members.isEmpty() || agreed.getShardsCount() == 0)) {
       report(
           suspect(members),
@@ -350,6 +359,14 @@ final class ClusterProblems {
   private @Nullable Finding outageOrNull(ShardDescription shard) {
     int leader = shard.getLeader();
     List<Integer> inSync = shard.getInSyncReplicasList();
+    List<Integer> running = inSync.stream().filter(view.statuses()::containsKey).toList();
+    if (leader == 0 && !running.isEmpty()) {
+      return new Finding(
+          suspect(inSync),
+          "no leader yet, although an in-sync replica runs ("
+              + ClusterView.list(running)
+              + "). Unless it has lost its disk, it is elected within ten failure timeouts.");
+    }
     if (leader == 0) {
       return new Finding(
           suspect(inSync.isEmpty() ? shard.getReplicasList() : inSync),

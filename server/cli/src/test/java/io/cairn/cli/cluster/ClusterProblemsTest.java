@@ -132,6 +132,14 @@ class ClusterProblemsTest {
   }
 
   @Test
+  void aNodeWithoutMetadataClaimsNothingAboutItsCluster() {
+    assertThat(problems(nodes(true).clearNodes().setController(0), Map.of(1, with(1, 2, 3))))
+        .singleElement()
+        .asString()
+        .contains("nodes and shards are unknown");
+  }
+
+  @Test
   void shardsWithoutLeaderOrWithTooFewInSync() {
     Map<Integer, StatusResponse> well = Map.of(1, WELL, 2, WELL, 3, WELL);
     assertThat(
@@ -140,8 +148,16 @@ class ClusterProblemsTest {
                     .addShards(shard().setLeader(0).clearInSyncReplicas().addInSyncReplicas(1)),
                 well))
         .containsExactly(
-            "Shard 0: no leader, because no in-sync replica runs (1): start one. Only if none comes"
-                + " back, see `cairn cluster force-leader --help`.");
+            "Shard 0: no leader yet, although an in-sync replica runs (1). Unless it has lost its"
+                + " disk, it is elected within ten failure timeouts.");
+    assertThat(
+            problems(
+                nodes(false)
+                    .addShards(shard().setLeader(0).clearInSyncReplicas().addInSyncReplicas(3)),
+                Map.of(1, WELL, 2, WELL)))
+        .containsExactly(
+            "Node 3 is not alive. Shard 0: no leader, because no in-sync replica runs (3): start"
+                + " one. Only if none comes back, see `cairn cluster force-leader --help`.");
     assertThat(
             problems(
                 nodes(true).addShards(shard().clearInSyncReplicas().addInSyncReplicas(1)), well))

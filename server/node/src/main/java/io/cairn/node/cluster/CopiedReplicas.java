@@ -21,6 +21,11 @@ record CopiedReplicas(Shards shards, Runnable onReopened) implements SnapshotFet
   }
 
   @Override
+  public long toldEpoch(int shard) {
+    return shards.toldEpoch(shard);
+  }
+
+  @Override
   public long freeBytes() {
     try {
       Placement.Disk disk = shards.engines().disk();

@@ -1,5 +1,6 @@
 package io.cairn.node.cluster;
 
+import com.google.common.collect.Maps;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.node.data.DataDirectory;
@@ -14,6 +15,7 @@ import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.placement.Placement;
 import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.StoreClosedException;
 import io.cairn.storage.StoreException;
@@ -21,6 +23,8 @@ import io.cairn.v1.ChangeRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -31,7 +35,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Asks the nodes that would have to carry out an operator's change whether their disks allow it,
  * which the metadata cannot tell. A node objects to leading a shard of which it has no store, and
- * to a split that does not fit on its disk. Nodes of older releases never object. Any thread.
+ * to a split that does not fit on its disk. The {@link ForcedLeaderRule} compares their logs. Nodes
+ * of older releases never object. Any thread.
  *
  * @param reserveBytes the free space below which this node refuses puts
  * @param shards gives null until they are open
@@ -56,24 +61,44 @@ public record Objections(
   public void check(ChangeRequest change, Runnable then, Consumer<FailureStatus> otherwise) {
     ClusterMetadata now = metadata.get();
     ShardMetadata shard = shardOrNull(change, now);
-    List<CompletableFuture<String>> answers =
-        (shard == null ? List.<Integer>of() : shard.replicas())
-            .stream()
-                .filter(id -> !change.hasForceLeader() || id == change.getForceLeader().getNodeId())
-                .filter(id -> isAlive(now.nodes().get(id)))
-                .map(id -> ask(id, change))
-                .toList();
-    if (answers.isEmpty()) {
+    Map<Integer, CompletableFuture<AccessAnswer>> asked = new TreeMap<>();
+    for (int id : shard == null ? List.<Integer>of() : shard.replicas()) {
+      // The metadata may be old: the quorum may soon count a node as running that has just started.
+      if (change.hasForceLeader() || isAlive(now.nodes().get(id))) {
+        asked.put(id, ask(id, change));
+      }
+    }
+    if (shard == null || asked.isEmpty()) {
       then.run();
       return;
     }
-    CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
-        .thenRun(() ->
-            answers.stream()
-                .map(CompletableFuture::join)
-                .filter(answer -> !answer.equals(NONE))
-                .findFirst()
-                .ifPresentOrElse(answer -> otherwise.accept(refusal(answer)), then));
+    CompletableFuture.allOf(asked.values().toArray(CompletableFuture<?>[]::new))
+        .thenRun(() -> {
+          Map<Integer, AccessAnswer> answers = Maps.transformValues(asked, CompletableFuture::join);
+          String objection = verdictOrNull(change, now, shard, answers);
+          if (objection == null) {
+            then.run();
+          } else {
+            otherwise.accept(refusal(objection));
+          }
+        });
+  }
+
+  private static @Nullable String verdictOrNull(
+      ChangeRequest change,
+      ClusterMetadata now,
+      ShardMetadata shard,
+      Map<Integer, AccessAnswer> answers) {
+    int target = change.getForceLeader().getNodeId();
+    for (Map.Entry<Integer, AccessAnswer> answer : answers.entrySet()) {
+      String objection = objectionIn(answer.getValue());
+      if (!objection.equals(NONE) && (!change.hasForceLeader() || answer.getKey() == target)) {
+        return objection;
+      }
+    }
+    return change.hasForceLeader()
+        ? ForcedLeaderRule.objectionOrNull(now, shard, target, answers)
+        : null;
   }
 
   private int self() {
@@ -97,14 +122,18 @@ public record Objections(
   }
 
   /** A silent node does not prevent a split, but it is not forced to lead unseen. */
-  private CompletableFuture<String> ask(int nodeId, ChangeRequest change) {
-    String ifSilent =
-        change.hasForceLeader()
-            ? "Node " + nodeId + " does not say whether it has the shard: try again."
-            : NONE;
-    CompletableFuture<String> answer = new CompletableFuture<>();
+  private CompletableFuture<AccessAnswer> ask(int nodeId, ChangeRequest change) {
+    AccessAnswer ifSilent =
+        answerWith(
+                change.hasForceLeader()
+                    ? "Node "
+                        + nodeId
+                        + " does not say whether it has the shard: start it, or try again."
+                    : NONE)
+            .build();
+    CompletableFuture<AccessAnswer> answer = new CompletableFuture<>();
     if (nodeId == self()) {
-      diskThread.execute(() -> answer.complete(objection(change)));
+      diskThread.execute(() -> answer.complete(answerTo(change)));
     } else {
       AccessQuestion question =
           AccessQuestion.newBuilder()
@@ -120,8 +149,8 @@ public record Objections(
           (theirs, status) ->
               answer.complete(
                   theirs != null
-                      ? objectionIn(theirs)
-                      : PeerCalls.isOlder(status) ? NONE : ifSilent));
+                      ? theirs
+                      : PeerCalls.isOlder(status) ? AccessAnswer.getDefaultInstance() : ifSilent));
     }
     return answer.completeOnTimeout(ifSilent, TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
   }
@@ -142,13 +171,28 @@ public record Objections(
   }
 
   void answer(AccessQuestion question, Consumer<AccessAnswer> then) {
-    diskThread.execute(() -> {
-      String objection = objection(question.getChange());
-      then.accept(
-          objection.equals(NONE)
-              ? AccessAnswer.getDefaultInstance()
-              : AccessAnswer.newBuilder().setRefusal(refusal(objection).toAnswer()).build());
-    });
+    diskThread.execute(() -> then.accept(answerTo(question.getChange())));
+  }
+
+  private AccessAnswer answerTo(ChangeRequest change) {
+    AccessAnswer.Builder answer = answerWith(objection(change));
+    Shard shard = change.hasForceLeader() ? heldOrNull(change.getForceLeader().getShard()) : null;
+    if (shard != null) {
+      ReplicaStatus status = shard.status();
+      answer.setLogEpoch(status.logEpoch()).setLogEndOffset(status.logEndOffset());
+    }
+    return answer.build();
+  }
+
+  private @Nullable Shard heldOrNull(int number) {
+    Shards opened = shards.get();
+    Shard shard = opened == null ? null : opened.openOrNull(number);
+    return shard != null && shard.isHeld() ? shard : null;
+  }
+
+  private static AccessAnswer.Builder answerWith(String objection) {
+    AccessAnswer.Builder answer = AccessAnswer.newBuilder();
+    return objection.equals(NONE) ? answer : answer.setRefusal(refusal(objection).toAnswer());
   }
 
   private static FailureStatus refusal(String objection) {
@@ -166,13 +210,13 @@ public record Objections(
   }
 
   private String toLeading(int shard) {
-    return Files.exists(directory.store(shard).resolve("CURRENT"))
+    return heldOrNull(shard) != null && Files.exists(directory.store(shard).resolve("CURRENT"))
         ? NONE
         : "Node "
             + self()
             + " cannot lead shard "
             + shard
-            + ", because it has no store of it and still waits for a copy. Start a node that has"
+            + ", because it has no store of it that it can open. Start a node that has"
             + " the shard, or force another replica.";
   }
 

@@ -43,10 +43,6 @@ public final class DamagedReplica {
   public static final String STORE_DELETED =
       "it was out of sync, and its store was deleted to make room for a copy";
 
-  /** Stands for the damage of a new shard that could not be made from its parent's files. */
-  public static final String NOT_SPLIT =
-      "it was split from a shard that needed a copy on this node";
-
   private final DataDirectory directory;
   private final int shard;
   private final CommitMark applied;

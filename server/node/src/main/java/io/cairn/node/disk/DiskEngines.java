@@ -253,8 +253,9 @@ public final class DiskEngines implements Engines {
   }
 
   @Override
-  public void prepareSnapshot(int shard, Function<Path, Shard.Copy> copy) throws IOException {
-    ReceivedSnapshot.prepare(directory, shard, copy);
+  public void prepareSnapshot(int shard, History history, Function<Path, Shard.Copy> copy)
+      throws IOException {
+    ReceivedSnapshot.prepare(directory, shard, history, copy);
   }
 
   @Override

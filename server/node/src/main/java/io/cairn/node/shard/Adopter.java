@@ -50,7 +50,6 @@ public final class Adopter implements Host {
   private final Repairer.Links links;
   private final Repairer repairer;
   private @Nullable Future<?> nextStep;
-  private boolean isDone = true;
 
   public Adopter(Shards shards, ProcessId self, NodeThread thread, Repairer.Links links) {
     this.shards = shards;
@@ -67,9 +66,9 @@ public final class Adopter implements Host {
     advance();
   }
 
-  /** True if all shards are as the newest metadata says. */
+  /** True if all shards that this node is to hold are as the newest metadata says. */
   public boolean isDone() {
-    return isDone;
+    return shards.failStop().hasFailed() || adoption.isReady();
   }
 
   /** Call it when a shard was reopened: the cluster may have moved it elsewhere meanwhile. */
@@ -84,7 +83,8 @@ public final class Adopter implements Host {
       nextStep.cancel(false);
     }
     repairer.advance();
-    isDone = shards.failStop().hasFailed() || adoption.advance(System.nanoTime());
+    boolean isDone = shards.failStop().hasFailed() || adoption.advance(System.nanoTime());
+    shards.damage().onWaits(adoption.waits());
     long next = Math.min(MAX_PAUSE_MILLIS, pauseMillis + pauseMillis / 4 + 1);
     nextStep =
         isDone ? null : thread.schedule(() -> advance(next), pauseMillis, TimeUnit.MILLISECONDS);
@@ -107,13 +107,36 @@ public final class Adopter implements Host {
   }
 
   @Override
+  public boolean isStoreOpen(int shard) {
+    RunningReplica own = shards.shard(shard).slot().runningOrNull();
+    return own != null && !own.isClosed();
+  }
+
+  @Override
   public void route(ClusterMetadata metadata) {
     shards.route(metadata);
   }
 
   @Override
   public void tell(int shard, ClusterMetadata metadata) {
+    maybeReportLoss(shard, metadata);
     shards.shard(shard).slot().onMetadata(metadata);
+  }
+
+  /**
+   * The metadata knows how far the log was committed at a split, so a shorter log proves a loss.
+   */
+  private void maybeReportLoss(int shard, ClusterMetadata metadata) {
+    ShardMetadata agreed = metadata.shards().get(shard);
+    Origin origin = agreed == null ? null : agreed.keys().origin();
+    ReplicaStatus own = statusOrNull(shard);
+    if (agreed != null
+        && origin != null
+        && own != null
+        && agreed.leader() == shards.shard(shard).nodeId()
+        && !origin.isReachedBy(own.logEpoch(), own.logEndOffset())) {
+      shards.damage().onLedWithout(shard, own.logEndOffset(), origin);
+    }
   }
 
   @Override
@@ -126,7 +149,6 @@ public final class Adopter implements Host {
     begin(shard, () -> shards.add(shard, null));
   }
 
-  /** The copy takes little time and no space, because the two stores share their files. */
   @Override
   public void split(int shard, Origin origin) {
     Shard parent = shards.shard(origin.shard());
@@ -142,25 +164,15 @@ public final class Adopter implements Host {
           if (shards.isHeld(shard)) {
             shards.delete(shard);
           }
-          engines.prepareSnapshot(shard, directory -> checked(parent.copyStore(directory), origin));
+          long endOffset = ShardFork.make(engines, shard, parent, origin);
           shards.add(shard, first);
           String inherited = shards.damage().ofOrNull(origin.shard());
           if (inherited != null) {
             shards.damage().add(shard, inherited);
           }
           LOG.info(
-              "Shard {} was split from shard {} at offset {}",
-              shard,
-              origin.shard(),
-              origin.endOffset());
+              "Shard {} was split from shard {} at offset {}", shard, origin.shard(), endOffset);
         });
-  }
-
-  private static Shard.Copy checked(Shard.Copy copy, Origin origin) {
-    if (copy.appliedOffset() != origin.endOffset() || copy.previousCrc() != origin.crc()) {
-      throw new StoreClosedException("a snapshot has replaced the store of its parent");
-    }
-    return copy;
   }
 
   /**

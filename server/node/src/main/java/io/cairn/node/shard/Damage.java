@@ -3,7 +3,9 @@ package io.cairn.node.shard;
 import com.google.common.base.Throwables;
 import io.cairn.node.data.DamagedReplica;
 import io.cairn.node.data.NodeStartException;
+import io.cairn.replication.core.host.Adoption;
 import io.cairn.replication.core.log.ReplicaLog;
+import io.cairn.replication.core.metadata.ShardKeys;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.record.CorruptRecordException;
 import io.cairn.storage.StoreException;
@@ -38,6 +40,7 @@ public final class Damage {
 
   private final Map<Integer, Repair> repairs = new ConcurrentSkipListMap<>();
   private volatile boolean isKept;
+  private volatile List<Adoption.Wait> waits = List.of();
 
   Damage(Shards shards, boolean isAlone) {
     this.shards = shards;
@@ -94,6 +97,32 @@ public final class Damage {
 
   void isKept(boolean value) {
     isKept = value;
+  }
+
+  void onWaits(List<Adoption.Wait> now) {
+    now.stream().filter(wait -> !waits.contains(wait)).forEach(wait -> LOG.warn("{}", text(wait)));
+    waits = now;
+  }
+
+  private static String text(Adoption.Wait wait) {
+    return wait.mayHaveKeys()
+        ? ("Shard %s waits for its parent, shard %s, whose files cannot be read now and may be the"
+                + " last copy of its keys. It starts once they are mended, or another replica sends"
+                + " a copy.")
+            .formatted(wait.shard(), wait.parent())
+        : ("Shard %s waits for a copy from another replica, because its parent, shard %s, no longer"
+                + " has its keys on this node.")
+            .formatted(wait.shard(), wait.parent());
+  }
+
+  /** Called when a new shard is about to lead with a log that ends before its split. */
+  void onLedWithout(int shard, long logEndOffset, ShardKeys.Origin origin) {
+    String sentence =
+        ("Shard %s continues without some confirmed writes: this node had its log up to offset %s,"
+                + " and it was split from shard %s at offset %s.")
+            .formatted(shard, logEndOffset, origin.shard(), origin.endOffset());
+    LOG.warn("{}", sentence);
+    repairs.put(shard, new Repair(sentence, System.nanoTime()));
   }
 
   public synchronized void collect() {
@@ -175,19 +204,19 @@ public final class Damage {
     return found.get(shard);
   }
 
-  /** One sentence for each shard that is damaged now. */
+  /** One sentence for each shard that is damaged now, or waits for its data. */
   public List<String> problems() {
     List<String> problems = new ArrayList<>();
     found.forEach((shard, damage) ->
         problems.add(
             "Shard " + shard + " " + state(damage) + ": " + damage + ". " + outlook(shard)));
+    waits.forEach(wait -> problems.add(text(wait)));
     return problems;
   }
 
   /** False for the reasons why a replica with sound files needs a copy. */
   private static boolean isOfDisk(String damage) {
-    return !Set.of(DamagedReplica.DIVERGED, DamagedReplica.STORE_DELETED, DamagedReplica.NOT_SPLIT)
-        .contains(damage);
+    return !Set.of(DamagedReplica.DIVERGED, DamagedReplica.STORE_DELETED).contains(damage);
   }
 
   private static String state(String damage) {

@@ -84,9 +84,11 @@ public interface Engines extends AutoCloseable {
    * Makes a snapshot for a shard that this node does not have yet, from the store of another one.
    * {@link #installSnapshot} installs it.
    *
+   * @param history of the other shard, with which the new one shares its earlier epochs
    * @param copy makes the copy of that store, in a directory that does not exist
    */
-  void prepareSnapshot(int shard, Function<Path, Shard.Copy> copy) throws IOException;
+  void prepareSnapshot(int shard, History history, Function<Path, Shard.Copy> copy)
+      throws IOException;
 
   /**
    * Deletes log and store of a shard that is closed. After this the folder counts as new. Its files

@@ -1,6 +1,5 @@
 package io.cairn.node.shard;
 
-import io.cairn.node.data.DamagedReplica;
 import io.cairn.node.data.NodeStartException;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.replication.core.commit.Outcome;
@@ -10,7 +9,6 @@ import io.cairn.replication.core.host.RepairHost;
 import io.cairn.replication.core.host.Repairs;
 import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.replication.core.metadata.ProcessId;
-import io.cairn.replication.core.metadata.ShardKeys;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import java.io.IOException;
@@ -101,7 +99,7 @@ public final class Repairer implements RepairHost {
   }
 
   @Override
-  public void stop(int number, ShardKeys.@Nullable Origin origin) {
+  public void stop(int number) {
     Shard shard = shards.shard(number);
     begin(
         number,
@@ -113,11 +111,6 @@ public final class Repairer implements RepairHost {
             shards.engines().saveMarks(List.of(shard));
           }
           shards.closeDamaged(number);
-          if (origin != null && shard.slot().hasNeverRun() && damage.ofOrNull(number) == null) {
-            // A shard that is listed without a folder counts as damaged, also after a crash.
-            shards.engines().noteCommitted(number, origin.endOffset());
-            damage.add(number, DamagedReplica.NOT_SPLIT);
-          }
           return Outcome.DONE;
         });
   }

@@ -198,10 +198,6 @@ final class ReplicaSlot {
     }
   }
 
-  boolean hasNeverRun() {
-    return log == null;
-  }
-
   /** Stops the replica. Returns false if it had already stopped for another reason. */
   boolean stopDamaged(FailStop failStop) {
     RunningReplica own = held();

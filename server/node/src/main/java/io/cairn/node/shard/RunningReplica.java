@@ -79,7 +79,7 @@ final class RunningReplica {
   private final HandOver handOver = new HandOver();
   private volatile boolean started;
   private volatile @Nullable RuntimeException damage;
-  private boolean closed; // guarded by this, so that no flush meets a closed store
+  private volatile boolean closed; // set under the lock, so that no flush meets a closed store
   private long reportedFlushedOffset;
   private long appendedBytesAtFlush;
   private long notedAtNanos = System.nanoTime();
@@ -120,6 +120,10 @@ final class RunningReplica {
   void start() {
     started = true;
     replicaThread.start();
+  }
+
+  boolean isClosed() {
+    return closed;
   }
 
   boolean isStarted() {

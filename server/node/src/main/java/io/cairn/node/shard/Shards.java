@@ -9,6 +9,7 @@ import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.node.thread.Round;
 import io.cairn.replication.core.Invariant;
+import io.cairn.replication.core.host.Heirs;
 import io.cairn.replication.core.host.History;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ClusterMetadata;
@@ -18,6 +19,7 @@ import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.replica.Input;
+import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.storage.ScanRange;
 import java.io.IOException;
 import java.util.Collection;
@@ -233,14 +235,28 @@ public final class Shards {
     if (merged != null && isHeld(number) && shard(number).log().lastEpoch() == merged.lastEpoch()) {
       engines.saveMergedHistory(number, shard(number).log(), former);
     }
+    boolean isLastCopy =
+        Heirs.of(table().metadata(), number).mayLackKeys()
+            && !(isHeld(number) && isEmpty(shard(number).slot().held()));
     shard(number).slot().leave();
-    if (isInDoubt || damage.ofOrNull(number) != null) {
-      engines.maybeSetAside(number, successor);
+    if (isLastCopy || isInDoubt || damage.ofOrNull(number) != null) {
+      engines.maybeSetAside(number, isLastCopy ? History.NONE : successor);
     }
     engines.delete(number);
     damage.onDeleted(number);
     metrics.forget(number);
     forgetMerged(table().metadata());
+  }
+
+  private static boolean isEmpty(RunningReplica own) {
+    ReplicaStatus status = own.replica.status();
+    return status.appliedOffset() == status.logEndOffset() && own.isEmpty();
+  }
+
+  /** Returns the newest epoch of a shard that its replica was told of. */
+  public long toldEpoch(int number) {
+    ShardMetadata told = shard(number).slot().metadata().shards().get(number);
+    return told == null ? 0 : told.epoch();
   }
 
   /** Runs a job that opens or deletes a shard on another thread, unless the node stops first. */

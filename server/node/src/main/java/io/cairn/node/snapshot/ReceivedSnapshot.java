@@ -378,9 +378,11 @@ public final class ReceivedSnapshot implements AutoCloseable {
   /**
    * Creates the folder of a new shard, with a complete snapshot of a local store in it.
    *
+   * @param history of the store's own log
    * @param copy copies the store to a directory that does not exist, and returns its position
    */
-  public static void prepare(DataDirectory directory, int shard, Function<Path, Copy> copy)
+  public static void prepare(
+      DataDirectory directory, int shard, History history, Function<Path, Copy> copy)
       throws IOException {
     directory
         .shards()
@@ -389,7 +391,9 @@ public final class ReceivedSnapshot implements AutoCloseable {
             folder -> {
               Path snapshot = folder.resolve(directory.snapshot(shard).getFileName());
               DurableFiles.createUnforcedDirectory(snapshot);
-              complete(snapshot, copy.apply(snapshot.resolve("store")), "");
+              Copy at = copy.apply(snapshot.resolve("store"));
+              History shared = history.upTo(at.previousEpoch(), at.appliedOffset());
+              complete(snapshot, at, "history=" + shared.toText() + "\n");
             });
   }
 

@@ -55,6 +55,12 @@ public final class SnapshotFetcher implements AutoCloseable {
     /** See {@link io.cairn.node.shard.Shards#deleteStore}. */
     boolean deleteStore(int shard, History successor) throws IOException;
 
+    /**
+     * Returns the newest epoch that the replica was told of. A copy of a later one may lack keys
+     * that the replica has yet to give to a new shard (I17).
+     */
+    long toldEpoch(int shard);
+
     /** Returns {@link Long#MAX_VALUE} if the disk does not tell. */
     long freeBytes();
   }

@@ -49,6 +49,7 @@ final class SnapshotTransfer {
   private final Path files;
   private final Hello hello;
   private final MetadataQuorum quorum;
+  private final SnapshotFetcher.Replicas replicas;
   private final long waitMillis;
   private final ReceivedSnapshot snapshot;
   private final SourceChoice choice;
@@ -65,6 +66,7 @@ final class SnapshotTransfer {
     this.shard = shard;
     this.hello = hello;
     this.quorum = quorum;
+    this.replicas = replicas;
     files = directory.snapshot(shard);
     waitMillis = limits.waitMillis();
     snapshot = new ReceivedSnapshot(files, StoreCopies::verifyOpens);
@@ -181,6 +183,9 @@ final class SnapshotTransfer {
     if (header.getPreviousEpoch() < least.epoch
         || header.getAppliedOffset() < least.appliedOffset) {
       throw new IOException("the copy is older than the leader's log");
+    }
+    if (header.getPreviousEpoch() > (least.epoch > 0 ? least.epoch : replicas.toldEpoch(shard))) {
+      throw new IOException("the copy is of an epoch that this node has yet to hear of");
     }
     long receivedBytes = snapshot.receivedBytes(); // they are either reused or deleted
     room.make(header.getTotalBytes() - receivedBytes, history, quorum.current());

@@ -74,7 +74,8 @@ public interface PlainEngines extends Engines {
   default void installSnapshot(int shard) {}
 
   @Override
-  default void prepareSnapshot(int shard, Function<Path, Shard.Copy> copy) throws IOException {
+  default void prepareSnapshot(int shard, History history, Function<Path, Shard.Copy> copy)
+      throws IOException {
     throw new IOException("these engines keep no snapshots");
   }
 

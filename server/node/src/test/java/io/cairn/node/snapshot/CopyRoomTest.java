@@ -109,6 +109,11 @@ class CopyRoomTest implements SnapshotFetcher.Replicas {
   }
 
   @Override
+  public long toldEpoch(int shard) {
+    return Long.MAX_VALUE;
+  }
+
+  @Override
   public long freeBytes() {
     return freeBytes;
   }

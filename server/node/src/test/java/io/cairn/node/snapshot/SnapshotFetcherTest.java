@@ -260,6 +260,11 @@ class SnapshotFetcherTest {
     }
 
     @Override
+    public long toldEpoch(int shard) {
+      return Long.MAX_VALUE;
+    }
+
+    @Override
     public long freeBytes() {
       return Long.MAX_VALUE;
     }

@@ -2,12 +2,15 @@ package io.cairn.replication.core.host;
 
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.MergedShard;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ShardKeys.Origin;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.replica.Input;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.ReplicaStatus.Role;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -18,6 +21,10 @@ import org.jspecify.annotations.Nullable;
  * Brings a node's replicas in line with the newest metadata: opens those that come, splits, passes
  * the metadata on, and deletes those that go. It never waits, so a shard whose store is full or
  * busy holds up no other. One for each process; one thread at a time.
+ *
+ * <p>A replica keeps its keys until the shard that takes them over has them on this node (I17). So
+ * a new shard is made from whatever its parent has here, also on a node that has missed the split.
+ * If the parent's files cannot be read, they stay while the new shard waits for them or for a copy.
  *
  * <p>A split is safe because of this order:
  *
@@ -61,8 +68,10 @@ public final class Adoption {
   /** The shards that {@link Repairs} has stopped. It alone opens or deletes them. */
   private final Set<Integer> suspended = new TreeSet<>();
 
-  /** The shards whose log may lack records from the time when they counted as in sync. */
-  private final Set<Integer> onceSuspended = new TreeSet<>();
+  /** The suspended shards that have no data, and must not run without any. */
+  private final Set<Integer> unmade = new TreeSet<>();
+
+  private boolean isReady = true;
 
   public Adoption(ProcessId self, Host host) {
     this.self = self;
@@ -94,6 +103,7 @@ public final class Adoption {
    * @return true if nothing is left to do. Otherwise call it again soon.
    */
   public boolean advance(long nowNanos) {
+    isReady = false;
     openMissing();
     if (!isRouted()) {
       boolean hasNewSplit = splits.keySet().stream().anyMatch(shard -> isNew(shard, routed));
@@ -106,7 +116,16 @@ public final class Adoption {
     }
     boolean areAllTold = tellAll();
     boolean areAllWithdrawn = deleteLeft();
-    return areAllTold && areAllWithdrawn && jobs.isEmpty() && splits.isEmpty();
+    isReady = areAllTold && splits.isEmpty() && leaving.keySet().containsAll(jobs);
+    return isReady && areAllWithdrawn && jobs.isEmpty();
+  }
+
+  /**
+   * True if the last {@link #advance} has left at most deletions to do. Those may wait for a leader
+   * that is lost, while this node is needed to lead other shards.
+   */
+  public boolean isReady() {
+    return isReady;
   }
 
   private boolean isRouted() {
@@ -116,6 +135,27 @@ public final class Adoption {
   /** True if the shard did not exist yet in this metadata. */
   private static boolean isNew(int shard, @Nullable ClusterMetadata metadata) {
     return metadata == null || shard >= metadata.nextNumber();
+  }
+
+  /**
+   * A new shard that does not run, because it has no data on this node.
+   *
+   * @param parent the shard from which it was split, or an earlier ancestor that has its keys
+   * @param mayHaveKeys false if only a copy from another node can help
+   */
+  public record Wait(int shard, int parent, boolean mayHaveKeys) {}
+
+  public List<Wait> waits() {
+    List<Wait> waits = new ArrayList<>();
+    for (int shard : unmade) {
+      ShardMetadata agreed = newest.shards().get(shard);
+      if (agreed != null && agreed.involves(self.nodeId())) {
+        Origin source = neededOrNull(agreed);
+        Origin named = source == null ? agreed.keys().originOrThrow() : source;
+        waits.add(new Wait(shard, named.shard(), source != null));
+      }
+    }
+    return waits;
   }
 
   // For the repairs
@@ -132,21 +172,33 @@ public final class Adoption {
   void maybeSuspend(int shard) {
     if (!jobs.contains(shard)) {
       suspended.add(shard);
-      onceSuspended.add(shard);
     }
   }
 
-  /** True if the shard's files may be the last copy of keys that a split has taken from it. */
+  boolean isUnmade(int shard) {
+    return unmade.contains(shard);
+  }
+
+  /** True if the shard was suspended for lack of data, and can now be split or opened. */
+  boolean canMake(ShardMetadata agreed) {
+    return isUnmade(agreed.shard())
+        && agreed.involves(self.nodeId())
+        && !mustWait(agreed, neededOrNull(agreed));
+  }
+
+  /** Returns the new shards that have yet to get their keys from this node's files of the shard. */
+  List<ShardMetadata> awaiting(int shard) {
+    return newest.shards().values().stream().filter(child -> needs(child, shard)).toList();
+  }
+
+  /** True if the shard's files must stay, because another shard has yet to get its keys (I17). */
   boolean isAwaited(int shard) {
-    return newest.shards().values().stream()
-        .anyMatch(child -> {
-          Origin origin = child.keys().origin();
-          return origin != null && origin.shard() == shard && needsParent(child);
-        });
+    return !awaiting(shard).isEmpty() || isAwaitedByHeir(shard);
   }
 
   void resume(int shard) {
     suspended.remove(shard);
+    unmade.remove(shard);
     onJobEnded(shard);
   }
 
@@ -160,94 +212,129 @@ public final class Adoption {
     splits.keySet().retainAll(jobs); // the other splits are decided again
     for (ShardMetadata agreed : newest.shards().values()) {
       int shard = agreed.shard();
-      if (agreed.involves(self.nodeId())
-          && !suspended.contains(shard)
-          && !jobs.contains(shard)
-          && (host.statusOrNull(shard) == null || isHollow(agreed))) {
-        open(agreed);
+      if (agreed.involves(self.nodeId()) && !suspended.contains(shard) && !jobs.contains(shard)) {
+        maybeOpen(agreed);
       }
     }
   }
 
-  /**
-   * True if an empty replica stands where a split has yet to put the parent's keys. A node's unused
-   * split-keys leave one, and so did a split of release 0e0b1910 on a full disk.
-   */
-  private boolean isHollow(ShardMetadata agreed) {
-    ReplicaStatus own = host.statusOrNull(agreed.shard());
-    Origin origin = agreed.keys().origin();
-    return own != null
-        && own.logEndOffset() == 0
-        && origin != null
-        && !told.containsKey(agreed.shard())
-        && agreed.isr().contains(self.member())
-        && unawareParentOrNull(agreed.shard(), origin) != null
-        && host.logEndsAt(origin);
-  }
-
-  /**
-   * Makes the shard from its parent if this node's log of the parent ends exactly at the split. Any
-   * other node begins with nothing, and fetches the data like a replica that has fallen behind.
-   */
-  private void open(ShardMetadata agreed) {
+  private void maybeOpen(ShardMetadata agreed) {
     int shard = agreed.shard();
-    Origin origin = agreed.keys().origin();
-    ReplicaStatus parent = origin == null ? null : unawareParentOrNull(shard, origin);
-    if (origin != null && parent != null && host.logEndsAt(origin)) {
-      splits.put(shard, origin.shard());
-      maybeSplit(shard, origin, parent);
+    ReplicaStatus own = host.statusOrNull(shard);
+    if (own != null && told.containsKey(shard)) {
       return;
     }
-    if (origin != null && agreed.replicas().contains(self.nodeId())) {
-      if (suspended.contains(origin.shard())) {
-        return; // its files may yet be mended, and may be the last copy of these keys
+    Origin source = neededOrNull(agreed);
+    if (mustWait(agreed, source)) {
+      if (own == null || own.logEndOffset() == 0) {
+        suspended.add(shard);
+        unmade.add(shard);
       }
-      // A repair has replaced or deleted the parent, perhaps before this process began.
-      boolean isGone = parent == null || parent.logEpoch() > origin.epoch();
-      if (onceSuspended.contains(origin.shard())
-          || (isGone && agreed.isr().contains(self.member()))) {
-        maybeSuspend(shard); // it may count as in sync, so an empty replica could be elected
-        return;
-      }
-    }
-    if (origin != null && parent != null) {
-      // A disk restored from an old copy lacks records. The new shard's leader notices that.
-      Invariant.check(
-          !agreed.isr().contains(self.member())
-              || parent.role() == Role.RECOVERING
-              || !newest.isChecked(agreed),
-          "I13: an in-sync replica has the log up to the split; origin, log end",
-          origin,
-          parent.logEndOffset());
-    }
-    jobs.add(shard);
-    host.open(shard);
-  }
-
-  /** True if this node has yet to make the shard of a split, and no other could give it a copy. */
-  private boolean needsParent(ShardMetadata agreed) {
-    return host.statusOrNull(agreed.shard()) == null
-        && !suspended.contains(agreed.shard())
-        && agreed.isr().contains(self.member())
-        && agreed.isr().stream()
-            .noneMatch(member -> member.nodeId() != self.nodeId() && newest.isElectable(member));
-  }
-
-  /** Returns null if the parent has heard of the split: its log and store may move on any time. */
-  private @Nullable ReplicaStatus unawareParentOrNull(int shard, Origin origin) {
-    int parent = origin.shard();
-    boolean stays = !jobs.contains(parent) && !leaving.containsKey(parent);
-    return stays && isNew(shard, told.get(parent)) ? runningOrNull(parent) : null;
-  }
-
-  /** Copies the parent's store once it has the whole log, which the split says is committed. */
-  private void maybeSplit(int shard, Origin origin, ReplicaStatus parent) {
-    if (parent.appliedOffset() >= origin.endOffset()) {
+    } else if (source != null) {
+      splits.put(shard, source.shard());
+      maybeSplit(agreed, source);
+    } else if (own == null) {
       jobs.add(shard);
-      host.split(shard, origin);
-    } else if (parent.durableEndOffset() >= origin.endOffset()
-        && parent.highWatermark() < origin.endOffset()) {
-      host.report(origin.shard(), new Input.Committed(origin.endOffset()));
+      host.open(shard);
+    }
+  }
+
+  /**
+   * True if the shard can be neither split now, nor opened empty. An empty replica that counts as
+   * in sync could be elected. An operator can force one only after every replica has lost its data.
+   */
+  private boolean mustWait(ShardMetadata agreed, @Nullable Origin source) {
+    if (source != null) {
+      return suspended.contains(source.shard()) || !host.isStoreOpen(source.shard());
+    }
+    Origin origin = agreed.keys().origin();
+    return origin != null
+        && agreed.isr().contains(self.member())
+        && (agreed.forcedEpoch() <= origin.epoch() || agreed.isr().size() > 1);
+  }
+
+  private boolean needs(@Nullable ShardMetadata child, int parent) {
+    Origin source = child == null ? null : neededOrNull(child);
+    return source != null && source.shard() == parent;
+  }
+
+  /** Returns {@link #sourceOrNull}, unless the shard already has all that the source can give. */
+  private @Nullable Origin neededOrNull(ShardMetadata agreed) {
+    int shard = agreed.shard();
+    ReplicaStatus own = runningOrNull(shard);
+    if (suspended.contains(shard) ? !isUnmade(shard) : own != null && told.containsKey(shard)) {
+      return null;
+    }
+    Origin source = sourceOrNull(agreed);
+    if (source == null || own == null || own.logEndOffset() == 0) {
+      return source;
+    }
+    // A crash may have interrupted the copy of the parent's last records.
+    ReplicaStatus parent = runningOrNull(source.shard());
+    boolean isBehind =
+        parent != null
+            && parent.role() == Role.RECOVERING
+            && own.logEpoch() <= parent.logEpoch()
+            && own.logEndOffset() < parent.logEndOffset();
+    return isBehind ? source : null;
+  }
+
+  /**
+   * Finds the nearest ancestor that has data on this node, and returns the split that takes the
+   * shard's keys from it. Returns null if the ancestor has heard of that split, because its log and
+   * its store may then move on at any time.
+   */
+  private @Nullable Origin sourceOrNull(ShardMetadata agreed) {
+    int child = agreed.shard();
+    Origin origin = agreed.replicas().contains(self.nodeId()) ? agreed.keys().origin() : null;
+    while (origin != null) {
+      int parent = origin.shard();
+      if (suspended.contains(parent) && !isUnmade(parent)) {
+        return origin; // nobody knows what its files have until they are mended
+      }
+      ReplicaStatus status = jobs.contains(parent) ? null : runningOrNull(parent);
+      if (status != null && status.logEndOffset() > 0 && !splits.containsKey(parent)) {
+        boolean isUnaware = isNew(child, told.get(parent)) && status.logEpoch() <= origin.epoch();
+        return isUnaware && !leaving.containsKey(parent) ? origin : null;
+      }
+      child = parent;
+      origin = originOrNull(parent);
+    }
+    return null;
+  }
+
+  private @Nullable Origin originOrNull(int shard) {
+    ShardMetadata agreed = newest.shards().get(shard);
+    if (agreed != null) {
+      return agreed.keys().origin();
+    }
+    MergedShard merged = newest.former().mergedOrNull(shard);
+    return merged == null ? null : merged.origin();
+  }
+
+  /**
+   * A parent whose log ends at the split first applies it, because all of it is committed. From any
+   * other parent the new shard begins as a replica that has fallen behind.
+   */
+  private void maybeSplit(ShardMetadata agreed, Origin source) {
+    ReplicaStatus parent = Invariant.checkPresent(host.statusOrNull(source.shard()), "a parent");
+    boolean isAtSplit = !parent.role().isOver() && host.logEndsAt(source);
+    // A disk restored from an old copy lacks records. The new shard's leader notices that.
+    Invariant.check(
+        isAtSplit
+            || !agreed.isr().contains(self.member())
+            || parent.role() == Role.RECOVERING
+            || parent.role().isOver()
+            || !newest.isChecked(agreed),
+        "I13: an in-sync replica has the log up to the split; origin, log end",
+        source,
+        parent.logEndOffset());
+    if (!isAtSplit || parent.appliedOffset() >= source.endOffset()) {
+      jobs.add(agreed.shard());
+      host.split(agreed.shard(), source);
+    } else if (parent.durableEndOffset() >= source.endOffset()
+        && parent.highWatermark() < source.endOffset()) {
+      host.report(source.shard(), new Input.Committed(source.endOffset()));
     }
   }
 
@@ -275,7 +362,11 @@ public final class Adoption {
 
   /** True while the shard is opened or deleted, or another is split from it. */
   private boolean isBusy(int shard) {
-    return jobs.contains(shard) || splits.containsKey(shard) || splits.containsValue(shard);
+    return jobs.contains(shard)
+        || splits.containsKey(shard)
+        || splits.containsValue(shard)
+        || (!suspended.contains(shard)
+            && unmade.stream().anyMatch(child -> needs(newest.shards().get(child), shard)));
   }
 
   private boolean waitsForParent(ShardMetadata agreed) {
@@ -306,8 +397,10 @@ public final class Adoption {
       }
       Role role = status.role();
       if (role == Role.WITHDRAWN) {
-        jobs.add(shard);
-        host.delete(shard);
+        if (!isAwaitedByHeir(shard)) {
+          jobs.add(shard);
+          host.delete(shard);
+        }
       } else if (!role.isOver() && (leaving.containsKey(shard) || isLeft(shard))) {
         // Repeated until it has withdrawn, because a replica that is being copied ignores it.
         host.tell(shard, leaving.computeIfAbsent(shard, _ -> routed));
@@ -316,6 +409,20 @@ public final class Adoption {
       }
     }
     return areAllWithdrawn;
+  }
+
+  /** True if the shard was merged, and a replica that has missed the merge may yet have to lead. */
+  private boolean isAwaitedByHeir(int shard) {
+    Heirs heirs = Heirs.of(newest, shard);
+    return heirs.shards().stream()
+        .anyMatch(heir -> {
+          ReplicaStatus own = host.statusOrNull(heir.shard());
+          boolean isBehind =
+              heir.replicas().contains(self.nodeId())
+                  && !heir.isr().contains(self.member())
+                  && (own == null || own.logEpoch() < heirs.sinceEpoch());
+          return isBehind || !heir.hasLeader();
+        });
   }
 
   /**

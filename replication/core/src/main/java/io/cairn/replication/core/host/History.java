@@ -82,6 +82,11 @@ public record History(Map<Long, Long> epochEnds, Map<Long, Integer> startCrcs, l
     return merged == null ? NONE : of(List.of(), merged.lastEpoch(), merged.endOffset());
   }
 
+  /** Returns the history of a copy of the store, given that of its log. */
+  public History upTo(long lastEpoch, long endOffset) {
+    return of(starts(), lastEpoch, endOffset).with(startCrcs, 0);
+  }
+
   public History with(Map<Long, Integer> crcs, long newDoubtfulEpoch) {
     return new History(epochEnds, crcs, newDoubtfulEpoch);
   }

@@ -26,6 +26,9 @@ public interface Host {
   /** Returns {@link ShardKeys.Origin#isEndOf} for the log of the origin's shard, which is held. */
   boolean logEndsAt(ShardKeys.Origin origin);
 
+  /** False while the store of a held shard is closed, because a snapshot is to replace it. */
+  boolean isStoreOpen(int shard);
+
   /**
    * Gives each held replica its keys ({@link ReplicaStatus#onKeys}), and then routes requests by
    * this metadata. Requests for a shard that is not held are refused.
@@ -45,8 +48,9 @@ public interface Host {
   void open(int shard);
 
   /**
-   * Opens a replica on a copy of the store of the origin's shard. Its first input is that shard's
-   * {@link Replica#inheritance}. An empty replica in its place is discarded.
+   * Opens a replica on a copy of the store of the origin's shard, and of the records that the store
+   * lacks. Its first input is that shard's {@link Replica#inheritance}. A replica in its place is
+   * discarded.
    */
   void split(int shard, ShardKeys.Origin origin);
 

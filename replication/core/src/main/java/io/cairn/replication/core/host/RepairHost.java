@@ -2,7 +2,6 @@ package io.cairn.replication.core.host;
 
 import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.replication.core.metadata.ProcessId;
-import io.cairn.replication.core.metadata.ShardKeys;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.replica.Input;
 import io.cairn.replication.core.replica.ReplicaStatus;
@@ -35,15 +34,12 @@ public interface RepairHost {
   /**
    * Passes {@link Input.Damaged} to the replica and closes it. Its files stay. Fails if the replica
    * had already stopped for another reason.
-   *
-   * @param origin of the shard. If the node has no data of the shard, it notes on disk that an
-   *     empty log must not be opened in their place.
    */
-  void stop(int shard, ShardKeys.@Nullable Origin origin);
+  void stop(int shard);
 
   /**
    * Fetches a copy of the shard's store, verifies it, and keeps it beside the damaged files. The
-   * copy must contain all that the leader's log had when the job began.
+   * copy must contain all that the leader's log had when the job began, and be of this epoch.
    */
   void copy(ShardMetadata shard);
 

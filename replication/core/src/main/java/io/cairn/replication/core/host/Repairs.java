@@ -30,7 +30,8 @@ import org.jspecify.annotations.Nullable;
  * replica is deleted first. The replica then cannot be opened, so it is still never empty.
  *
  * <p>While no other replica is known to be better, the damaged one runs and serves what it can. Its
- * files also stay while they are {@linkplain Adoption#isAwaited awaited} for a split.
+ * files also stay while they are {@linkplain Adoption#isAwaited awaited} by another shard. A new
+ * shard that cannot be made from them is treated like a damaged one, but has no files to reopen.
  */
 public final class Repairs {
   private static final long AGAIN_NANOS = 500_000_000L;
@@ -103,7 +104,7 @@ public final class Repairs {
     ClusterMetadata metadata = adoption.newest();
     boolean isRegistered = metadata.isRegistered(self);
     List<Integer> damaged = host.damaged();
-    alsoDamaged.keySet().retainAll(damaged);
+    alsoDamaged.keySet().removeIf(shard -> !damaged.contains(shard) && !adoption.isUnmade(shard));
     handedOverNanos.keySet().retainAll(damaged);
     kept.clear();
     for (int shard : damaged) {
@@ -117,7 +118,7 @@ public final class Repairs {
           kept.add(shard);
         } else if (agreed.leader() == self.nodeId()) {
           maybeHandOver(metadata, agreed, better, nowNanos);
-        } else if (!adoption.isAwaited(shard)) {
+        } else if (!isLastCopy(metadata, shard, nowNanos)) {
           adoption.maybeSuspend(shard);
         }
       }
@@ -194,8 +195,18 @@ public final class Repairs {
         .toList();
   }
 
+  /** True if a new shard can get its keys only from this node's files of the shard. */
+  private boolean isLastCopy(ClusterMetadata metadata, int shard, long nowNanos) {
+    return adoption.awaiting(shard).stream()
+        .anyMatch(child -> betterOnes(metadata, child, nowNanos).isEmpty());
+  }
+
   private void maybeStep(int shard, Repair repair, ClusterMetadata metadata, long nowNanos) {
     ShardMetadata agreed = metadata.shards().get(shard);
+    if (repair.job == null && !repair.hasCopy && agreed != null && adoption.canMake(agreed)) {
+      end(shard);
+      return;
+    }
     boolean isAnswered =
         agreed != null
             && repair.proposedAtVersion >= 0
@@ -206,7 +217,7 @@ public final class Repairs {
     repair.proposedAtVersion = -1;
     if (!repair.isStopped) {
       repair.job = Job.STOP;
-      host.stop(shard, agreed == null ? null : agreed.keys().origin());
+      host.stop(shard);
     } else if (repair.hasCopy) {
       repair.job = Job.REOPEN;
       host.reopen(shard);
@@ -227,11 +238,15 @@ public final class Repairs {
         change instanceof IsrChange.Resign
             && repair.resignedEpoch != 0
             && repair.resignedEpoch != agreed.epoch();
-    boolean isAwaited = adoption.isAwaited(agreed.shard());
-    if ((better.isEmpty() || isBack || isAwaited) && nowNanos - repair.nextReopenNanos >= 0) {
-      repair.job = Job.REOPEN;
+    int shard = agreed.shard();
+    if ((better.isEmpty() || isBack || isLastCopy(metadata, shard, nowNanos))
+        && nowNanos - repair.nextReopenNanos >= 0) {
       repair.resignedEpoch = 0;
-      host.reopen(agreed.shard());
+      repair.nextReopenNanos = nowNanos + REOPEN_NANOS;
+      if (!adoption.isUnmade(shard)) {
+        repair.job = Job.REOPEN;
+        host.reopen(shard);
+      }
     } else if (isBack) {
       repair.nextStepNanos = nowNanos + AGAIN_NANOS;
     } else if (change != null) {
@@ -242,7 +257,9 @@ public final class Repairs {
       if (change.applyTo(metadata) instanceof ChangeResult.Applied) {
         propose(change, metadata);
       }
-    } else if (agreed.hasLeader() && agreed.leader() != self.nodeId() && !isAwaited) {
+    } else if (agreed.hasLeader()
+        && agreed.leader() != self.nodeId()
+        && !adoption.isAwaited(shard)) {
       repair.job = Job.COPY;
       repair.asked = agreed;
       host.copy(agreed);
@@ -326,8 +343,12 @@ public final class Repairs {
       }
     }
     if (host.statusOrNull(shard) != null || (job == Job.DISCARD && isDone)) {
-      repairs.remove(shard);
-      adoption.resume(shard);
+      end(shard);
     }
+  }
+
+  private void end(int shard) {
+    repairs.remove(shard);
+    adoption.resume(shard);
   }
 }

@@ -42,6 +42,13 @@ public record ShardKeys(
           && log.endOffset() == endOffset
           && log.lastRecordCrc() == crc;
     }
+
+    /**
+     * False if a log of the new shard lacks records from before the split, and has none after it.
+     */
+    public boolean isReachedBy(long logEpoch, long logEndOffset) {
+      return logEpoch > epoch || (logEpoch == epoch && logEndOffset >= endOffset);
+    }
   }
 
   /**

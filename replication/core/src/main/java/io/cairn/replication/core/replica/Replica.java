@@ -318,7 +318,7 @@ public final class Replica {
    */
   private boolean hasBegun(ShardMetadata agreed) {
     ShardKeys.Origin origin = agreed.keys().origin();
-    return origin == null || status.logEndOffset() >= origin.endOffset();
+    return origin == null || origin.isReachedBy(status.logEpoch(), status.logEndOffset());
   }
 
   private @Nullable ProcessId leaderOrNull(ClusterMetadata metadata, ShardMetadata agreed) {

@@ -131,13 +131,38 @@ class AdoptionTest {
     adoption.maybeSuspend(0);
     agree(2, led(0, 2, null), led(1, 1, null), led(2, 2, endOf(0)));
 
+    assertThat(adoption.waits()).containsExactly(new Adoption.Wait(2, 0, true));
+
     node.replicas.put(0, mended);
     adoption.resume(0);
+    assertThat(advance(0)).doesNotContain("tell 0 of 2");
+    assertThat(adoption.canMake(led(2, 2, endOf(0)))).isTrue();
+    adoption.resume(2);
 
     assertThat(advance(0)).containsExactly("split 2");
     assertThat(adoption.isAwaited(0)).isTrue();
     opened(2);
     assertThat(adoption.isAwaited(0)).isFalse();
+  }
+
+  @Test
+  void aNodeThatHasMissedTwoSplitsMakesBothShardsBeforeTheParentHearsOfThem() {
+    ShardMetadata child = followed(2, new Origin(0, 1, 9, 0));
+    ShardMetadata grandchild = followed(3, new Origin(2, 2, 20, 0));
+
+    assertThat(agree(2, followed(0, null), led(1, 1, null), child, grandchild))
+        .containsExactly("split 2", "split 3");
+    assertThat(advance(LATE)).containsExactly("route 2", "tell 1 of 2");
+    assertThat(opened(2)).isEmpty();
+    assertThat(opened(3)).startsWith("tell 0 of 2");
+  }
+
+  @Test
+  void aParentThatHasMovedAwayStaysUntilTheNewShardIsMade() {
+    agree(2, elsewhere(0, null), led(1, 1, null), followed(2, new Origin(0, 1, 9, 0)));
+
+    assertThat(advance(LATE)).doesNotContain("Withdraw 0");
+    assertThat(opened(2)).contains("Withdraw 0");
   }
 
   /** The process that has repaired the parent may have ended before it noted the new shard. */
@@ -182,7 +207,7 @@ class AdoptionTest {
         .isInstanceOf(Invariant.Violation.class)
         .hasMessageContaining("I13");
     assertThat(agree(3, led(0, 2, null), led(1, 1, null), followed(2, further)))
-        .startsWith("open 2");
+        .startsWith("split 2");
   }
 
   /** Its disk may be an old copy, and the leader may split before it has seen that. */
@@ -191,7 +216,7 @@ class AdoptionTest {
     ShardMetadata part = led(2, 2, new Origin(0, 1, 9, 0));
     ShardMetadata unchecked =
         new ShardMetadata(2, part.keys(), List.of(1), null, 1, 2, part.isr(), 0, 0, 0, 1);
-    assertThat(agree(2, led(0, 2, null), led(1, 1, null), unchecked)).startsWith("open 2");
+    assertThat(agree(2, led(0, 2, null), led(1, 1, null), unchecked)).startsWith("split 2");
   }
 
   @Test
@@ -343,6 +368,11 @@ class AdoptionTest {
     public boolean logEndsAt(Origin origin) {
       return Objects.requireNonNull(statusOrNull(origin.shard())).logEndOffset()
           == origin.endOffset();
+    }
+
+    @Override
+    public boolean isStoreOpen(int shard) {
+      return true;
     }
 
     @Override

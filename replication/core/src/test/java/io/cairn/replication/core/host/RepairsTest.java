@@ -94,7 +94,7 @@ class RepairsTest {
     }
 
     @Override
-    public void stop(int shard, ShardKeys.@Nullable Origin origin) {
+    public void stop(int shard) {
       ended.add(Outcome.DONE);
     }
 
@@ -135,6 +135,11 @@ class RepairsTest {
 
     @Override
     public boolean logEndsAt(ShardKeys.Origin origin) {
+      return false;
+    }
+
+    @Override
+    public boolean isStoreOpen(int shard) {
       return false;
     }
 

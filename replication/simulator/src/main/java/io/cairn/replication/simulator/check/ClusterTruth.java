@@ -6,6 +6,7 @@ import io.cairn.replication.core.metadata.MergedShard;
 import io.cairn.replication.core.metadata.ShardKeys;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.simulator.history.History;
 import io.cairn.replication.simulator.world.Event;
@@ -74,6 +75,7 @@ public final class ClusterTruth {
             origin == null
                 ? new ShardTruth(this, agreed.shard())
                 : shard(origin.shard()).split(agreed.shard(), origin));
+        disks.keySet().forEach(shard(agreed.shard())::inherit);
         world.countIf(origin != null, Event.SPLITS);
       }
     }
@@ -107,7 +109,17 @@ public final class ClusterTruth {
    */
   public void onDisk(UUID storeId, Map<Integer, FolderTruth> folders) {
     disks.put(storeId, folders);
+    shards.values().forEach(shard -> shard.inherit(storeId));
     shards.values().forEach(ShardTruth::onDiskChange);
+  }
+
+  /** Begins the ledger again, because a forced leader has given up records. */
+  void rewriteLedger() {
+    ledger.clear();
+    for (ShardMetadata agreed : metadata.shards().values()) {
+      KeySelection keys = metadata.keysOf(agreed);
+      shard(agreed.shard()).committed().all().forEach(record -> ledger.apply(record, keys));
+    }
   }
 
   /**

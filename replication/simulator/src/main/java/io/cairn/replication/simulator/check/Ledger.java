@@ -1,6 +1,8 @@
 package io.cairn.replication.simulator.check;
 
 import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.record.OperationCursor;
@@ -87,11 +89,17 @@ public final class Ledger {
     };
   }
 
-  void apply(LogRecord record) {
+  /**
+   * @param owned the keys for which this log counts. Both parts of a split have the earlier
+   *     records.
+   */
+  void apply(LogRecord record, KeySelection owned) {
     OperationCursor cursor = new OperationCursor().wrap(record);
     while (cursor.next()) {
+      List<String> changed = changedBy(cursor);
       // All shards of a transaction end their parts under one id.
       if (cursor.clientId() != Operation.NO_CLIENT
+          && owned.contains(changed.isEmpty() ? Key.EMPTY : Keys.key(changed.getFirst()))
           && cursor.kind() != Operation.Kind.SYSTEM_DELETE) {
         onWrite(cursor);
       }
@@ -100,7 +108,10 @@ public final class Ledger {
           cursor.kind() == Operation.Kind.PUT
               ? new Versioned(Keys.valueOf(cursor), offset, cursor.expiryMillis())
               : null;
-      for (String key : changedBy(cursor)) {
+      for (String key : changed) {
+        if (!owned.contains(Keys.key(key))) {
+          continue;
+        }
         Failure.require(
             of(key).ceilingKey(offset) == null, "the version of a key fell to {}", offset);
         of(key).put(offset, new Change(offset, value, world.nowMicros(), groups));
@@ -135,12 +146,10 @@ public final class Ledger {
         cursor.offset());
   }
 
-  /** Begins again with the log of a forced leader. Such runs have one shard. */
-  void rewrite(Records committed) {
+  void clear() {
     changes.clear();
     writes.clear();
     denied.clear();
-    committed.all().forEach(this::apply);
   }
 
   /** A client has heard that the condition of its write was not met. */

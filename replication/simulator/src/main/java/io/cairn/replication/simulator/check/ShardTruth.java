@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,6 +55,8 @@ public final class ShardTruth {
   /** The newest epoch whose leader ran on an old copy, and is judged like a forced one. */
   private long oldCopyEpoch;
 
+  private final Inheritance inheritance = new Inheritance();
+
   private boolean isrChecked = true;
   private long leaderlessSinceMicros = Long.MAX_VALUE;
 
@@ -86,6 +89,9 @@ public final class ShardTruth {
     proposals.removeIf(proposal -> !mayBeAccepted(proposal));
     onDiskChange();
     ShardMetadata shard = agreedOrNull();
+    if (shard != null) {
+      inheritance.retain(shard, false);
+    }
     long now = cluster.world.nowMicros();
     if (shard == null || !shard.hasLeader()) {
       leaderlessSinceMicros = Math.min(leaderlessSinceMicros, now);
@@ -137,6 +143,24 @@ public final class ShardTruth {
     return part;
   }
 
+  /** Notes what a disk has of this shard in its parent. Call it for the parent first. */
+  void inherit(UUID storeId) {
+    ShardMetadata shard = agreedOrNull();
+    ShardKeys.Origin origin = shard == null ? null : shard.keys().origin();
+    if (shard == null || origin == null) {
+      return;
+    }
+    for (int nodeId : shard.replicas()) {
+      IsrMember disk = new IsrMember(nodeId, storeId);
+      inheritance.forget(disk);
+      if (cluster.folderOrNull(storeId, number) == null) {
+        FolderTruth parent = cluster.folderOrNull(storeId, origin.shard());
+        inheritance.note(
+            disk, parent, cluster.shard(origin.shard()).inheritance, committed, origin);
+      }
+    }
+  }
+
   public void onProposal(AlterIsr proposal) {
     if (mayBeAccepted(proposal)) {
       proposals.add(proposal);
@@ -186,7 +210,10 @@ public final class ShardTruth {
         && committed.endOffset() < leader.forcedEndOffset()) {
       committed.add(leader.told.at(committed.endOffset()));
     }
-    cluster.ledger.rewrite(committed);
+    kept.tailMap(committed.endOffset(), false).clear();
+    committed.all().forEach(this::noteKept);
+    inheritance.retain(Invariant.checkPresent(agreedOrNull(), "a shard"), true);
+    cluster.rewriteLedger();
     for (FolderTruth disk : cluster.foldersOf(number)) {
       disk.onForced(disk == leader);
     }
@@ -323,21 +350,31 @@ public final class ShardTruth {
         highWatermark);
   }
 
-  private void commit(LogRecord record) {
+  private void noteKept(LogRecord record) {
+    KeySelection.Range range = KeySelection.keptOrNull(record);
+    if (range != null) {
+      kept.put(record.endOffset(), range);
+    }
+  }
 
+  private void commit(LogRecord record) {
+    // A forced leader may have missed a split, and commits what its log has from before.
+    boolean isBeforeForce = record.epoch() < forcedEpoch();
     Failure.require(
-        lastSplit == null || record.epoch() > lastSplit.epoch(),
+        isBeforeForce || lastSplit == null || record.epoch() > lastSplit.epoch(),
         "a write was committed at offset {} in epoch {}, after the shard was split",
         record.baseOffset(),
         record.epoch());
     committed.add(record);
     onDiskChange();
-    KeySelection.Range range = KeySelection.keptOrNull(record);
-    if (range != null) {
-      kept.put(record.endOffset(), range);
+    noteKept(record);
+    if (isBeforeForce) {
+      cluster.ledger.apply(
+          record, cluster.metadata().keysOf(Invariant.checkPresent(agreedOrNull(), "a shard")));
+    } else {
+      cluster.ledger.requireOwner(cluster.metadata(), number, record);
+      cluster.ledger.apply(record, KeySelection.ALL);
     }
-    cluster.ledger.requireOwner(cluster.metadata(), number, record);
-    cluster.ledger.apply(record);
     cluster.expiries.onCommitted(number, record);
   }
 
@@ -361,6 +398,9 @@ public final class ShardTruth {
                   + ", and everything below "
                   + end
                   + " is committed");
+        }
+        if (disk != null) {
+          inheritance.check(member, disk);
         }
       }
     }

@@ -1,6 +1,8 @@
 package io.cairn.replication.simulator.node;
 
 import io.cairn.replication.core.host.History;
+import io.cairn.replication.core.log.ReplicaLog;
+import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.replica.CommitMark;
 import io.cairn.replication.simulator.check.FolderTruth;
 import io.cairn.replication.simulator.world.SimulatedDisk;
@@ -60,6 +62,18 @@ public final class Folder {
     rot = Rot.NONE;
     hasStore = true;
     hasDiverged = false;
+  }
+
+  /** Appends the records of another log that follow this one, which must not be open. */
+  void copyTail(SimulatedLog from) {
+    SimulatedLog own = new SimulatedLog(log);
+    ReplicaLog.Reader reader = from.read(own.endOffset());
+    for (LogRecord record = reader.nextOrNull(); record != null; record = reader.nextOrNull()) {
+      own.append(record);
+      truth.onLogAppended(record);
+    }
+    own.force();
+    truth.onForced(own.endOffset());
   }
 
   boolean opens() {

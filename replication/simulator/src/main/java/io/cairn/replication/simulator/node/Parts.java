@@ -123,6 +123,11 @@ public class Parts {
     return Snapshot.of(store, log);
   }
 
+  /** True if a replica that was last told of this epoch may be replaced by the snapshot. */
+  public boolean admits(Snapshot snapshot, long toldEpoch) {
+    return snapshot.previousEpoch() <= toldEpoch;
+  }
+
   /** Returns the history of a log, given the one that was saved before its last trim. */
   public History history(History saved, SimulatedLog log) {
     return saved.continuedBy(History.of(log));
@@ -149,6 +154,11 @@ public class Parts {
   /** Returns the content with which the new shard of a split begins. */
   public Snapshot fork(SimulatedStore store, SimulatedLog log) {
     return Snapshot.of(store, log);
+  }
+
+  /** False if a new shard begins empty, given whether its parent's log ends at the split. */
+  public boolean forks(boolean isAtSplit) {
+    return true;
   }
 
   /** Decides, when a read looks up its keys, whether they still belong to the shard. */

@@ -186,6 +186,11 @@ public final class Shards implements Host {
   }
 
   @Override
+  public boolean isStoreOpen(int shard) {
+    return replica(shard).folder().staged == null;
+  }
+
+  @Override
   public void route(ClusterMetadata metadata) {
     replicas().forEach(replica -> replica.onTable(metadata));
     table = metadata;
@@ -220,14 +225,33 @@ public final class Shards implements Host {
         shard,
         true,
         () -> {
-          if (parent.status().role() == ReplicaStatus.Role.DAMAGED) {
+          if (parent.status().role() == ReplicaStatus.Role.DAMAGED
+              || parent != replicaOrNull(origin.shard())
+              || !isStoreOpen(origin.shard())) {
             return; // its store is closed
           }
           if (held.containsKey(shard)) {
             close(shard);
           }
-          RunningReplica made =
-              create(shard, cluster.parts.fork(parent.folder().store, parent.held.log));
+          boolean isAtSplit = origin.isEndOf(parent.held.log);
+          world.countIf(!isAtSplit, Event.MISSED_SPLITS);
+          Snapshot content =
+              cluster.parts.forks(isAtSplit)
+                  ? cluster.parts.fork(parent.folder().store, parent.held.log)
+                  : Snapshot.EMPTY;
+          process.log(() -> "splits shard " + shard + " at " + content.offset());
+          Folder folder =
+              process
+                  .disk()
+                  .create(
+                      shard,
+                      world.shape.has(Trait.BIT_ROT)
+                          ? content.with(parent.held.history())
+                          : content);
+          if (content.offset() > 0 || parent.folder().store.appliedOffset() == 0) {
+            folder.copyTail(parent.held.log);
+          }
+          RunningReplica made = hold(shard, folder).open();
           made.step(parent.machine().replica.inheritance());
           made.checks().onSplitFrom(parent.checks());
           made.folder().rot = parent.folder().rot; // they share their files

@@ -12,7 +12,6 @@ import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.replication.core.metadata.ProcessId;
-import io.cairn.replication.core.metadata.ShardKeys;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.replica.CommitMark;
@@ -94,11 +93,11 @@ final class SimulatedRepairs implements RepairHost {
   }
 
   @Override
-  public void stop(int shard, ShardKeys.@Nullable Origin origin) {
+  public void stop(int shard) {
     RunningReplica replica = shards.replicaOrNull(shard);
     if (replica != null && !replica.status().role().isOver()) {
       replica.post(() -> replica.step(new Input.Damaged()));
-      process.schedule(chance.between(100, 20_000), () -> stop(shard, origin));
+      process.schedule(chance.between(100, 20_000), () -> stop(shard));
       return;
     }
     job(
@@ -108,7 +107,6 @@ final class SimulatedRepairs implements RepairHost {
             return Outcome.FAILED;
           }
           world.countIf(!disk.folders.containsKey(shard), Event.SPLITS_OF_DAMAGED_SHARDS);
-          disk.damaged.add(shard);
           if (replica != null) {
             List<LogRecord> saved = replica.withdrawn();
             if (!saved.isEmpty()
@@ -169,7 +167,7 @@ final class SimulatedRepairs implements RepairHost {
       Outcome outcome =
           made == null
               ? Outcome.DAMAGED
-              : made.previousEpoch() < agreed.epoch() ? Outcome.FAILED : Outcome.DONE;
+              : made.previousEpoch() != agreed.epoch() ? Outcome.FAILED : Outcome.DONE;
       world.network.deliver(
           source.node().place(),
           process.node().place(),

@@ -42,7 +42,7 @@ final class SnapshotTransfer {
     ShardMetadata shard = process.agent().known().shards().get(held.number);
     if (shard == null || !shard.involves(process.nodeId())) {
       request++;
-      replaceLog(Snapshot.EMPTY); // the node will delete it
+      held.open(); // the node will delete it
       return;
     }
     if (shard.isr().contains(process.self().member())) {
@@ -104,6 +104,10 @@ final class SnapshotTransfer {
       return;
     }
     if (snapshot == null) {
+      ShardMetadata told = held.told.shards().get(held.number);
+      if (told == null || !cluster.parts.admits(made, told.epoch())) {
+        return;
+      }
       snapshot = made;
       piecesLeft = chance.between(1, 4);
     }

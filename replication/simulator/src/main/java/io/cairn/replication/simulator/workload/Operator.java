@@ -87,7 +87,10 @@ public final class Operator {
       maybeForce();
     }
     if (shape.has(Trait.RESHAPING)) {
-      set(ClusterSetting.MERGE_AFTER, shape.mergeAfterMillis());
+      // The keys of a merge that a forced leader has missed are only set aside.
+      set(
+          ClusterSetting.MERGE_AFTER,
+          shape.has(Trait.FORCED_LEADERS) ? 0 : shape.mergeAfterMillis());
       world.repeat(chance.between(500_000, 3_000_000), this::reshape);
     }
     if (shape.has(Trait.MERGING)) {
@@ -243,9 +246,13 @@ public final class Operator {
     world.schedule(chance.between(100_000, 1_000_000), this::maybeForce);
     for (ShardMetadata shard : cluster.metadata().shards().values()) {
       if (!shard.hasLeader()) {
-        cluster.authority.onProposal(
-            new ForceLeader(shard.shard(), shard.epoch(), chance.pick(shard.replicas())),
-            result -> {});
+        int target = chance.pick(shard.replicas());
+        // A node objects to leading a new shard that it has yet to make.
+        if (shard.keys().origin() == null
+            || cluster.node(target).disk().folders.containsKey(shard.shard())) {
+          cluster.authority.onProposal(
+              new ForceLeader(shard.shard(), shard.epoch(), target), result -> {});
+        }
       }
     }
   }

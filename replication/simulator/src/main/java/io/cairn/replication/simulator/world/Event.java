@@ -60,6 +60,8 @@ public enum Event {
   /** Acknowledged writes that came back after a disk snapshot had lost them. */
   RETURNED_WRITES,
   FORCED_LEADERS,
+  /** A node has made a new shard from a parent whose log does not end at the split. */
+  MISSED_SPLITS,
   /** Leaders that were told before a planned move, so that they hold new writes. */
   ANNOUNCED_MOVES,
   /** Agreed changes of several shards at once. */

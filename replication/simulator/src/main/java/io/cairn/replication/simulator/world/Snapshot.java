@@ -46,7 +46,7 @@ public record Snapshot(
 
   /** Returns this copy with the epochs of its source, as its receiver understands them. */
   public Snapshot with(History sent) {
-    History known = History.of(sent.starts(), previousEpoch, offset).with(sent.startCrcs(), 0);
+    History known = sent.upTo(previousEpoch, offset);
     return new Snapshot(entries, clock, offset, previousCrc, previousEpoch, known);
   }
 
