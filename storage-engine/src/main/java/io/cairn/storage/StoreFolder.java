@@ -63,7 +63,9 @@ final class StoreFolder {
   /** Returns no text if the file is missing or has a bad sector. */
   static String textOf(Path file) throws IOException {
     try {
-      return Files.notExists(file) ? "" : Files.readString(file, StandardCharsets.ISO_8859_1);
+      return Files.notExists(file)
+          ? ""
+          : new String(DurableFiles.readSmall(file), StandardCharsets.ISO_8859_1);
     } catch (FileSystemException | ClosedChannelException notRead) {
       throw notRead;
     } catch (IOException unreadable) {

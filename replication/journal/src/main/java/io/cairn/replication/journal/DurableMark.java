@@ -68,7 +68,7 @@ final class DurableMark implements AutoCloseable {
     }
     byte[] bytes;
     try {
-      bytes = Files.readAllBytes(file);
+      bytes = DurableFiles.readSmall(file);
     } catch (FileSystemException notOpened) {
       throw notOpened;
     } catch (IOException unreadable) {

@@ -85,7 +85,7 @@ final class ManifestFile {
     }
     String cannotBeUsed = "the log's manifest " + file + " cannot be used: ";
     try {
-      return Manifest.decode(Files.readString(file, StandardCharsets.ISO_8859_1));
+      return Manifest.decode(new String(DurableFiles.readSmall(file), StandardCharsets.ISO_8859_1));
     } catch (FileSystemException | ClosedChannelException notRead) {
       throw notRead;
     } catch (IOException | LogCorruptedException e) {

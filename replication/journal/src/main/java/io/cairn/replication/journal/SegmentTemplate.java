@@ -5,7 +5,6 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Map;
@@ -63,7 +62,7 @@ record SegmentTemplate(byte[] metadata, byte[] cycle) {
     try {
       needRoom(directory, disk);
       int end = letLibraryMake(directory, options);
-      byte[] metadata = Files.readAllBytes(directory.resolve(Segment.METADATA_FILE));
+      byte[] metadata = DurableFiles.readSmall(directory.resolve(Segment.METADATA_FILE));
       try (FileChannel file = DurableFiles.open(Segment.cycleFile(directory))) {
         ByteBuffer cycle = ByteBuffer.allocate(end);
         while (cycle.hasRemaining()) {

@@ -140,7 +140,9 @@ public final class ShardFolders {
   /** Returns the owner, or a few words in its place if the file cannot be read. */
   private String ownerText(int shard) throws FileSystemException {
     try {
-      return Files.readString(folder(shard).resolve(OWNER), StandardCharsets.ISO_8859_1).trim();
+      return new String(
+              DurableFiles.readSmall(folder(shard).resolve(OWNER)), StandardCharsets.ISO_8859_1)
+          .trim();
     } catch (NoSuchFileException absent) {
       return "no such file";
     } catch (FileSystemException notOpened) { // says nothing about its content
@@ -246,7 +248,7 @@ public final class ShardFolders {
   public @Nullable String damageOrNull(int shard) throws IOException {
     Path file = folder(shard).resolve(DAMAGED);
     return Files.exists(file)
-        ? new String(Files.readAllBytes(file), StandardCharsets.UTF_8).trim()
+        ? new String(DurableFiles.readSmall(file), StandardCharsets.UTF_8).trim()
         : null;
   }
 

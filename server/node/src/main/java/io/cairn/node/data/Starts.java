@@ -75,7 +75,9 @@ record Starts(long current, Set<Long> earlier) {
   }
 
   private static String textOf(Path file) throws IOException {
-    return Files.notExists(file) ? "" : Files.readString(file, StandardCharsets.ISO_8859_1);
+    return Files.notExists(file)
+        ? ""
+        : new String(DurableFiles.readSmall(file), StandardCharsets.ISO_8859_1);
   }
 
   /** Records this start. Call it before the process registers with its cluster. */

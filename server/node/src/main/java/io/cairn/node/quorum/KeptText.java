@@ -3,7 +3,6 @@ package io.cairn.node.quorum;
 import io.cairn.files.DurableFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +26,7 @@ final class KeptText {
   /** Returns the file's text; empty if it is absent or cannot be read. */
   String read() {
     try {
-      return new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+      return new String(DurableFiles.readSmall(file), StandardCharsets.UTF_8);
     } catch (IOException unreadable) {
       return "";
     }

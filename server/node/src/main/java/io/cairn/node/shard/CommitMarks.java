@@ -5,7 +5,6 @@ import io.cairn.replication.core.replica.CommitMark;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -69,7 +68,7 @@ public final class CommitMarks {
 
   private void read(Path file) {
     try {
-      ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
+      ByteBuffer bytes = ByteBuffer.wrap(DurableFiles.readSmall(file));
       while (bytes.remaining() >= ENTRY_BYTES) {
         int shard = bytes.getInt();
         CommitMark mark = new CommitMark(bytes.getLong(), bytes.getLong());

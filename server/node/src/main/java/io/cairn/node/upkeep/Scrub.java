@@ -14,6 +14,7 @@ import io.cairn.storage.StoreClosedException;
 import io.cairn.storage.StoreException;
 import java.io.IOException;
 import java.io.StringReader;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -141,7 +142,8 @@ final class Scrub {
         return new Progress(folders.createdMillis(shard), Place.START);
       }
       Properties saved = new Properties();
-      saved.load(new StringReader(Files.readString(file)));
+      saved.load(
+          new StringReader(new String(DurableFiles.readSmall(file), StandardCharsets.UTF_8)));
       return new Progress(
           Long.parseLong(saved.getProperty("done-millis")),
           new Place(
