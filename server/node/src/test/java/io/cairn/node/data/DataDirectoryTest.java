@@ -162,7 +162,7 @@ class DataDirectoryTest {
     assertThatThrownBy(this::open)
         .isInstanceOf(NodeStartException.class)
         .hasMessageContaining("was used at feature level 99, and Cairn ")
-        .hasMessageContaining(" knows levels 1 to 3: start a newer version.");
+        .hasMessageContaining(" knows levels 1 to 4: start a newer version.");
   }
 
   /** Otherwise the metadata's log would name a start that the directory does not know. */
