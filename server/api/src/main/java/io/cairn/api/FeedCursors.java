@@ -25,6 +25,12 @@ public final class FeedCursors {
   /** The message for bytes that {@link #readOrNull} cannot read. */
   public static final String UNREADABLE = "These bytes are not a cursor.";
 
+  /** A cursor that was concatenated may name each of a cluster's 4,096 shards several times. */
+  private static final int MAX_PLACES = 8 * 4_096;
+
+  private static final ItemCounter.Schema SCHEMA =
+      ItemCounter.Schema.of(FeedCursor.getDescriptor());
+
   private FeedCursors() {}
 
   public static ByteString write(ByteString clusterId, Cursor cursor) {
@@ -52,9 +58,14 @@ public final class FeedCursors {
 
   /** Returns null if these are not the bytes of a cursor. */
   public static @Nullable Saved readOrNull(ByteString bytes) {
+    byte[] array = bytes.toByteArray();
+    int items = new ItemCounter().count(SCHEMA, array, array.length, MAX_PLACES);
+    if (items == ItemCounter.MALFORMED || items > MAX_PLACES) {
+      return null;
+    }
     FeedCursor wire;
     try {
-      wire = FeedCursor.parseFrom(bytes);
+      wire = FeedCursor.parseFrom(array);
     } catch (InvalidProtocolBufferException damaged) {
       return null;
     }

@@ -48,7 +48,9 @@ final class Destination {
   }
 
   static KeyRange of(Range keys) {
-    return KeyRange.between(keys.start().toByteArray(), keys.end().toByteArray());
+    return keys.start().length() == 0 && keys.end().length() == 0
+        ? KeyRange.all()
+        : KeyRange.between(keys.start().toByteArray(), keys.end().toByteArray());
   }
 
   List<Range> ranges() {

@@ -31,9 +31,10 @@ final class Clear extends CompletableFuture<@Nullable Void> {
    * @param mayWait as for {@link ClientState#enterOrRefuse}
    */
   Clear start(KeyRange range, boolean mayWait) {
+    KeyRange checked = range.forClear();
     FailureStatus refusal = client.enterOrRefuse(false, mayWait);
     if (refusal == null) {
-      clear(range, false);
+      clear(checked, false);
     } else {
       client.leave(false);
       completeExceptionally(CairnException.of(refusal, null));

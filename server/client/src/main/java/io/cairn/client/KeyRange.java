@@ -18,7 +18,7 @@ public final class KeyRange {
     this.range = range;
   }
 
-  /** Every key. */
+  /** Every key. This is the only range with which a clear deletes every key. */
   public static KeyRange all() {
     return ALL;
   }
@@ -42,7 +42,9 @@ public final class KeyRange {
             .build());
   }
 
-  /** All keys that start with these bytes; every key if the prefix is empty. */
+  /**
+   * All keys that start with these bytes; every key if the prefix is empty. A clear refuses that.
+   */
   public static KeyRange prefix(byte[] prefix) {
     return new KeyRange(
         io.cairn.v1.KeyRange.newBuilder().setPrefix(ByteString.copyFrom(prefix)).build());
@@ -81,6 +83,20 @@ public final class KeyRange {
     return range.getPrefix().isEmpty()
         ? range.getEnd().toByteArray()
         : KeyRanges.endOfPrefix(range.getPrefix().toByteArray());
+  }
+
+  /**
+   * Returns this range for a clear. A prefix or bound that happens to be empty must not delete all
+   * keys, and on the wire it looks like {@link #all}.
+   */
+  @SuppressWarnings("ReferenceEquality") // an equal range is the slip
+  KeyRange forClear() {
+    if (this != ALL && equals(ALL)) {
+      throw new IllegalArgumentException(
+          "The prefix or range to clear is empty, which would delete all keys. To do that on"
+              + " purpose, clear KeyRange.all().");
+    }
+    return this;
   }
 
   io.cairn.v1.KeyRange toWire() {

@@ -167,7 +167,7 @@ public final class Txn {
 
   /** Deletes all keys of a range. Must come before all other writes. */
   public Txn clear(KeyRange range) {
-    request.addWrites(TxnWrite.newBuilder().setClear(range.toWire()));
+    request.addWrites(TxnWrite.newBuilder().setClear(range.forClear().toWire()));
     return this;
   }
 

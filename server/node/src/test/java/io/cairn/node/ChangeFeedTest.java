@@ -319,7 +319,7 @@ class ChangeFeedTest extends OwnNodeTest {
       }
       assertThatThrownBy(() -> client.watch(WatchOptions.key("a", "c", "e")))
           .isInstanceOf(InvalidRequestException.class)
-          .hasMessageContaining("limit of this node is 2");
+          .hasMessageContaining("feed.max-ranges of this node is 2");
       byte[] foreign = cursor.clone();
       foreign[5]++; // changes the cluster id in the cursor
       assertThatThrownBy(() -> client.watch(WatchOptions.all().from(foreign)))

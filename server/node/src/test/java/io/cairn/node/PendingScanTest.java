@@ -160,7 +160,7 @@ class PendingScanTest extends OwnNodeTest {
     String other = randomKey();
     boolean inOrder = one.compareTo(other) < 0;
     return switch (random.nextInt(5)) {
-      case 0 -> KeyRange.getDefaultInstance();
+      case 0 -> KeyRange.newBuilder().setStart(bytes("\0")).build();
       case 1 -> KeyRange.newBuilder().setPrefix(bytes(one.substring(0, 1))).build();
       case 2 -> KeyRange.newBuilder().setStart(bytes(one)).build();
       case 3 -> KeyRange.newBuilder().setEnd(bytes(one)).build();

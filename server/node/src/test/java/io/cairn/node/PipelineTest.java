@@ -10,7 +10,6 @@ import com.google.protobuf.ByteString;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.node.access.SampledCalls;
-import io.cairn.v1.ClearRequest;
 import io.cairn.v1.Consistency;
 import io.cairn.v1.DeleteRequest;
 import io.cairn.v1.ExistsRequest;
@@ -91,8 +90,7 @@ class PipelineTest extends OwnNodeTest {
     assertThat(caller.next().getDelete().getVersion()).isGreaterThan(version);
     caller.send(put(6, "c", "2"));
     caller.next();
-    caller.send(
-        PipelineOperation.newBuilder().setId(7).setClear(ClearRequest.getDefaultInstance()));
+    caller.send(PipelineOperation.newBuilder().setId(7).setClear(TestNodes.CLEAR_ALL));
     assertThat(caller.next().hasClear()).isTrue();
     assertThat(TestNodes.get(kv, "c")).isEqualTo("(absent)");
     assertThat(counted("put")).isEqualTo(2);

@@ -12,7 +12,9 @@ import io.cairn.node.config.NodeConfig;
 import io.cairn.node.config.NodeConfigLoader;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.tls.TlsFiles;
+import io.cairn.v1.ClearRequest;
 import io.cairn.v1.GetRequest;
+import io.cairn.v1.KeyRange;
 import io.cairn.v1.KvGrpc;
 import io.cairn.v1.PutRequest;
 import io.cairn.v1.SecurityStatus;
@@ -35,6 +37,8 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 
 /** Small nodes on ports that the system chooses, and a channel to each. */
 public final class TestNodes {
+  public static final ClearRequest CLEAR_ALL =
+      ClearRequest.newBuilder().setRange(KeyRange.newBuilder().setStart(bytes("\0"))).build();
 
   private TestNodes() {}
 

@@ -3,7 +3,6 @@ package io.cairn.node.admin;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.api.Positions;
-import io.cairn.node.request.Malformed;
 import io.cairn.node.shard.LeaderPause;
 import io.cairn.node.shard.ReplyLane;
 import io.cairn.node.shard.Shard;
@@ -17,7 +16,6 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.micrometer.core.instrument.Timer;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -92,7 +90,7 @@ final class CutCall implements StreamObserver<CutRequest> {
       leaders.resume(this::onConfirmed);
       maybeAnswer();
     } else {
-      fail(Objects.requireNonNullElse(Malformed.problemOrNull(request), OUT_OF_TURN).toException());
+      fail(OUT_OF_TURN.toException());
     }
   }
 

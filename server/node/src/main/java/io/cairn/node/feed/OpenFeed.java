@@ -62,7 +62,9 @@ abstract class OpenFeed implements Holder {
     heartbeatNanos =
         TimeUnit.MILLISECONDS.toNanos(heartbeat == 0 ? DEFAULT_HEARTBEAT_MILLIS : heartbeat);
     requestBytes =
-        REQUEST_COPIES * request.getSerializedSize() + RANGE_BYTES * request.getRangesCount();
+        Math.max(
+            caller.requestBytes,
+            REQUEST_COPIES * request.getSerializedSize() + RANGE_BYTES * request.getRangesCount());
     this.caller = caller;
     this.all = all;
     this.answers = answers;

@@ -3,6 +3,7 @@ package io.cairn.node.feed;
 import com.google.protobuf.ByteString;
 import io.cairn.api.FailureStatus;
 import io.cairn.node.access.Principals;
+import io.cairn.node.request.Arrival;
 import io.cairn.node.request.Refusable;
 import io.cairn.node.request.Wakeups;
 import io.cairn.v1.WatchRequest;
@@ -20,6 +21,9 @@ final class WatchCaller implements Refusable {
   private final Timer timer;
   private final boolean isPlain;
   private final String principal = Principals.current();
+
+  /** The heap of the request, which the feeds' own budget takes over. */
+  final long requestBytes = Arrival.handOver();
 
   private final long arrivedNanos = System.nanoTime();
   private final Wakeups wakeups;

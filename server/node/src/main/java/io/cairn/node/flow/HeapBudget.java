@@ -45,6 +45,11 @@ public record HeapBudget(long heapBytes, NodeConfig config) {
     };
   }
 
+  /** The most that the requests in flight may take. */
+  public long requestBytes() {
+    return mostBytes(HeapAccount.Use.REQUESTS);
+  }
+
   /** The largest request and a scan always fit. */
   private long leastRequestBytes() {
     return 3L * config.limits().maxMessageBytes() / 2 + 2L * config.limits().scanChunkBytes();

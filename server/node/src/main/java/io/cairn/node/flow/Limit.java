@@ -21,6 +21,7 @@ public enum Limit {
   MAX_SUBSCRIPTIONS("feed.max-subscriptions"),
   WATCH_MEMORY("watch-memory"),
   PARTIAL_REQUESTS("partial-requests"),
+  OPEN_CALLS("open-calls"),
   PENDING_CLEARS("pending-clears"),
   DISK_RESERVE("log.disk-reserve"),
   WRITE_PAUSE("write-pause"),

@@ -12,7 +12,7 @@
  * io.cairn.replication.core.replica.NodeBudget}). Three kinds of memory lie beside the heap, and
  * have limits of their own: requests that are still arriving ({@link PartialRequests}), messages of
  * scans that are still leaving ({@link ScanMemory}), and the stores' write buffers ({@link
- * WriteMemory}).
+ * WriteMemory}). {@link OpenCalls} bounds all calls and parsed requests, admitted or not.
  *
  * <p><b>Disk space.</b> The measure is the free space above {@code log.disk-reserve}. Without it,
  * the logs refuse puts, so that deletes and compactions can still free some ({@link

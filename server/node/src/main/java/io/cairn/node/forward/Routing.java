@@ -40,8 +40,17 @@ public enum Routing {
     if (Forwarding.ON.equals(asked)) {
       return NODE;
     }
+    return isOfJava(headers) ? BY_REQUEST_OF_JAVA : BY_REQUEST;
+  }
+
+  /** True for a call of Cairn's Java client, which unlike a generated stub names its routing. */
+  public static boolean isOfJavaClient(Metadata headers) {
+    return headers.containsKey(Forwarding.HEADER) && isOfJava(headers);
+  }
+
+  private static boolean isOfJava(Metadata headers) {
     String agent = headers.get(USER_AGENT);
-    return agent != null && agent.startsWith("grpc-java") ? BY_REQUEST_OF_JAVA : BY_REQUEST;
+    return agent != null && agent.startsWith("grpc-java");
   }
 
   /**

@@ -2,6 +2,7 @@ package io.cairn.node.kv;
 
 import com.google.protobuf.ByteString;
 import io.cairn.api.FailureStatus;
+import io.cairn.api.ItemCounter;
 import io.cairn.api.TxnKeys;
 import io.cairn.client.Relay;
 import io.cairn.node.config.NodeConfig;
@@ -102,7 +103,7 @@ final class Calls implements PipelinePath.Table {
                 metrics.call(NodeMetrics.Call.GET),
                 Access.READ,
                 checks::get,
-                request -> bytes(request.getKey()),
+                request -> bytes(request.getKey()) + items(request.getSeenCount()),
                 (request, bytes, caller) ->
                     new ReadCall.Get(around, diskReads, request, bytes, caller).begin()),
             PipelineOperation::getGet,
@@ -117,7 +118,8 @@ final class Calls implements PipelinePath.Table {
                 request ->
                     Admission.CALL_BYTES
                         + (long) request.getSerializedSize()
-                        + (long) KEY_BYTES * request.getKeysCount(),
+                        + (long) KEY_BYTES * request.getKeysCount()
+                        + items(request.getSeenCount()),
                 (request, bytes, caller) ->
                     new MultiGetCall(around, request, bytes, caller, limits.maxMessageBytes())
                         .begin(pool.multiReaders())),
@@ -129,7 +131,7 @@ final class Calls implements PipelinePath.Table {
                 metrics.call(NodeMetrics.Call.EXISTS),
                 Access.READ,
                 checks::exists,
-                request -> bytes(request.getKey()),
+                request -> bytes(request.getKey()) + items(request.getSeenCount()),
                 (request, bytes, caller) ->
                     new ReadCall.Exists(around, diskReads, request, bytes, caller).begin()),
             PipelineOperation::getExists,
@@ -203,7 +205,8 @@ final class Calls implements PipelinePath.Table {
                         + (long) KEY_BYTES
                             * (request.getChecksCount()
                                 + request.getGetsCount()
-                                + request.getWritesCount()),
+                                + request.getWritesCount())
+                        + items(request.getReadCount() + request.getUnchangedSinceShardsCount()),
                 commands::txn),
             PipelineOperation::getTxn,
             PipelineAnswer.Builder::setTxn);
@@ -304,6 +307,10 @@ final class Calls implements PipelinePath.Table {
 
   private static long bytes(ByteString key) {
     return (long) Admission.CALL_BYTES + key.size();
+  }
+
+  private static long items(int count) {
+    return (long) ItemCounter.ITEM_BYTES * count;
   }
 
   /** Returns the calls that have one answer, by their gRPC methods. */

@@ -22,6 +22,8 @@ import io.cairn.node.request.UnaryCaller;
 import io.cairn.v1.KeysRequest;
 import io.cairn.v1.KeysResponse;
 import io.cairn.v1.KvGrpc;
+import io.cairn.v1.PipelineRequest;
+import io.cairn.v1.PipelineResponse;
 import io.cairn.v1.ScanRequest;
 import io.cairn.v1.ScanResponse;
 import io.grpc.BindableService;
@@ -31,6 +33,9 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.ServerCalls.ServerStreamingMethod;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongPredicate;
@@ -67,7 +72,7 @@ public final class KvService implements BindableService {
   /** Binds the service as it is called within the process, where it forwards nothing. */
   @Override
   public ServerServiceDefinition bindService() {
-    return bind(own, own);
+    return bind(own, own, false);
   }
 
   /** Returns this service for the network, where it forwards unless the client routes. */
@@ -75,17 +80,28 @@ public final class KvService implements BindableService {
     ForwardedScans scans = new ForwardedScans(forwarder, maxScans);
     return Routing.choosing(routing ->
         routing == Routing.CLIENT
-            ? this
+            ? () -> bind(own, own, true)
             : () ->
                 bind(
                     new Calls(own, new Forwards(forwarder, routing, false), scans),
-                    new Calls(own, new Forwards(forwarder, routing, true), scans)));
+                    new Calls(own, new Forwards(forwarder, routing, true), scans),
+                    true));
   }
 
-  private ServerServiceDefinition bind(Calls calls, Calls pipelined) {
+  private ServerServiceDefinition bind(Calls calls, Calls pipelined, boolean isRemote) {
     ServerServiceDefinition.Builder service =
         ServerServiceDefinition.builder(KvGrpc.getServiceDescriptor());
-    calls.unary().forEach((method, declared) -> service.addMethod(bindUnary(method, declared)));
+    Map<MethodDescriptor<?, ?>, ServerMethodDefinition<?, ?>> methods = new HashMap<>();
+    calls.unary().forEach((method, declared) -> methods.put(method, bindUnary(method, declared)));
+    methods.put(KvGrpc.getPipelineMethod(), bindPipeline(pipelined));
+    if (isRemote) {
+      List.<ServerMethodDefinition<?, ?>>of(
+              UnboundedClears.guard(calls, it -> bindUnary(KvGrpc.getClearMethod(), it.clear)),
+              UnboundedClears.guard(calls, it -> bindUnary(KvGrpc.getTxnMethod(), it.txn)),
+              UnboundedClears.guard(pipelined, this::bindPipeline))
+          .forEach(method -> methods.put(method.getMethodDescriptor(), method));
+    }
+    methods.values().forEach(service::addMethod);
     ServerStreamingMethod<ScanRequest, ScanResponse> scan =
         (request, observer) ->
             gate.enter(
@@ -101,10 +117,14 @@ public final class KvService implements BindableService {
     return service
         .addMethod(KvGrpc.getScanMethod(), ServerCalls.asyncServerStreamingCall(scan))
         .addMethod(KvGrpc.getKeysMethod(), ServerCalls.asyncServerStreamingCall(keys))
-        .addMethod(
-            KvGrpc.getPipelineMethod(),
-            ServerCalls.asyncBidiStreamingCall(observer -> pipelines.open(pipelined, observer)))
         .build();
+  }
+
+  private ServerMethodDefinition<PipelineRequest, PipelineResponse> bindPipeline(
+      PipelinePath.Table table) {
+    return ServerMethodDefinition.create(
+        KvGrpc.getPipelineMethod(),
+        ServerCalls.asyncBidiStreamingCall(observer -> pipelines.open(table, observer)));
   }
 
   @SuppressWarnings("unchecked") // the table has each method's own call

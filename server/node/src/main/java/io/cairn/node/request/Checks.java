@@ -11,6 +11,7 @@ import io.cairn.replication.core.position.Frontier;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.v1.BackupsRequest;
 import io.cairn.v1.ChangeRequest;
+import io.cairn.v1.ChangeType;
 import io.cairn.v1.ClearRequest;
 import io.cairn.v1.Condition;
 import io.cairn.v1.Consistency;
@@ -58,7 +59,7 @@ public record Checks(NodeConfig.Limits limits) {
 
   public @Nullable FailureStatus get(GetRequest request) {
     return first(
-        key(request, request.getKey()),
+        key(request.getKey()),
         readLevel(request.getConsistency(), request.getMaxStalenessMillis()));
   }
 
@@ -82,7 +83,7 @@ public record Checks(NodeConfig.Limits limits) {
   public @Nullable FailureStatus put(PutRequest request) {
     FailureStatus problem =
         first(
-            key(request, request.getKey()),
+            key(request.getKey()),
             value(request.getValue()),
             writeConsistency(request.getConsistency()),
             request.hasWriteId() ? writeId(request.getWriteId()) : null,
@@ -94,7 +95,7 @@ public record Checks(NodeConfig.Limits limits) {
         && (request.hasCondition() || request.getReturnFound() || request.getKeepExpiry())) {
       problem = strong(request.getConsistency());
     }
-    return problem;
+    return problem == null ? known(request) : problem;
   }
 
   public @Nullable FailureStatus delete(DeleteRequest request) {
@@ -109,7 +110,7 @@ public record Checks(NodeConfig.Limits limits) {
     if (problem == null && (request.hasCondition() || request.getReturnFound())) {
       problem = strong(request.getConsistency());
     }
-    return problem;
+    return problem == null ? known(request) : problem;
   }
 
   public @Nullable FailureStatus setExpiry(SetExpiryRequest request) {
@@ -117,14 +118,16 @@ public record Checks(NodeConfig.Limits limits) {
         key(request.getKey()),
         request.hasWriteId() ? writeId(request.getWriteId()) : null,
         ttl(request.getTtlMillis()),
-        request.hasCondition() ? condition(request.getCondition()) : null);
+        request.hasCondition() ? condition(request.getCondition()) : null,
+        known(request));
   }
 
   public @Nullable FailureStatus increment(IncrementRequest request) {
     return first(
         key(request.getKey()),
         request.hasWriteId() ? writeId(request.getWriteId()) : null,
-        ttl(request.getTtlMillis()));
+        ttl(request.getTtlMillis()),
+        known(request));
   }
 
   /**
@@ -132,12 +135,15 @@ public record Checks(NodeConfig.Limits limits) {
    */
   public @Nullable FailureStatus txn(TxnRequest request, int maxBytes) {
     FailureStatus problem =
-        first(size(request, maxBytes), request.hasWriteId() ? writeId(request.getWriteId()) : null);
+        first(
+            known(request),
+            size(request, maxBytes),
+            request.hasWriteId() ? writeId(request.getWriteId()) : null);
     Set<ByteString> written = new HashSet<>();
     boolean clears = true;
     for (int i = 0; problem == null && i < request.getWritesCount(); i++) {
       TxnWrite write = request.getWrites(i);
-      problem = write(write);
+      problem = first(write(write), known(write));
       if (problem == null && write.hasClear() && !clears) {
         problem = invalid("deletes a range after other writes: ranges come first.");
       }
@@ -148,13 +154,19 @@ public record Checks(NodeConfig.Limits limits) {
     }
     for (int i = 0; problem == null && i < request.getChecksCount(); i++) {
       TxnCheck check = request.getChecks(i);
-      problem = first(key(check.getKey()), condition(check.getCondition()));
+      problem = first(key(check.getKey()), condition(check.getCondition()), known(check));
     }
     for (int i = 0; problem == null && i < request.getGetsCount(); i++) {
       problem = key(request.getGets(i));
     }
     for (int i = 0; problem == null && i < request.getUnchangedCount(); i++) {
-      problem = range(request.getUnchanged(i));
+      problem = first(range(request.getUnchanged(i)), known(request.getUnchanged(i)));
+    }
+    for (int i = 0; problem == null && i < request.getReadCount(); i++) {
+      problem = known(request.getRead(i));
+    }
+    for (int i = 0; problem == null && i < request.getUnchangedSinceShardsCount(); i++) {
+      problem = known(request.getUnchangedSinceShards(i));
     }
     return problem == null && request.getReadCount() > 0 ? read(request.getReadList()) : problem;
   }
@@ -238,15 +250,19 @@ public record Checks(NodeConfig.Limits limits) {
           first(
               key(write.getPut().getKey()),
               value(write.getPut().getValue()),
-              ttl(write.getPut().getTtlMillis()));
+              ttl(write.getPut().getTtlMillis()),
+              known(write.getPut()));
       case DELETE -> key(write.getDelete());
       case INCREMENT ->
-          first(key(write.getIncrement().getKey()), ttl(write.getIncrement().getTtlMillis()));
+          first(
+              key(write.getIncrement().getKey()),
+              ttl(write.getIncrement().getTtlMillis()),
+              known(write.getIncrement()));
       case CLEAR ->
           write.getClear().getStart().equals(write.getClear().getEnd())
                   && !write.getClear().getEnd().isEmpty()
               ? invalid("deletes an empty range.")
-              : range(write.getClear());
+              : first(range(write.getClear()), known(write.getClear()));
       case WRITE_NOT_SET -> invalid("has a write that this node does not know.");
     };
   }
@@ -256,11 +272,16 @@ public record Checks(NodeConfig.Limits limits) {
   }
 
   public @Nullable FailureStatus clear(ClearRequest request) {
-    return first(range(request.getRange()), writeConsistency(request.getConsistency()));
+    return first(
+        range(request.getRange()),
+        writeConsistency(request.getConsistency()),
+        UnknownFields.problemWithinOrNull(request));
   }
 
   public @Nullable FailureStatus change(ChangeRequest request) {
-    return bound("The key to split at", request.getSplitShard().getAt());
+    return first(
+        bound("The key to split at", request.getSplitShard().getAt()),
+        UnknownFields.problemWithinOrNull(request));
   }
 
   public @Nullable FailureStatus backups(BackupsRequest request) {
@@ -275,7 +296,10 @@ public record Checks(NodeConfig.Limits limits) {
               + MAX_NOTE_CHARS
               + " characters, and an age and an interval of 10 years at most.");
     }
-    return first(range(restore.getKeys()), range(request.getEndRestore()));
+    return first(
+        range(restore.getKeys()),
+        range(request.getEndRestore()),
+        UnknownFields.problemWithinOrNull(request));
   }
 
   public @Nullable FailureStatus scan(ScanQuery query) {
@@ -294,10 +318,7 @@ public record Checks(NodeConfig.Limits limits) {
   }
 
   public @Nullable FailureStatus moment(OpenMomentRequest request) {
-    return first(
-        Malformed.problemOrNull(request),
-        range(request.getRange()),
-        bound("The key to continue after", request.getAfter()));
+    return first(range(request.getRange()), bound("The key to continue after", request.getAfter()));
   }
 
   /**
@@ -308,6 +329,7 @@ public record Checks(NodeConfig.Limits limits) {
     FailureStatus problem =
         first(
             tooMany(request.getRangesCount(), maxRanges),
+            types(request.getOnlyList()),
             heartbeat == 0 || (heartbeat >= 100 && heartbeat <= 60_000)
                 ? null
                 : FailureStatus.ofRead(
@@ -320,6 +342,17 @@ public record Checks(NodeConfig.Limits limits) {
       problem = isOneKey(range) ? bound("The key", range.getStart()) : range(range);
     }
     return problem;
+  }
+
+  /** A watch for a type that never comes would be silent. */
+  private static @Nullable FailureStatus types(List<ChangeType> only) {
+    return only.contains(ChangeType.UNRECOGNIZED)
+            || only.contains(ChangeType.CHANGE_TYPE_UNSPECIFIED)
+        ? FailureStatus.ofRead(
+            Failure.INVALID_RANGE,
+            "The watch asks for a type of change that is unspecified, or unknown to this node:"
+                + " leave it out of \"only\".")
+        : null;
   }
 
   /** The range of one key ends one byte after it, which may be beyond the limit of keys. */
@@ -335,7 +368,7 @@ public record Checks(NodeConfig.Limits limits) {
                 Failure.INVALID_RANGE,
                 "The watch has "
                     + ranges
-                    + " keys and ranges; the limit of this node is "
+                    + " keys and ranges; feed.max-ranges of this node is "
                     + limit
                     + ": watch a common prefix, or open several watches."),
             ranges,
@@ -352,8 +385,8 @@ public record Checks(NodeConfig.Limits limits) {
         : io.cairn.replication.core.replica.Consistency.STRONG;
   }
 
-  private @Nullable FailureStatus key(Message request, ByteString key) {
-    return key.isEmpty() ? first(Malformed.problemOrNull(request), key(key)) : key(key);
+  private static @Nullable FailureStatus known(Message part) {
+    return UnknownFields.problemOrNull(part);
   }
 
   private @Nullable FailureStatus key(ByteString key) {
@@ -378,7 +411,9 @@ public record Checks(NodeConfig.Limits limits) {
   }
 
   private static FailureStatus tooLarge(Failure failure, String what, long size, long limit) {
-    String sentence = what + " has " + size + " bytes; the limit of this node is " + limit + ".";
+    String setting = failure == Failure.KEY_TOO_LARGE ? "limits.max-key" : "limits.max-value";
+    String sentence =
+        what + " has " + size + " bytes; " + setting + " of this node is " + limit + ".";
     return sized(FailureStatus.ofRead(failure, sentence), size, limit);
   }
 
@@ -389,7 +424,7 @@ public record Checks(NodeConfig.Limits limits) {
     String sentence =
         "The request asks for "
             + count
-            + " keys; the limit of this node is "
+            + " keys; limits.max-keys of this node is "
             + limits.maxKeysPerRequest()
             + ": ask in several requests, or scan.";
     return sized(
@@ -437,15 +472,15 @@ public record Checks(NodeConfig.Limits limits) {
 
   private static @Nullable FailureStatus condition(Condition condition) {
     return switch (condition.getIsCase()) {
-      case VALUE -> null;
+      case VALUE -> known(condition);
       case VERSION ->
           condition.getVersion() != 0
-              ? null
+              ? known(condition)
               : FailureStatus.ofRead(
                   Failure.INVALID_CONDITION,
                   "No key has version 0: use absent for a key that must not exist.");
-      case ABSENT -> condition.getAbsent() ? null : unknownCondition();
-      case PRESENT -> condition.getPresent() ? null : unknownCondition();
+      case ABSENT -> condition.getAbsent() ? known(condition) : unknownCondition();
+      case PRESENT -> condition.getPresent() ? known(condition) : unknownCondition();
       case IS_NOT_SET -> unknownCondition();
     };
   }
@@ -468,7 +503,7 @@ public record Checks(NodeConfig.Limits limits) {
 
   private @Nullable FailureStatus writeId(WriteId id) {
     if (id.getClientId() != 0 && id.getAttempt() != 0) {
-      return null;
+      return known(id);
     }
     return FailureStatus.ofRead(
         Failure.INVALID_WRITE_ID,

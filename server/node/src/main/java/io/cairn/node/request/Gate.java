@@ -26,12 +26,19 @@ public record Gate(Admission admission, Answers answers) {
   }
 
   public <Q, C extends Refusable> void enter(Call<Q, C> call, Q request, C caller) {
+    enter(call, request, 0, caller);
+  }
+
+  /**
+   * @param leastBytes the size of a message around the request, which the call keeps
+   */
+  <Q, C extends Refusable> void enter(Call<Q, C> call, Q request, long leastBytes, C caller) {
     FailureStatus problem = call.check().problemOrNull(request);
     if (problem != null) {
       answers.refuse(call.access(), caller, problem);
       return;
     }
-    long bytes = call.bytes().applyAsLong(request);
+    long bytes = Math.max(leastBytes, call.bytes().applyAsLong(request));
     Failure refused = admission.enterOrRefuse(bytes);
     if (refused != null) {
       answers.refuse(call.access(), caller, answers.notAdmitted(refused));

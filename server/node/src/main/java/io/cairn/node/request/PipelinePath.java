@@ -81,7 +81,8 @@ public final class PipelinePath {
       PipelinedCall<Q, R> pipelined, PipelineOperation operation, PipelineStream stream) {
     Call<Q, Caller<R>> call = pipelined.call();
     Q request = pipelined.request().apply(operation);
-    gate.enter(call, request, stream.caller(operation, call.timer(), pipelined.answer()));
+    Caller<R> caller = stream.caller(operation, call.timer(), pipelined.answer());
+    gate.enter(call, request, operation.getSerializedSize(), caller);
   }
 
   /**

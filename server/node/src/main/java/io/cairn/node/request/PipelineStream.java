@@ -111,11 +111,6 @@ final class PipelineStream implements StreamObserver<PipelineRequest>, Admission
 
   @Override
   public void onNext(PipelineRequest request) {
-    FailureStatus malformed = Malformed.problemOrNull(request);
-    if (malformed != null) {
-      endWith(malformed);
-      return;
-    }
     arrived = request.getOperationsList();
     begun = 0;
     arrivedNanos = System.nanoTime();

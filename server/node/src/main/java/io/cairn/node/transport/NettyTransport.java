@@ -5,12 +5,12 @@ import io.cairn.node.access.Security;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.flow.ConnectionLimit;
 import io.cairn.node.flow.FileBudget;
+import io.cairn.node.flow.HeapBudget;
 import io.cairn.node.flow.InputQueue;
 import io.cairn.node.flow.InputWait;
 import io.cairn.node.flow.LimitCounts;
-import io.cairn.node.flow.PartialRequests;
+import io.cairn.node.request.Intake;
 import io.cairn.node.request.Lanes;
-import io.cairn.node.request.Malformed;
 import io.cairn.node.request.StreamResets;
 import io.cairn.node.thread.EventLoops;
 import io.cairn.node.thread.FailStop;
@@ -68,13 +68,13 @@ public final class NettyTransport {
     ChannelFactory<ServerChannel> unlimited =
         InputQueue.on(plain.watch(TlsFiles.listening(security.tlsOrNull(), "client")));
     Access access = security.access();
-    PartialRequests partial = new PartialRequests(Runtime.getRuntime().maxMemory(), counts);
+    Intake intake = new Intake(config, HeapBudget.ofThisProcess(config).requestBytes(), counts);
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(
                 config.network().listen().resolve(), TlsFiles.ofClientPort(security.tlsOrNull()))
             .addTransportFilter(access.connections())
             .addStreamTracerFactory(new StreamResets())
-            .addStreamTracerFactory(partial)
+            .addStreamTracerFactory(intake)
             .addStreamTracerFactory(new InputWait.Tracers())
             .bossEventLoopGroup(loops.group())
             .workerEventLoopGroup(loops.group())
@@ -88,8 +88,7 @@ public final class NettyTransport {
             .permitKeepAliveWithoutCalls(true);
     services.forEach(service ->
         builder.addService(
-            Malformed.refusedBy(
-                access.guard(ServerInterceptors.intercept(service, partial, plain)))));
+            intake.guard(access.guard(ServerInterceptors.intercept(service, plain)))));
     server = builder.build().start();
   }
 

@@ -190,7 +190,7 @@ class ForwardingTest {
               kv.clear(ClearRequest.newBuilder().setRange(range("b", "y")).build()).getSeenCount())
           .isEqualTo(4);
       assertThat(keys(kv.scan(ScanRequest.getDefaultInstance()))).containsExactly("a", "z");
-      kv.clear(ClearRequest.getDefaultInstance());
+      kv.clear(TestNodes.CLEAR_ALL);
     }
   }
 
@@ -279,7 +279,7 @@ class ForwardingTest {
     id.setSequence(2).setAttempt(1).setSeenOffset(Long.MAX_VALUE);
     assertThat(failureOf(() -> kv.put(put("a", "v").setWriteId(id).build())).failure())
         .isEqualTo(Failure.SEEN_OFFSET_TOO_OLD);
-    kv.clear(ClearRequest.getDefaultInstance());
+    kv.clear(TestNodes.CLEAR_ALL);
   }
 
   @Test
@@ -302,7 +302,8 @@ class ForwardingTest {
     assertThat(failureOf(() -> keys(kv(EMPTY).scan(partial))).failure())
         .isEqualTo(Failure.NOT_LEADER);
     assertThat(
-            failureOf(() -> kv(EMPTY).clear(ClearRequest.newBuilder().setPartial(true).build()))
+            failureOf(
+                    () -> kv(EMPTY).clear(TestNodes.CLEAR_ALL.toBuilder().setPartial(true).build()))
                 .failure())
         .isEqualTo(Failure.NOT_LEADER);
     FailureStatus piped =
@@ -347,9 +348,9 @@ class ForwardingTest {
     pipelined(
         1,
         PipelineOperation.newBuilder()
-            .setClear(ClearRequest.newBuilder().addShards(0).addShards(2)));
+            .setClear(TestNodes.CLEAR_ALL.toBuilder().addShards(0).addShards(2)));
     assertThat(keys(kv(1).scan(ScanRequest.getDefaultInstance()))).containsExactly("h", "z");
-    kv(1).clear(ClearRequest.getDefaultInstance());
+    kv(1).clear(TestNodes.CLEAR_ALL);
   }
 
   @Test
@@ -414,7 +415,7 @@ class ForwardingTest {
     Context.CancellableContext abandoned = Context.current().withCancellation();
     abandoned.run(() -> assertThat(kv(EMPTY).scan(request).hasNext()).isTrue());
     abandoned.close();
-    kv(1).clear(ClearRequest.getDefaultInstance());
+    kv(1).clear(TestNodes.CLEAR_ALL);
   }
 
   @Test

@@ -29,6 +29,9 @@ record Span(String start, String end, boolean isPrefix) {
   }
 
   KeyRange toRange() {
+    if (start.isEmpty() && (isPrefix || end.isEmpty())) {
+      return KeyRange.all();
+    }
     return isPrefix ? KeyRange.prefix(bytes(start)) : KeyRange.between(bytes(start), bytes(end));
   }
 
