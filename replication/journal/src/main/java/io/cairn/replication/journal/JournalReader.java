@@ -267,9 +267,15 @@ final class JournalReader {
   static void visitCopies(ByteBuffer copies, Visitor visitor) throws IOException {
     copies.order(ByteOrder.LITTLE_ENDIAN);
     while (copies.hasRemaining()) {
+      if (copies.remaining() < HEADER_BYTES) {
+        throw new LogCorruptedException("a copy in the journal is cut short");
+      }
       long salt = copies.getLong();
       long position = copies.getLong();
       int length = copies.getInt();
+      if (position < 0 || length < 0 || length > copies.remaining()) {
+        throw new LogCorruptedException("a copy in the journal has an impossible size or position");
+      }
       visitor.onCopy(salt, position, copies.slice(copies.position(), length));
       copies.position(copies.position() + length);
     }

@@ -11,6 +11,7 @@ import io.cairn.replication.core.metadata.DiskHealth;
 import io.cairn.replication.core.metadata.LogEnd;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.placement.Placement;
+import io.cairn.replication.core.record.CorruptRecordException;
 import io.cairn.replication.core.record.Key;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -26,7 +27,18 @@ import org.jspecify.annotations.Nullable;
 record HeartbeatMessage(
     Heartbeat heartbeat, MetadataDigests.Digest metadata, @Nullable ByteString agreed) {
 
+  /**
+   * @throws CorruptRecordException if it has a malformed store id, or names a shard twice
+   */
   static HeartbeatMessage of(int fromNode, io.cairn.peer.v1.Heartbeat wire) {
+    try {
+      return decode(fromNode, wire);
+    } catch (IllegalArgumentException | IllegalStateException malformed) {
+      throw new CorruptRecordException("its heartbeat is malformed: " + malformed.getMessage());
+    }
+  }
+
+  private static HeartbeatMessage decode(int fromNode, io.cairn.peer.v1.Heartbeat wire) {
     Heartbeat heartbeat =
         new Heartbeat(
             wire.getReady(),

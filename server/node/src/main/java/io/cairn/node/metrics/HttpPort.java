@@ -13,7 +13,6 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.net.URI;
-import java.net.URISyntaxException;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
@@ -24,8 +23,6 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,15 +36,11 @@ public final class HttpPort implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(HttpPort.class);
   private static final int MOST_CONNECTIONS = 32;
   private static final int BACKLOG = 1_024;
-  private static final int MOST_REQUEST_CHARS = 256 << 10;
   private static final int SLICE_BYTES = 64 << 10;
   private static final int CHECK_MILLIS = 1_000;
 
   /** The time that a caller has to send its request, and to take each slice of the answer. */
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
-
-  private static final Pattern REQUEST = Pattern.compile("([A-Z]+) (\\S+) HTTP/1\\.[01]\r?\n");
-  private static final Pattern HOST = Pattern.compile("(?im)^host:[ \t]*(\\S+)");
 
   /** Answers a request. Several threads may call it at once. */
   public interface Handler {
@@ -148,29 +141,25 @@ public final class HttpPort implements AutoCloseable {
   /** A request, and the way to answer it. */
   public static final class Exchange {
     private final Caller caller;
-    private final String method;
-    private final URI uri;
-    private final @Nullable String host;
+    private final RequestHead head;
     private final Map<String, String> headers = new LinkedHashMap<>();
 
-    private Exchange(Caller caller, String method, URI uri, @Nullable String host) {
+    private Exchange(Caller caller, RequestHead head) {
       this.caller = caller;
-      this.method = method;
-      this.uri = uri;
-      this.host = host;
+      this.head = head;
     }
 
     public String method() {
-      return method;
+      return head.method();
     }
 
     /** Returns the request's target, which has a path. */
     public URI uri() {
-      return uri;
+      return head.uri();
     }
 
     public @Nullable String hostOrNull() {
-      return host;
+      return head.host();
     }
 
     public void setHeader(String name, String value) {
@@ -180,7 +169,7 @@ public final class HttpPort implements AutoCloseable {
     /** Sends the answer, and returns when the network has taken it. */
     public void answer(int code, String type, String text) throws IOException {
       headers.put("Content-Type", type);
-      caller.answer(code, headers, text.getBytes(UTF_8), !method.equals("HEAD"));
+      caller.answer(code, headers, text.getBytes(UTF_8), !method().equals("HEAD"));
     }
   }
 
@@ -199,14 +188,13 @@ public final class HttpPort implements AutoCloseable {
       try {
         socket.setTcpNoDelay(true);
         InputStream in = new BufferedInputStream(socket.getInputStream());
-        String head = readHead(in);
+        RequestHead head = RequestHead.readOrNull(in);
         hasAsked = true;
         waitNanos = 0;
-        Exchange exchange = parseOrNull(head);
-        if (exchange == null) {
+        if (head == null) {
           answer(400, Map.of(), new byte[0], false);
         } else {
-          handler.handle(exchange);
+          handler.handle(new Exchange(this, head));
         }
         in.skipNBytes(in.available()); // unread bytes would reset the connection
       } catch (IOException | InterruptedException gone) {
@@ -218,33 +206,6 @@ public final class HttpPort implements AutoCloseable {
         close();
         callers.remove(this);
         descriptors.release();
-      }
-    }
-
-    /** Reads up to the first empty line. */
-    private String readHead(InputStream in) throws IOException {
-      StringBuilder head = new StringBuilder();
-      for (int lineEnds = 0; lineEnds < 2; ) {
-        int next = in.read();
-        if (next < 0 || head.length() == MOST_REQUEST_CHARS) {
-          throw new IOException("the request has no end");
-        }
-        head.append((char) next);
-        lineEnds = next == '\n' ? lineEnds + 1 : next == '\r' ? lineEnds : 0;
-      }
-      return head.toString();
-    }
-
-    private @Nullable Exchange parseOrNull(String head) {
-      Matcher request = REQUEST.matcher(head);
-      Matcher host = HOST.matcher(head);
-      try {
-        URI uri = request.lookingAt() ? new URI(request.group(2)) : null;
-        return uri == null || uri.isOpaque()
-            ? null
-            : new Exchange(this, request.group(1), uri, host.find() ? host.group(1) : null);
-      } catch (URISyntaxException malformed) {
-        return null;
       }
     }
 

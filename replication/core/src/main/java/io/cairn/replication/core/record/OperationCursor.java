@@ -119,6 +119,17 @@ public final class OperationCursor {
     }
   }
 
+  /**
+   * Checks one operation that was stored inside another.
+   *
+   * @throws CorruptRecordException if the bytes are not exactly one operation
+   */
+  public static void checkShape(byte[] operation) {
+    if (checkOperation(operation, 0, 0) != operation.length) {
+      throw new CorruptRecordException("extra bytes after an operation");
+    }
+  }
+
   private static int checkOperation(byte[] bytes, int start, int index) {
     int position = start;
     if (bytes.length - position < 2) {

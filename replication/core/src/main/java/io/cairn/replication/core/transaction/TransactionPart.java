@@ -1,8 +1,10 @@
 package io.cairn.replication.core.transaction;
 
+import io.cairn.replication.core.record.CorruptRecordException;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.Operation;
+import io.cairn.replication.core.record.OperationCursor;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,27 +50,39 @@ public record TransactionPart(List<Key> reads, KeySelection unchanged, List<byte
     buffer.putInt(item.length()).put(item.array(), item.position(), item.length());
   }
 
+  /**
+   * @throws CorruptRecordException if the bytes are no part
+   */
   static TransactionPart of(Key bytes) {
     ByteBuffer buffer = ByteBuffer.wrap(bytes.toByteArray());
     List<Key> reads = new ArrayList<>();
-    for (int left = buffer.getInt(); left > 0; left--) {
+    for (int left = nextLength(buffer); left > 0; left--) {
       reads.add(next(buffer));
     }
     List<KeySelection.Range> ranges = new ArrayList<>();
-    for (int left = buffer.getInt(); left > 0; left--) {
+    for (int left = nextLength(buffer); left > 0; left--) {
       ranges.add(new KeySelection.Range(next(buffer), next(buffer)));
     }
     List<byte[]> writes = new ArrayList<>();
-    for (int left = buffer.getInt(); left > 0; left--) {
+    for (int left = nextLength(buffer); left > 0; left--) {
       writes.add(next(buffer).array());
+      OperationCursor.checkShape(writes.getLast());
     }
     return new TransactionPart(reads, KeySelection.of(ranges), writes);
   }
 
   private static Key next(ByteBuffer buffer) {
-    byte[] item = new byte[buffer.getInt()];
+    byte[] item = new byte[nextLength(buffer)];
     buffer.get(item);
     return Key.of(item);
+  }
+
+  private static int nextLength(ByteBuffer buffer) {
+    int length = buffer.remaining() < Integer.BYTES ? -1 : buffer.getInt();
+    if (length < 0 || length > buffer.remaining()) {
+      throw new CorruptRecordException("a prepared transaction has an impossible length");
+    }
+    return length;
   }
 
   /** True if this part reads and writes only keys of this selection. */
