@@ -4,7 +4,6 @@ import io.cairn.files.CheckedText;
 import io.cairn.files.DurableFiles;
 import io.cairn.replication.core.replica.Effect;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -59,7 +58,7 @@ public final class DoubtReports {
       LOG.warn("{}", sentence);
       settled.put(file, new Settled(sentence, System.nanoTime()));
       open.remove(file);
-      Files.deleteIfExists(file);
+      DurableFiles.delete(file);
       return;
     }
     String problem =
