@@ -250,13 +250,13 @@ class Transaction {
             // After a function that has only read, an iterator is most likely a view of what it has read.
             const isLazy = (0, types_1.isGeneratorObject)(result) || result instanceof Iterator;
             const hasOnlyRead = this.#state === 'open' && this.#writes.size === 0;
-            const isUndone = this.#unfinishedReads > 0 || (isLazy && !hasOnlyRead);
-            this.#state = isUndone ? 'incomplete' : 'returned';
+            this.#state = this.#unfinishedReads > 0 ? 'incomplete' : 'returned';
             await nextTurn(); // a read that needed no request may have a continuation that is still to run
             const place = background.unfinished();
-            if (this.#state === 'returned' && !place)
+            const isQuiet = this.#state === 'returned' && !place;
+            if (isQuiet && (!isLazy || hasOnlyRead))
                 return result;
-            this.#state = 'incomplete';
+            this.#state = isQuiet ? 'ended' : 'incomplete';
             throw new TypeError(`the transaction's function has left work undone${place ? ` at ${place}` : ''}, so nothing` +
                 ' was written: await each promise inside it, for example with for...of or Promise.all' +
                 ' instead of forEach, clear its timers, and return an array, not a generator or iterator');

@@ -84,7 +84,7 @@ async function transactions(store, row) {
       pairs: function* () {
         yield* read.entries();
       },
-      later: () => async () => 'sent',
+      later: () => (started = { sent: new Promise(() => {}) }),
       work: async function* () {
         yield restock();
       },

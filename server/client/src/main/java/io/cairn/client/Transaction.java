@@ -332,10 +332,6 @@ public final class Transaction {
     return writes.isEmpty() && cleared.isEmpty();
   }
 
-  boolean isUnused() {
-    return onlyReads() && read.isEmpty() && scanned.isEmpty();
-  }
-
   /** True if the function has read one key at most, and writes nothing. */
   boolean needsNoCheck(boolean withWrites) {
     boolean writesNothing = !withWrites || onlyReads();

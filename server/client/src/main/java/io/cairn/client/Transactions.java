@@ -101,9 +101,8 @@ final class Transactions {
   /** Refuses a run whose work would miss the commit, or has failed halfway. */
   private static void requireDone(Transaction transaction, @Nullable Object result) {
     transaction.end();
-    // After a function that has only read, a stream is most likely a view of what it has read.
-    boolean allowsLazy = transaction.onlyReads() && !transaction.isUnused();
-    String work = UnfinishedWork.findOrNull(result, allowsLazy);
+    // Without writes nothing can commit in part, and a stream is most likely a view of the reads.
+    String work = UnfinishedWork.findOrNull(result, transaction.onlyReads());
     if (work != null || transaction.isUsedLate()) {
       throw new IllegalStateException(
           "The transaction's function has "
