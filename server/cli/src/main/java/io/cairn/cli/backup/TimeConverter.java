@@ -1,8 +1,8 @@
 package io.cairn.cli.backup;
 
+import io.cairn.cli.rows.Text;
 import java.time.DateTimeException;
 import java.time.Instant;
-import java.time.OffsetDateTime;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
@@ -12,13 +12,8 @@ final class TimeConverter implements ITypeConverter<Instant> {
   /** Insists on a zone, because a guess would restore another hour. */
   @Override
   public Instant convert(String text) {
-    String iso =
-        text.trim()
-            .replaceFirst(" ", "T")
-            .replaceFirst(" ?UTC$", "Z")
-            .replaceFirst(" ?([+-]\\d\\d):?(\\d\\d)$", "$1:$2");
     try {
-      return OffsetDateTime.parse(iso).toInstant();
+      return Text.parseTime(text);
     } catch (DateTimeException malformed) {
       throw new TypeConversionException(
           "'"

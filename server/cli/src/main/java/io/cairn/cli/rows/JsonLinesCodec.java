@@ -91,7 +91,7 @@ public final class JsonLinesCodec {
       return 0;
     }
     try {
-      return Math.max(1, Instant.parse(json.nextString()).toEpochMilli());
+      return Math.max(1, Text.parseTime(json.nextString()).toEpochMilli());
     } catch (DateTimeException | ArithmeticException | IllegalStateException e) {
       throw new BadRowException(
           "\"expires\" is not a time with its zone, such as \"2026-12-24T17:30:00Z\"");

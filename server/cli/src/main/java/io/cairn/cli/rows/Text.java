@@ -3,6 +3,8 @@ package io.cairn.cli.rows;
 import com.google.common.base.Ascii;
 import com.google.common.base.Utf8;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.time.OffsetDateTime;
 import org.jspecify.annotations.Nullable;
 
 /** Converts bytes to text and back, without loss. */
@@ -36,6 +38,20 @@ public final class Text {
   /** Returns as much of a user's text as a message should repeat. */
   public static String excerpt(String text) {
     return Ascii.truncate(text, EXCERPT_CHARS, "...");
+  }
+
+  /**
+   * Reads a time with its zone, as Cairn and other tools print it.
+   *
+   * @throws java.time.DateTimeException if the text is no such time
+   */
+  public static Instant parseTime(String text) {
+    String iso =
+        text.trim()
+            .replaceFirst(" ", "T")
+            .replaceFirst(" ?UTC$", "Z")
+            .replaceFirst(" ?([+-]\\d\\d):?(\\d\\d)$", "$1:$2");
+    return OffsetDateTime.parse(iso).toInstant();
   }
 
   static String decode(byte[] line) throws BadRowException {

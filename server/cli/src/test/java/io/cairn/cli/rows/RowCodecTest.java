@@ -31,6 +31,15 @@ class RowCodecTest {
         .isEqualTo("{\"key_base64\":\"/w==\",\"value\":\"\"}\n");
   }
 
+  @ParameterizedTest
+  @CsvSource({"1970-01-01T00:00:01Z", "1970-01-01 00:00:01Z", "1970-01-01T01:00:01+0100"})
+  void aTimeOfExpiryIsReadAsOtherToolsPrintIt(String time) throws Exception {
+    byte[] file = bytes("{\"key\":\"a\",\"value\":\"\",\"expires\":\"" + time + "\"}");
+
+    assertThat(TestFiles.read(RowFormat.JSONL, Notation.PLAIN, file).get(0).expiresMillis())
+        .isEqualTo(1000);
+  }
+
   @Test
   void linesAreKeysWithTheirNumber() throws Exception {
     Row row =
