@@ -40,6 +40,9 @@ final class ClusterAdvice {
       advice.add(
           0,
           "No node that answers reaches a majority, so this view may be outdated. If the others run, ask from their side of the network.");
+    } else if (!view.statuses().isEmpty()
+        && view.statuses().values().stream().allMatch(view::lacksMetadata)) {
+      advice.add(0, "No node that answers has the metadata, so this view may be outdated.");
     }
     view.statuses()
         .forEach((nodeId, status) -> {

@@ -6,15 +6,14 @@ import io.cairn.v1.BackupStatus;
 import io.cairn.v1.CallCounts;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.FollowerStatus;
+import io.cairn.v1.MergedShard;
 import io.cairn.v1.NodeDescription;
 import io.cairn.v1.ShardDescription;
 import io.cairn.v1.ShardStatus;
 import io.cairn.v1.StatusResponse;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +26,7 @@ public final class ClusterReport {
 
   /**
    * @param backupAgeMillis null if the cluster knows of no backup
+   * @param metadata null if no node has any, so that the shards are unknown
    * @param shards in key order
    */
   record Report(
@@ -36,9 +36,16 @@ public final class ClusterReport {
       List<Problem> problems,
       List<String> advice,
       @Nullable Long backupAgeMillis,
+      @Nullable Metadata metadata,
       List<Node> nodes,
       List<Link> links,
       List<Shard> shards) {}
+
+  /**
+   * @param cluster differs between clusters
+   * @param merged the shards that were most recently merged into a neighbour
+   */
+  record Metadata(String cluster, long version, List<Integer> merged) {}
 
   record Link(int from, int to, ClusterLinks.Quality quality, long micros, String text) {}
 
@@ -62,7 +69,10 @@ public final class ClusterReport {
   record Calls(List<Long> bucketMicros, List<Long> reads, List<Long> writes, long refused) {}
 
   /**
+   * A shard. A figure is null if no node that knows it answers.
+   *
    * @param start the first key, escaped
+   * @param unknown the replicas that were in sync, but do not answer for the shard
    * @param trouble empty if there is none
    */
   record Shard(
@@ -71,29 +81,22 @@ public final class ClusterReport {
       int leader,
       List<Integer> replicas,
       List<Integer> inSync,
+      List<Integer> unknown,
       int adding,
-      long bytes,
-      long keys,
-      long load,
-      long lagMillis,
+      @Nullable Long bytes,
+      @Nullable Long keys,
+      @Nullable Long load,
+      @Nullable Long lagMillis,
       String trouble) {}
-
-  private record Replica(int shard, int nodeId) {}
 
   private final ClusterView view;
   private final Diagnosis diagnosis;
   private final Set<Integer> affected = new HashSet<>();
-  private final Map<Replica, ShardStatus> replicas = new HashMap<>();
 
   private ClusterReport(ClusterView view) {
     this.view = view;
     diagnosis = ClusterProblems.of(view);
     diagnosis.problems().forEach(problem -> affected.addAll(problem.shards()));
-    view.statuses()
-        .forEach((nodeId, status) ->
-            status
-                .getShardsList()
-                .forEach(shard -> replicas.put(new Replica(shard.getShard(), nodeId), shard)));
   }
 
   public static String json(ClusterView view) {
@@ -113,14 +116,15 @@ public final class ClusterReport {
             .filter(name -> !name.isEmpty())
             .findFirst()
             .orElse(""),
-        diagnosis.verdict(),
+        diagnosis.verdict(agreed.getShardsCount()),
         StatusScreen.verdict(diagnosis, agreed.getShardsCount()),
         diagnosis.problems().stream()
             .map(one -> new Problem(one.cause(), one.effects(), one.kind().remedy))
             .toList(),
         diagnosis.advice(),
         backups.hasLastCut() ? backups.getLastCut().getAgeMillis() : null,
-        agreed.getNodesList().stream().map(this::node).toList(),
+        view.hasMetadata() ? metadata(agreed) : null,
+        view.nodes().stream().map(this::node).toList(),
         view.links().all().stream()
             .map(one -> new Link(one.from(), one.to(), one.quality(), one.micros(), one.text()))
             .toList(),
@@ -130,6 +134,13 @@ public final class ClusterReport {
                     ShardDescription::getStart, ByteString.unsignedLexicographicalComparator()))
             .map(this::shard)
             .toList());
+  }
+
+  private static Metadata metadata(DescribeResponse agreed) {
+    return new Metadata(
+        agreed.getHeader().getClusterId() + agreed.getRandomId(),
+        agreed.getVersion(),
+        agreed.getMergedShardsList().stream().map(MergedShard::getShard).toList());
   }
 
   private Node node(NodeDescription node) {
@@ -161,41 +172,41 @@ public final class ClusterReport {
   }
 
   private Shard shard(ShardDescription shard) {
-    ShardStatus status = status(shard);
+    ShardStatus sized = view.withSizeOrNull(shard);
+    ShardStatus leader =
+        diagnosis.unserved().contains(shard.getShard()) ? null : view.onLeaderOrNull(shard);
+    List<Integer> unknown = view.unconfirmedInSync(shard);
     return new Shard(
         shard.getShard(),
         ClusterView.text(shard.getStart()),
         shard.getLeader(),
         shard.getReplicasList(),
-        shard.getInSyncReplicasList(),
+        view.confirmedInSync(shard),
+        unknown,
         shard.getAdding(),
-        status.getDataBytes(),
-        status.getEstimatedKeys(),
-        diagnosis.unserved().contains(shard.getShard()) ? 0 : status.getOperationsPerSecond(),
-        status.getFollowersList().stream()
-            .filter(FollowerStatus::getConnected)
-            .mapToLong(FollowerStatus::getLagMillis)
-            .max()
-            .orElse(0),
-        trouble(shard.getShard()));
+        sized == null ? null : sized.getDataBytes(),
+        sized == null ? null : sized.getEstimatedKeys(),
+        leader == null ? null : leader.getOperationsPerSecond(),
+        leader == null ? null : lagMillisOrNull(leader.getFollowersList()),
+        trouble(shard.getShard(), !unknown.isEmpty()));
   }
 
-  /** Returns the leader's status. Without it any replica's, so that the shard keeps its size. */
-  private ShardStatus status(ShardDescription shard) {
-    ShardStatus status = replicas.get(new Replica(shard.getShard(), shard.getLeader()));
-    for (int nodeId : shard.getReplicasList()) {
-      status = status != null ? status : replicas.get(new Replica(shard.getShard(), nodeId));
+  /** Returns the lag of the slowest follower. One that is gone may be the slowest. */
+  private @Nullable Long lagMillisOrNull(List<FollowerStatus> followers) {
+    if (followers.stream()
+        .anyMatch(one -> !one.getConnected() || view.silent().containsKey(one.getNodeId()))) {
+      return null;
     }
-    return status != null ? status : ShardStatus.getDefaultInstance();
+    return followers.stream().mapToLong(FollowerStatus::getLagMillis).max().orElse(0);
   }
 
-  private String trouble(int shard) {
+  private String trouble(int shard, boolean hasUnknownReplica) {
     if (diagnosis.unserved().contains(shard)) {
       return "not served";
     }
     if (diagnosis.unwritable().contains(shard)) {
       return "not writable";
     }
-    return affected.contains(shard) ? "degraded" : "";
+    return hasUnknownReplica || affected.contains(shard) ? "degraded" : "";
   }
 }

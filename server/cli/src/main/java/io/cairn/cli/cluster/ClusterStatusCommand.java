@@ -102,7 +102,7 @@ final class ClusterStatusCommand extends ClientCommand {
     JsonFormat.Printer printer =
         JsonFormat.printer().alwaysPrintFieldsWithNoPresence().omittingInsignificantWhitespace();
     return Json.object(json -> {
-      json.name("verdict").value(diagnosis.verdict().name());
+      json.name("verdict").value(diagnosis.verdict(view.agreed().getShardsCount()).name());
       json.name("backups").jsonValue(printer.print(BackupLines.merged(view)));
       json.name("agreed").jsonValue(printer.print(view.agreed()));
       json.name("nodes").beginArray();

@@ -17,7 +17,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -34,6 +36,10 @@ public record ClusterView(
 
   private static final int NAMED_SHARDS = 5;
   private static final long LONG_LAG_MILLIS = 3_000;
+
+  /** The roles in which a replica does not serve its data. */
+  private static final Set<String> IDLE_ROLES =
+      Set.of("RECOVERING", "REBUILDING", "WITHDRAWN", "DAMAGED", "HALTED");
 
   /** A follower, and the status of the shard on its leader. */
   record Follower(ShardStatus leader, FollowerStatus status) {
@@ -56,8 +62,13 @@ public record ClusterView(
 
     void addTo(Table followers) {
       String inSync = status.getInSync() ? "yes" : "no";
+      boolean isConnected = status.getConnected();
       followers.row(
-          status.getNodeId(), shard(), inSync, status.getConnected() ? "yes" : "no", lag());
+          status.getNodeId(),
+          shard(),
+          inSync,
+          isConnected ? "yes" : "no",
+          isConnected ? lag() : "unknown");
     }
   }
 
@@ -93,7 +104,7 @@ public record ClusterView(
    * Adds the status of the node that was asked if the metadata lacks it. Only it knows why it
    * cannot join.
    */
-  ClusterView withUnregistered(CairnClient asked) {
+  public ClusterView withUnregistered(CairnClient asked) {
     String askedId = agreed.getHeader().getNodeId();
     if (agreed.getNodesList().stream()
         .anyMatch(node -> askedId.equals(Integer.toString(node.getNodeId())))) {
@@ -103,6 +114,30 @@ public record ClusterView(
     Map<Integer, StatusResponse> all = new TreeMap<>(statuses);
     all.put(Integer.parseInt(status.getHeader().getNodeId()), status);
     return new ClusterView(agreed, all, silent);
+  }
+
+  /**
+   * False if the metadata comes from a node that is starting, and says nothing about the cluster.
+   */
+  public boolean hasMetadata() {
+    return agreed.getNodesCount() > 0;
+  }
+
+  /** True if a node has not loaded the metadata that this view shows. */
+  boolean lacksMetadata(StatusResponse status) {
+    return agreed.getVersion() > 0
+        && status.hasNetwork()
+        && status.getNetwork().getMetadataVersion() == 0;
+  }
+
+  /** Returns the nodes. Without metadata these are the members, of which only the ids are known. */
+  List<NodeDescription> nodes() {
+    if (hasMetadata()) {
+      return agreed.getNodesList();
+    }
+    Set<Integer> ids = new TreeSet<>(statuses.keySet());
+    statuses.values().forEach(status -> ids.addAll(status.getConfiguredMembersList()));
+    return ids.stream().map(id -> NodeDescription.newBuilder().setNodeId(id).build()).toList();
   }
 
   ClusterLinks links() {
@@ -146,16 +181,42 @@ public record ClusterView(
             .orElse(null);
   }
 
-  /** Returns about how much data a shard has, or "-" if its leader does not answer. */
-  String size(ShardDescription shard) {
-    ShardStatus leader = shardOnNodeOrNull(shard.getShard(), shard.getLeader());
-    return leader == null ? "-" : Units.bytes(leader.getDataBytes());
+  /** Returns a shard's status on its leader; null if the leader does not answer or serve it. */
+  @Nullable ShardStatus onLeaderOrNull(ShardDescription shard) {
+    return workingOrNull(shard, shard.getLeader());
   }
 
-  /** Returns about how much data a shard has; 0 if its leader does not answer. */
-  long bytes(ShardDescription shard) {
-    ShardStatus leader = shardOnNodeOrNull(shard.getShard(), shard.getLeader());
-    return leader == null ? 0 : leader.getDataBytes();
+  private @Nullable ShardStatus workingOrNull(ShardDescription shard, int nodeId) {
+    ShardStatus replica = shardOnNodeOrNull(shard.getShard(), nodeId);
+    return replica == null || IDLE_ROLES.contains(replica.getRole()) ? null : replica;
+  }
+
+  /**
+   * Returns the in-sync replicas that answer for the shard. The metadata alone does not show them:
+   * without a majority it cannot change, and keeps dead replicas in sync.
+   */
+  List<Integer> confirmedInSync(ShardDescription shard) {
+    return shard.getInSyncReplicasList().stream()
+        .filter(nodeId -> workingOrNull(shard, nodeId) != null)
+        .toList();
+  }
+
+  /** Returns the other replicas that the metadata calls in sync. */
+  List<Integer> unconfirmedInSync(ShardDescription shard) {
+    return shard.getInSyncReplicasList().stream()
+        .filter(nodeId -> workingOrNull(shard, nodeId) == null)
+        .toList();
+  }
+
+  /**
+   * Returns a status with a shard's size: its leader's, else that of an in-sync replica, or null.
+   */
+  @Nullable ShardStatus withSizeOrNull(ShardDescription shard) {
+    ShardStatus status = onLeaderOrNull(shard);
+    for (int nodeId : shard.getInSyncReplicasList()) {
+      status = status != null ? status : workingOrNull(shard, nodeId);
+    }
+    return status;
   }
 
   /** A controller notices only after a while that it has lost its majority. */
@@ -192,9 +253,10 @@ public record ClusterView(
     }
     StatusResponse status = statuses.get(node.getNodeId());
     if (status == null) {
-      return node.getAlive() ? "no answer" : "down";
+      return node.getAlive() ? "no answer" : hasMetadata() ? "down" : "unknown";
     }
-    return (node.getAlive() ? "alive, " : "not joined, ") + word(status.getHealth());
+    return (node.getAlive() && !lacksMetadata(status) ? "alive, " : "not joined, ")
+        + word(status.getHealth());
   }
 
   /** Returns the health in words, for example "read only". */

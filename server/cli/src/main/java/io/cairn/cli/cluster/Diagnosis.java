@@ -66,11 +66,16 @@ record Diagnosis(
     }
   }
 
-  Verdict verdict() {
+  /**
+   * @param shards how many shards are known. Without any, no key is served.
+   */
+  Verdict verdict(int shards) {
     if (problems.isEmpty()) {
       return Verdict.WELL;
     }
-    return unserved.isEmpty() && unwritable.isEmpty() ? Verdict.DEGRADED : Verdict.UNAVAILABLE;
+    return shards > 0 && unserved.isEmpty() && unwritable.isEmpty()
+        ? Verdict.DEGRADED
+        : Verdict.UNAVAILABLE;
   }
 
   List<String> sentences() {

@@ -8,11 +8,13 @@ import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.NodeDescription;
 import io.cairn.v1.Setting;
 import io.cairn.v1.ShardDescription;
+import io.cairn.v1.ShardStatus;
 import io.cairn.v1.StatusResponse;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -44,11 +46,10 @@ record StatusScreen(DataOut out, boolean all) {
     out.println(
         String.format(
             Locale.ROOT,
-            "Cluster %s%s: %s with %s, metadata version %d, feature level %d.",
+            "Cluster %s%s: %s, metadata version %d, feature level %d.",
             agreed.getHeader().getClusterId(),
             agreed.getRandomId().isEmpty() ? "" : " (random id " + agreed.getRandomId() + ")",
-            Units.count(agreed.getShardsCount(), "shard"),
-            Units.bytes(agreed.getShardsList().stream().mapToLong(view::bytes).sum()),
+            content(view),
             agreed.getVersion(),
             agreed.getLevel()));
     agreed.getSettingsList().stream()
@@ -72,12 +73,27 @@ record StatusScreen(DataOut out, boolean all) {
     }
   }
 
+  /** Returns for example "3 shards with 2 GiB". */
+  private static String content(ClusterView view) {
+    if (!view.hasMetadata()) {
+      return "shards unknown";
+    }
+    List<ShardDescription> shards = view.agreed().getShardsList();
+    List<ShardStatus> known =
+        shards.stream().map(view::withSizeOrNull).filter(Objects::nonNull).toList();
+    String count = Units.count(shards.size(), "shard");
+    String bytes = Units.bytes(known.stream().mapToLong(ShardStatus::getDataBytes).sum());
+    if (known.size() == shards.size()) {
+      return count + " with " + bytes;
+    }
+    return count + (known.isEmpty() ? " of unknown size" : " with at least " + bytes);
+  }
+
   static String verdict(Diagnosis diagnosis, int shards) {
     String problems = Units.count(diagnosis.problems().size(), "problem") + ".";
-    return switch (diagnosis.verdict()) {
+    return switch (diagnosis.verdict(shards)) {
       case WELL -> "All is well.";
-      case DEGRADED ->
-          "Degraded: " + problems + (shards == 0 ? "" : " Every shard can be read and written.");
+      case DEGRADED -> "Degraded: " + problems + " Every shard can be read and written.";
       case UNAVAILABLE ->
           "Unavailable: "
               + problems
@@ -144,7 +160,7 @@ record StatusScreen(DataOut out, boolean all) {
             "start",
             "version",
             "up");
-    List<NodeDescription> nodes = new ArrayList<>(view.agreed().getNodesList());
+    List<NodeDescription> nodes = new ArrayList<>(view.nodes());
     if (some(nodes, MOST_NODES).size() < nodes.size()) {
       nodes.sort(
           Comparator.comparing(
@@ -152,20 +168,22 @@ record StatusScreen(DataOut out, boolean all) {
     }
     for (NodeDescription node : some(nodes, MOST_NODES)) {
       StatusResponse status = view.statuses().get(node.getNodeId());
+      long led =
+          view.agreed().getShardsList().stream()
+              .filter(shard -> shard.getLeader() == node.getNodeId())
+              .count();
       table.row(
           node.getNodeId(),
           view.state(node)
               + (view.controllerOrNone() == node.getNodeId() ? ", controller" : "")
               + (node.getLeaving() ? ", draining" : ""),
           node.getZone().isEmpty() ? "-" : node.getZone(),
-          view.agreed().getShardsList().stream()
-              .filter(shard -> shard.getLeader() == node.getNodeId())
-              .count(),
-          view.held(node.getNodeId()),
+          view.hasMetadata() ? led : "-",
+          view.hasMetadata() ? view.held(node.getNodeId()) : "-",
           status == null ? "-" : Units.bytes(status.getDisk().getUsableBytes()),
           node.getClientAddress().isEmpty() ? "-" : node.getClientAddress(),
           node.getPeerAddress().isEmpty() ? "-" : node.getPeerAddress(),
-          node.getIncarnation(),
+          view.hasMetadata() ? node.getIncarnation() : "-",
           status == null ? "-" : status.getVersion(),
           status == null ? "-" : Units.millis(status.getUptimeMillis()));
     }
@@ -201,16 +219,20 @@ record StatusScreen(DataOut out, boolean all) {
             "removing",
             "size");
     for (ShardDescription shard : shards) {
+      List<Integer> unconfirmed = view.unconfirmedInSync(shard);
+      ShardStatus sized = view.withSizeOrNull(shard);
       table.row(
           shard.getShard(),
           shard.getStart().isEmpty() ? "the first" : ClusterView.text(shard.getStart()),
-          ClusterView.nodeOrDash(shard.getLeader()),
+          ClusterView.nodeOrDash(shard.getLeader())
+              + (view.silent().containsKey(shard.getLeader()) ? " (no answer)" : ""),
           shard.getEpoch(),
           ClusterView.list(shard.getReplicasList()),
-          ClusterView.list(shard.getInSyncReplicasList()),
+          ClusterView.list(view.confirmedInSync(shard))
+              + (unconfirmed.isEmpty() ? "" : " (unknown: " + ClusterView.list(unconfirmed) + ")"),
           ClusterView.nodeOrDash(shard.getAdding()),
           ClusterView.nodeOrDash(shard.getRemoving()),
-          view.size(shard));
+          sized == null ? "unknown" : Units.bytes(sized.getDataBytes()));
     }
     if (!shards.isEmpty()) {
       out.println("");

@@ -136,6 +136,7 @@ public final class PageServer implements AutoCloseable {
       Map<String, String> query = parse(exchange.uri().getRawQuery());
       return switch (name) {
         case "cluster" -> Answer.json(cluster.report());
+        case "ping" -> Answer.json("{}");
         case "keys" -> Answer.json(keys.list(query));
         case "value" -> Answer.json(keys.value(query));
         case "top" -> Answer.json(top());

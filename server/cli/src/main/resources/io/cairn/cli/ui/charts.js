@@ -17,12 +17,16 @@ const CHARTS = [
     figure: $('#latency'), least: 1, axis: latency, format: latency,
     lines: [['writeMillis', 'writes', 'var(--c0)'], ['readMillis', 'reads', 'var(--c1)']],
   },
-  {figure: $('#lag'), least: 100, axis: latency, format: latency, lines: [['lag', 'slowest follower', 'var(--c2)']]},
+  {
+    figure: $('#lag'), least: 100, axis: latency, format: latency, isOfShards: true,
+    lines: [['lag', 'slowest follower', 'var(--c2)']],
+  },
 ];
 
 let points = [];
 
 for (const chart of CHARTS) {
+  chart.note = chart.figure.querySelector('h2').appendChild(el('small'));
   chart.legend = chart.figure.firstElementChild.appendChild(el('div.legend'));
   chart.plot = chart.figure.appendChild(svg('svg', {'aria-hidden': true}));
   chart.plot.onpointermove = event => draw(Object.assign(chart, {pointer: event.offsetX}));
@@ -36,7 +40,7 @@ export function addPoint(point) {
   CHARTS.forEach(draw);
 }
 
-function draw({plot, legend, lines, least, axis, format, pointer}) {
+function draw({plot, legend, note, lines, least, axis, format, isOfShards, pointer}) {
   if (points.length === 0) return;
   const right = plot.clientWidth - 2;
   const end = points.at(-1).time;
@@ -66,8 +70,13 @@ function draw({plot, legend, lines, least, axis, format, pointer}) {
   }
   if (pointer !== undefined) parts.push(svg('line', {class: 'pointer', x1: x(shown), x2: x(shown), y1: TOP, y2: BOTTOM}));
   plot.replaceChildren(...parts);
-  fill(legend, lines.map(([field, name, hue]) =>
-    dot(hue, name, el('b', shown[field] === undefined ? '–' : format(shown[field])))));
+  const answers = shown.ofNode.size;
+  const none = isOfShards || answers === 0 ? 'unknown' : '–';
+  const value = field =>
+    (shown[field] === undefined ? none : `${shown.lowerBounds.has(field) ? 'over ' : ''}${format(shown[field])}`);
+  fill(legend, lines.map(([field, name, hue]) => dot(hue, name, el('b', value(field)))));
+  const isPartial = !isOfShards && answers > 0 && answers < shown.nodes;
+  note.textContent = isPartial ? `on ${answers} of ${shown.nodes} nodes` : '';
 }
 
 /** Returns the stretches of points in which a value is known. */

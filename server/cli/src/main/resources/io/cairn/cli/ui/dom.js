@@ -30,12 +30,22 @@ export const nodeHue = id => (id === 0 ? 'var(--bad)' : `var(--c${(id - 1) % 8})
 export const dot = (hue, ...children) => styled(el('span.dot', ...children), {'--hue': hue});
 export const fact = (name, value) => el('div', el('dt', name), el('dd', value));
 
-/** Asks the command that serves the page. Throws an error with a sentence for the user. */
+/** Ends a request whose connection is dead. The page shows much sooner that it is old. */
+const TIMEOUT_MILLIS = 120_000;
+const NEW_ADDRESS = 'Each start of `cairn ui` prints a new address in its terminal. Open that one.';
+
+/**
+ * Asks the command that serves the page. Throws an error with a sentence for the user. It has `isGone` if the command
+ * cannot be reached, and also `isEnded` if another one has taken its port.
+ */
 export async function ask(path, query = {}) {
-  const response = await fetch(`${path}?${new URLSearchParams(query)}`).catch(() => {
-    throw new Error('The command that serves this page has ended. Run `cairn ui`, and open its new address.');
-  });
-  const answer = await response.json();
-  if (!response.ok) throw Object.assign(new Error(answer.error), {isDenied: answer.isDenied});
-  return answer;
+  const fail = (sentence, flags) => { throw Object.assign(new Error(sentence), flags); };
+  const lost = ({name}) => (name === 'TimeoutError'
+    ? fail('`cairn ui` does not answer. It may be suspended.')
+    : fail(`The command that serves this page has ended, or cannot be reached. ${NEW_ADDRESS}`, {isGone: true}));
+  const response = await fetch(`${path}?${new URLSearchParams(query)}`, {signal: AbortSignal.timeout(TIMEOUT_MILLIS)})
+    .catch(lost);
+  if (response.status === 403) fail(NEW_ADDRESS, {isGone: true, isEnded: true});
+  const answer = await response.json().catch(lost);
+  return response.ok ? answer : fail(answer.error, {isDenied: answer.isDenied});
 }

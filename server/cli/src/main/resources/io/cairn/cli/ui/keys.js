@@ -1,13 +1,15 @@
 // The browser for keys. Keys and values arrive escaped, as `cairn scan` prints them.
 import {$, ask, el, fact} from './dom.js';
-import {bytes, duration, moment} from './units.js';
+import {bytes, dateAndTime, duration, moment} from './units.js';
 
 let range = {};
 /** For each page up to the one that is shown, the id of the key after which it begins. */
 let pages = [''];
 let lastId;
 let newestRequest = 0;
+let newestEntryRequest = 0;
 let typing;
+let countdown;
 
 function browse(newRange) {
   clearTimeout(typing);
@@ -32,12 +34,14 @@ export async function showKeys() {
   const request = ++newestRequest;
   $('#next').disabled = $('#previous').disabled = true;
   $('#keys-note').className = '';
-  $('#keys-note').textContent = $('#keys').hidden ? 'Reading…' : '';
+  $('#keys-note').textContent = 'Reading…';
+  $('#keys').classList.add('replaced');
   const {entries = [], more, isNarrowed, error} = await ask('keys', {...range, after: pages.at(-1)})
     .catch(failure => ({error: failure.message}));
   if (request !== newestRequest) return;
   lastId = entries.at(-1)?.id;
   $('#keys tbody').replaceChildren(...entries.map(row));
+  $('#keys').classList.remove('replaced');
   $('#keys').hidden = entries.length === 0;
   $('#next').disabled = !more;
   $('#previous').disabled = pages.length === 1;
@@ -45,7 +49,21 @@ export async function showKeys() {
   const [some, none] = isNarrowed
     ? ['Only the keys that you may read are shown.', 'There are no keys here that you may read.']
     : ['', 'There are no keys here.'];
-  $('#keys-note').textContent = error ?? (entries.length > 0 ? some : none);
+  $('#keys-note').textContent = error ?? `${entries.length > 0 ? some : none} Read at ${dateAndTime(Date.now())}.`;
+}
+
+/** Removes all keys and values from the page, also those that are on their way. */
+export function forgetKeys() {
+  newestRequest++;
+  newestEntryRequest++;
+  clearTimeout(typing);
+  range = {};
+  pages = [''];
+  lastId = undefined;
+  $('#prefix').value = '';
+  $('#keys tbody').replaceChildren();
+  $('#entry > div').replaceChildren();
+  $('#entry').close();
 }
 
 function row(entry) {
@@ -73,14 +91,30 @@ export function text(tag, escaped, isCut) {
 }
 
 async function open(id) {
+  const request = ++newestEntryRequest;
   const entry = await ask('value', {id}).catch(failure => ({error: failure.message}));
+  if (request !== newestEntryRequest) return;
   $('#entry > div').replaceChildren(...entry.id === undefined ? [el('p', entry.error ?? 'The key no longer exists.')] : [
     text('pre', entry.key, entry.keyIsCut),
     el('dl',
       fact('Value', bytes(entry.bytes) + (entry.valueIsCut ? ', shown in part' : '')), fact('Version', entry.version),
-      fact('Changed', new Date(entry.modifiedMillis).toLocaleString()),
-      fact('Expires', entry.ttlMillis ? `in ${duration(entry.ttlMillis)}` : 'never')),
+      fact('Changed', dateAndTime(entry.modifiedMillis)),
+      fact('Expires', entry.ttlMillis ? expiry(Date.now() + entry.ttlMillis) : 'never'),
+      fact('Read', dateAndTime(Date.now()))),
     text('pre', entry.value, entry.valueIsCut),
   ]);
   if (!$('#entry').open) $('#entry').showModal();
+}
+
+/** Returns an element that counts down to a time. */
+function expiry(time) {
+  const element = el('span');
+  const update = () => {
+    const left = time - Date.now();
+    element.textContent = `${left > 0 ? `in ${duration(left)},` : 'was due'} at ${dateAndTime(time)}`;
+  };
+  clearInterval(countdown);
+  countdown = setInterval(update, 1000);
+  update();
+  return element;
 }

@@ -2,20 +2,29 @@
 import {addPoint} from './charts.js';
 import {$, ask, dot, el, fact, fill, nodeHue, styled} from './dom.js';
 import {changes, measure} from './history.js';
-import {showKeys} from './keys.js';
+import {forgetKeys, showKeys} from './keys.js';
 import {showLinks} from './links.js';
 import {showShards} from './shards.js';
-import './top.js';
-import {about, bytes, clock, count, duration, short, sum} from './units.js';
+import {forgetSample} from './top.js';
+import {about, bytes, clock, count, duration, moment, short, sum, total} from './units.js';
 
 const PAUSE_MILLIS = 1000;
 /** Each refusal is a line in the audit log of every node. */
 const DENIED_PAUSE_MILLIS = 60_000;
+/** Longer than a report takes that waits for one silent node, with the default timeout of 5 s. */
+const OLD_MILLIS = 7000;
 const TONES = {WELL: 'good', DEGRADED: 'warn', UNAVAILABLE: 'bad'};
 const FEW = 3;
 const MOST_EVENTS = 200;
 
 let report;
+let reportTime;
+/** The last report that had metadata. Events are the differences from it. */
+let baseline;
+let baselineTime;
+/** When the command last answered with a report or a refusal. */
+let answerTime = Date.now();
+let deniedTime = -Infinity;
 let showsAllProblems = false;
 
 $('#theme').onclick = () => {
@@ -24,43 +33,100 @@ $('#theme').onclick = () => {
   dataset.theme = isDark ? 'light' : 'dark';
 };
 
+const is = state => document.body.classList.contains(state);
+
 async function poll() {
-  let isDenied = false;
   try {
-    show(await ask('cluster'));
+    // A user who may not see the cluster must still learn that the page has ended.
+    if (Date.now() - deniedTime < DENIED_PAUSE_MILLIS) await ask('ping').then(showDenied);
+    else show(await ask('cluster'));
   } catch (failure) {
-    isDenied = failure.isDenied === true;
-    document.body.classList.add('stale');
-    if (isDenied) showVerdict('', 'Your keys.', 'To see the nodes and shards too, you need the role monitor.');
-    else showVerdict('bad', 'No answer.', failure.message);
-    fill($('#problems'), []);
+    if (failure.isDenied) {
+      deniedTime = Date.now();
+      showDenied();
+    } else {
+      if (failure.isGone) forget();
+      showOld(failure.isEnded ? 'This address has ended.' : 'No answer.', failure.message);
+      if (failure.isEnded) return;
+    }
   }
-  document.body.classList.toggle('denied', isDenied);
-  setTimeout(poll, isDenied ? DENIED_PAUSE_MILLIS : PAUSE_MILLIS);
+  setTimeout(poll, PAUSE_MILLIS);
+}
+
+/** Does not wait for a request to fail: a command that is suspended accepts it, and never answers. */
+function checkAge() {
+  if (!is('stale') && Date.now() - answerTime > OLD_MILLIS) {
+    showOld('No answer.', 'Either the nodes do not answer, or `cairn ui` is suspended.');
+  }
+}
+
+function showOld(headline, reason) {
+  showVerdict('bad', headline, reason);
+  fill($('#problems'), []);
+  if (is('stale')) return;
+  document.body.classList.add('stale');
+  addEvent(`${headline} ${reason}`);
+  const words = report ? `Out of date: as of ${moment(reportTime)}` : 'Out of date';
+  $('#live').textContent = words;
+  document.querySelectorAll('.card').forEach(card => card.append(el('span.pill.warn.as-of', words)));
+}
+
+/** Leaves no key or value on the page. The bounds of shards are keys too. */
+function forget() {
+  document.body.classList.add('gone');
+  forgetKeys();
+  forgetSample();
+  showShards([]);
+  [report, baseline] = [undefined, undefined];
+}
+
+function onAnswer() {
+  answerTime = Date.now();
+  if (is('stale')) showKeys();
+  document.body.classList.remove('stale', 'gone', 'denied');
+  document.querySelectorAll('.as-of').forEach(label => label.remove());
+}
+
+function showDenied() {
+  onAnswer();
+  document.body.classList.add('denied');
+  $('#live').textContent = '';
+  showVerdict('', 'Your keys.', 'To see the nodes and shards too, you need the role monitor.');
+  fill($('#problems'), []);
 }
 
 function show(newer) {
   const point = measure(report, newer);
-  if (report) changes(report, newer).forEach(addEvent);
-  report = newer;
-  document.body.classList.remove('stale');
+  addEvents(newer);
+  [report, reportTime] = [newer, Date.now()];
+  onAnswer();
   $('#name').textContent = report.name;
-  $('#live').textContent = `Updated ${clock(Date.now())}`;
+  $('#live').textContent = `Updated ${clock(reportTime)}`;
   const [first, ...rest] = report.headline.split(/(?<=\.) /);
-  showVerdict(TONES[report.verdict], first,
-    rest.join(' ') || (report.verdict === 'WELL' ? 'Every shard has a leader, and all replicas are in sync.' : ''));
+  const isInSync = report.shards.every(shard => shard.inSync.length >= shard.replicas.length);
+  const well = `Every shard has a leader${isInSync ? ', and all replicas are in sync' : ''}.`;
+  showVerdict(TONES[report.verdict], first, rest.join(' ') || (report.verdict === 'WELL' ? well : ''));
   showProblems();
   fill($('#totals'), [
     fact('Nodes', `${report.nodes.filter(node => node.status).length} of ${report.nodes.length}`),
-    fact('Shards', count(report.shards.length)),
-    fact('Keys', about(sum(report.shards.map(shard => shard.keys)))),
-    fact('Data', bytes(sum(report.shards.map(shard => shard.bytes)))),
+    fact('Shards', report.metadata ? count(report.shards.length) : 'unknown'),
+    fact('Keys', total(report.shards.map(shard => shard.keys), about)),
+    fact('Data', total(report.shards.map(shard => shard.bytes), bytes)),
     ...(report.backupAgeMillis === undefined ? [] : [fact('Last backup', `${duration(report.backupAgeMillis)} ago`)]),
   ]);
   addPoint(point);
   showShards(report.shards);
   showLinks(report.nodes, report.links);
   fill($('#nodes'), report.nodes.map(node => nodeCard(node, point.ofNode.get(node.id))));
+}
+
+function addEvents(newer) {
+  if (newer.metadata) {
+    const when = Date.now() - baselineTime > OLD_MILLIS ? ` (At some time since ${moment(baselineTime)}.)` : '';
+    if (baseline) changes(baseline, newer).forEach(sentence => addEvent(sentence + when));
+    [baseline, baselineTime] = [newer, Date.now()];
+  }
+  if (is('stale') || (report && report.verdict !== newer.verdict)) addEvent(newer.headline);
 }
 
 function showVerdict(tone, headline, more) {
@@ -88,14 +154,15 @@ function showProblems() {
 
 function nodeCard({id, state, controller, draining, zone, address, version, status}, rate) {
   const tone = !status ? 'bad' : state === 'alive, serving' ? 'good' : 'warn';
+  const shards = counts => (report.metadata ? count(report.shards.filter(counts).length) : '–');
   const used = status ? 1 - status.freeBytes / Math.max(1, status.diskBytes) : 0;
   return styled(el(`div.card.${status ? 'answers' : 'bad'}`,
     el('div.heading', el('h3', dot(nodeHue(id), `Node ${id}`)),
       el(`span.pill.${tone}`, state.replace('alive, ', '') + (draining ? ', draining' : ''))),
     el('p', [address, zone, version].filter(Boolean).join(' · ')),
     el('dl',
-      fact('Leads', count(report.shards.filter(shard => shard.leader === id).length)),
-      fact('Holds', count(report.shards.filter(shard => shard.replicas.includes(id)).length)),
+      fact('Leads', status ? shards(shard => shard.leader === id && shard.trouble !== 'not served') : '–'),
+      fact('Holds', shards(shard => shard.replicas.includes(id))),
       fact('Requests', rate === undefined ? '–' : `${short(Math.round(rate))}/s`),
       fact('Up', status ? duration(status.uptimeMillis) : '–')),
     el('div.meter', styled(el('i'), {width: `${(used * 100).toFixed(1)}%`})),
@@ -110,3 +177,5 @@ function addEvent(sentence) {
 
 showKeys();
 poll();
+setInterval(checkAge, PAUSE_MILLIS / 2);
+document.onvisibilitychange = checkAge;

@@ -1,7 +1,7 @@
 // Shows the shards: the map of the key space, the chosen shard and the table.
 import {$, dot, el, fill, nodeHue, styled} from './dom.js';
 import {browseBetween} from './keys.js';
-import {about, bytes, count, several, sum} from './units.js';
+import {about, bytes, count, figure, several, sum} from './units.js';
 
 const LISTED = 8;
 const TROUBLES = ['', 'degraded', 'not writable', 'not served'];
@@ -20,8 +20,15 @@ const tiles = new Map();
 
 const tone = shard => ['good', 'warn', 'bad', 'bad'][TROUBLES.indexOf(shard.trouble)];
 const start = shard => shard.start || '(first key)';
-const leader = ({leader: id}) => dot(nodeHue(id), id ? `Node ${id}` : 'none');
-const state = shard => el(`span.pill.${tone(shard)}`, shard.trouble || 'in sync');
+const isLed = shard => shard.leader !== 0 && shard.trouble !== 'not served';
+const leader = shard => dot(nodeHue(isLed(shard) ? shard.leader : 0),
+  shard.leader ? `Node ${shard.leader}${isLed(shard) ? '' : '?'}` : 'none');
+const state = shard => el(`span.pill.${tone(shard)}`,
+  shard.trouble || (shard.replicas.every(id => shard.inSync.includes(id)) ? 'in sync' : 'served'));
+const size = shard => figure(shard.bytes, bytes);
+const load = shard => figure(shard.load, rate => `${count(rate)}/s`);
+/** Names a figure that is unknown, where no column heading does. */
+const named = (name, text) => (text === 'unknown' ? `${name} unknown` : text);
 const shardAt = event => event.target.closest('[data-shard]')?.dataset.shard;
 
 $('#map').onpointerover = event => { pointedAt = shardAt(event); drawChosen(); };
@@ -41,8 +48,8 @@ export function showShards(inKeyOrder) {
 
 /** Breaks the shards into rows of about equal weight, like words into lines. A tiny shard stays visible. */
 function layOut(width) {
-  const leastBytes = Math.max(1, sum(shards.map(shard => shard.bytes)) / shards.length / 3);
-  const weights = shards.map(shard => Math.max(leastBytes, shard.bytes));
+  const leastBytes = Math.max(1, sum(shards.map(shard => shard.bytes ?? 0)) / shards.length / 3);
+  const weights = shards.map(shard => Math.max(leastBytes, shard.bytes ?? 0));
   const rowCount = Math.max(1, Math.round(Math.sqrt(shards.length * 200 / width)));
   const rows = [[]];
   let left = sum(weights);
@@ -64,7 +71,7 @@ function drawMap() {
   const width = Math.max(1, $('#map').clientWidth);
   const rows = layOut(width);
   const height = Math.max(22, Math.min(130, 270 / rows.length));
-  const fullLoad = Math.max(LEAST_FULL_LOAD, ...shards.map(shard => shard.load));
+  const fullLoad = Math.max(LEAST_FULL_LOAD, ...shards.map(shard => shard.load ?? 0));
   const hasLabels = height > LABEL_PIXELS + 15;
   const gone = new Set(tiles.keys());
   rows.forEach((row, r) => {
@@ -82,12 +89,13 @@ function drawMap() {
         left: `${Math.round(left)}px`, width: `${Math.round(left + pixels) - Math.round(left)}px`,
         top: `${r * Math.round(height)}px`, height: `${Math.round(height)}px`,
       });
-      const share = Math.sqrt(shard.load / fullLoad); // or one very busy shard would flatten all other bars
+      const share = Math.sqrt((shard.load ?? 0) / fullLoad); // or one very busy shard would flatten all others
       tile.firstChild.style.height = `${Math.ceil(share * (height - (hasLabels ? LABEL_PIXELS : 3)))}px`;
       fill(tile.lastChild, !isLabelled ? [] : [
         el('span', start(shard)),
-        el('span', `Shard ${shard.id} · ${shard.leader ? `${pixels > 170 ? 'led by ' : ''}node ${shard.leader}` : 'no leader'}`),
-        el('span', `${bytes(shard.bytes)} · ${count(shard.load)}/s`),
+        el('span', `Shard ${shard.id} · `,
+          isLed(shard) ? `${pixels > 170 ? 'led by ' : ''}node ${shard.leader}` : 'not served'),
+        el('span', `${named('size', size(shard))} · ${named('load', load(shard))}`),
       ]);
       left += pixels;
     }
@@ -108,7 +116,10 @@ function drawChosen() {
   fill($('#chosen'), [
     el('b', `Shard ${shard.id}`), el('code', start(shard), el('span.soft', ' to '), shards[at + 1]?.start ?? '(last key)'),
     leader(shard), el('span', ...replicas(shard)),
-    el('span.soft', `${bytes(shard.bytes)} · ${about(shard.keys)} keys · ${count(shard.load)}/s`),
+    el('span.soft', [
+      named('size', size(shard)), named('keys', figure(shard.keys, keys => `${about(keys)} keys`)),
+      named('load', load(shard)),
+    ].join(' · ')),
     state(shard), browse,
   ]);
 }
@@ -116,18 +127,20 @@ function drawChosen() {
 function replicas(shard) {
   const chip = (id, kind) => Object.assign(
     styled(el(`span.replica.${kind}`, id), {'--hue': nodeHue(id)}), {title: `Node ${id}: ${kind}`});
+  const kindOf = id => (shard.inSync.includes(id) ? 'in-sync' : shard.unknown.includes(id) ? 'unknown' : 'behind');
   return [
-    ...shard.replicas.toSorted((a, b) => a - b).map(id => chip(id, shard.inSync.includes(id) ? 'in-sync' : 'behind')),
+    ...shard.replicas.toSorted((a, b) => a - b).map(id => chip(id, kindOf(id))),
     ...shard.adding ? [chip(shard.adding, 'copying')] : [],
   ];
 }
 
 function drawTable() {
-  const sorted = shards.toSorted((a, b) => TROUBLES.indexOf(b.trouble) - TROUBLES.indexOf(a.trouble) || b.load - a.load);
+  const sorted = shards.toSorted((a, b) =>
+    TROUBLES.indexOf(b.trouble) - TROUBLES.indexOf(a.trouble) || (b.load ?? 0) - (a.load ?? 0));
   fill($('#shards tbody'), (listsAll ? sorted : sorted.slice(0, LISTED)).map(shard => {
     const row = el('tr',
       el('td', shard.id), el('td.wide', el('code', start(shard))), el('td.leader', leader(shard)),
-      el('td', ...replicas(shard)), el('td.number', bytes(shard.bytes)), el('td.number', `${count(shard.load)}/s`),
+      el('td', ...replicas(shard)), el('td.number', size(shard)), el('td.number', load(shard)),
       el('td', state(shard)));
     row.dataset.shard = shard.id;
     return row;

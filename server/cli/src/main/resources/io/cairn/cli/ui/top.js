@@ -1,22 +1,35 @@
 // The busiest keys, prefixes and callers, as `cairn top -o json` reports them. The nodes sample only on request.
 import {$, ask, el} from './dom.js';
 import {text} from './keys.js';
-import {bytes, clock, several, short} from './units.js';
+import {bytes, dateAndTime, several, short} from './units.js';
+
+let isForgotten = false;
 
 $('#sample').onclick = async () => {
   $('#sample').disabled = true;
+  isForgotten = false;
+  $('#busiest').replaceChildren();
   note('', 'Sampling…');
   try {
     const {nodes, missing, reads, writes} = await ask('top');
+    if (isForgotten) return;
     $('#busiest').replaceChildren(table('Reads', reads), table('Writes', writes));
     note(missing.length > 0 ? 'warn' : '',
-      [`Sampled ${several(nodes.length, 'node')} at ${clock(Date.now())}.`, ...missing.map(node => node.reason)].join(' '));
+      [`Sampled ${several(nodes.length, 'node')} at ${dateAndTime(Date.now())}.`, ...missing.map(node => node.reason)]
+        .join(' '));
   } catch (failure) {
-    $('#busiest').replaceChildren();
     note('bad', failure.message);
+  } finally {
+    $('#sample').disabled = false;
   }
-  $('#sample').disabled = false;
 };
+
+/** Removes the sample from the page, also one that is on its way. */
+export function forgetSample() {
+  isForgotten = true;
+  $('#busiest').replaceChildren();
+  note('', '');
+}
 
 function note(tone, sentences) {
   $('#top-note').className = tone;

@@ -11,6 +11,18 @@ export const several = (number, thing) => `${count(number)} ${thing}${number ===
 export const sum = numbers => numbers.reduce((a, b) => a + b, 0);
 export const clock = millis => new Date(millis).toLocaleTimeString('en-GB');
 
+export const dateAndTime = millis => `${new Date(millis).toLocaleDateString()} ${clock(millis)}`;
+
+/** Formats a figure that may be unknown. */
+export const figure = (number, format) => (number === undefined ? 'unknown' : format(number));
+
+/** Formats the sum of figures, of which some may be unknown. */
+export function total(numbers, format) {
+  const known = numbers.filter(number => number !== undefined);
+  if (known.length === 0) return 'unknown';
+  return `${known.length < numbers.length ? 'at least ' : ''}${format(sum(known))}`;
+}
+
 /** Returns the time of day if it is today, else the date. */
 export function moment(millis) {
   const date = new Date(millis);
@@ -24,9 +36,11 @@ export function bytes(number) {
 
 export const latency = millis => (millis < 1000 ? `${+millis.toPrecision(2)} ms` : `${+(millis / 1000).toFixed(1)} s`);
 
+/** Returns the two largest units, such as "1 h 59 min". One alone could be off by half. */
 export function duration(millis) {
   const s = Math.max(0, Math.floor(millis / 1000));
   if (s < 60) return `${s} s`;
-  if (s < 3600) return `${Math.floor(s / 60)} min`;
-  return s < 172800 ? `${Math.floor(s / 3600)} h` : `${Math.floor(s / 86400)} d`;
+  if (s < 3600) return `${Math.floor(s / 60)} min ${s % 60} s`;
+  if (s < 86400) return `${Math.floor(s / 3600)} h ${Math.floor(s / 60) % 60} min`;
+  return `${Math.floor(s / 86400)} d ${Math.floor(s / 3600) % 24} h`;
 }

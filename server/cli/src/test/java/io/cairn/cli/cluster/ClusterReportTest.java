@@ -84,7 +84,59 @@ class ClusterReportTest {
     assertThat(report.headline()).isEqualTo("Unavailable: 1 problem. Not served: 1 of 3 shards.");
     assertThat(report.shards())
         .extracting(Shard::bytes, Shard::trouble)
-        .containsExactly(tuple(1_000L, ""), tuple(1_000L, "not served"), tuple(1_000L, ""));
+        .containsExactly(
+            tuple(1_000L, "degraded"), tuple(1_000L, "not served"), tuple(1_000L, "degraded"));
+  }
+
+  @Test
+  void theLagIsKnownOnlyWhileEveryFollowerIsConnected() {
+    Cluster cluster = new Cluster();
+    ShardStatus.Builder leader = cluster.node(1).getShardsBuilder(0).setLogEndOffset(9);
+    leader.addFollowersBuilder().setNodeId(2).setConnected(true).setLagMillis(40);
+    leader.addFollowersBuilder().setNodeId(3).setConnected(true).setAckedOffset(9);
+    assertThat(ClusterReport.of(cluster.view()).shards().getFirst().lagMillis()).isEqualTo(40);
+    assertThat(cluster.status(true)).doesNotContain("unknown", "no answer", "at least");
+
+    leader.getFollowersBuilder(1).setConnected(false);
+    assertThat((Object) ClusterReport.of(cluster.view()).shards().getFirst().lagMillis()).isNull();
+    assertThat(cluster.status(true)).containsPattern("3 +0 +no +no +unknown");
+  }
+
+  @Test
+  void replicasThatDoNotAnswerAreNotShownAsInSync() {
+    Cluster cluster = new Cluster().kill(2).kill(3);
+
+    assertThat(ClusterReport.of(cluster.view()).shards())
+        .extracting(Shard::inSync, Shard::load)
+        .containsExactly(tuple(List.of(1), 1L), tuple(List.of(1), null), tuple(List.of(1), null));
+    assertThat(cluster.status(false)).contains("2 (no answer)", "1 (unknown: 2, 3)");
+  }
+
+  @Test
+  void aSizeThatNoReplicaInSyncReportsIsUnknown() {
+    Cluster cluster = new Cluster().kill(3);
+    cluster.agreed.getShardsBuilder(2).clearInSyncReplicas().addInSyncReplicas(3);
+
+    assertThat(ClusterReport.of(cluster.view()).shards())
+        .extracting(Shard::bytes)
+        .containsExactly(1_000L, null, 1_000L);
+    assertThat(cluster.status(false)).contains("3 shards with at least 2.0 KiB");
+    assertThat(cluster.kill(1).kill(2).status(false)).contains("3 shards of unknown size");
+  }
+
+  @Test
+  void aNodeWithoutMetadataIsNoEmptyCluster() {
+    DescribedCluster cluster = new DescribedCluster();
+    cluster.agreed.setController(0);
+    cluster.running.put(2, StatusResponse.newBuilder().addAllConfiguredMembers(NODES));
+
+    assertThat(cluster.status(false))
+        .startsWith("Unavailable")
+        .containsPattern("\n +3 +unknown")
+        .doesNotContain("0 shards", "0 bytes,");
+    assertThat(ClusterReport.of(cluster.view()).nodes())
+        .extracting(node -> node.status() != null)
+        .containsExactly(false, true, false);
   }
 
   @Test

@@ -1,13 +1,20 @@
 package io.cairn.cli.ui;
 
+import static io.cairn.cli.ui.ScriptedCluster.State.DOWN;
+import static io.cairn.cli.ui.ScriptedCluster.State.STARTING;
+import static io.cairn.cli.ui.ScriptedCluster.State.UP;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.cli.Programs;
 import io.cairn.cli.TestShell;
 import io.cairn.client.CairnException;
+import io.cairn.node.CairnNode;
+import io.cairn.node.TestNodes;
 import io.cairn.rig.LocalNodes;
 import io.cairn.test.CairnCluster;
 import io.cairn.test.TestNode;
+import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -15,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
+import org.assertj.core.api.SoftAssertions;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.Tag;
@@ -23,7 +31,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Looks at {@code cairn ui} of three nodes in Chromium. */
+/** Looks at {@code cairn ui} in Chromium. */
 @Tag("cluster")
 @Timeout(600)
 @Tag("system")
@@ -42,26 +50,10 @@ class PageIT {
         CairnCluster cluster = CairnCluster.start(3)) {
       await(() -> cluster.store().put(KEY, VALUE));
       await(() -> cluster.store().put("lines", "one\ntwo\u202e"));
-      Path out = folder.resolve("ui.out");
       // The page knows only the node that will be killed.
-      Process ui =
-          new ProcessBuilder(
-                  Path.of("target", "cairn", "bin", "cairn").toString(),
-                  "ui",
-                  "--timeout",
-                  "30s",
-                  "--endpoints",
-                  cluster.leader().address())
-              .redirectErrorStream(true)
-              .redirectOutput(out.toFile())
-              .start();
+      Process ui = startUi(cluster.leader().address(), 0);
       try {
-        await(() -> assertThat(out).content().contains("Open this address"));
-        page.open(
-            Files.readAllLines(out).stream()
-                .filter(line -> line.startsWith("http:"))
-                .findFirst()
-                .orElseThrow());
+        page.open(address());
         await(() -> assertThat(page.texts("h1")).containsExactly("All is well."));
         await(() -> assertThat(page.texts("#name")).containsExactly("test"));
         await(() ->
@@ -84,6 +76,125 @@ class PageIT {
     } finally {
       LocalNodes.delete(folder);
     }
+  }
+
+  @Test
+  void anOutageIsShownAsItHappened() throws Exception {
+    try (Browser page = new Browser(Programs.require("chromium"), folder);
+        ScriptedCluster cluster = new ScriptedCluster()) {
+      Process ui = startUi(cluster.endpoints(), 0);
+      try {
+        page.open(address());
+        await(() -> assertThat(page.texts(".replica.in-sync")).hasSize(3));
+        assertThat(page.texts("#lag b")).containsExactly("0 ms");
+        cluster.set(UP, DOWN, DOWN);
+        await(() -> assertThat(page.texts("#totals dd")).startsWith("1 of 3"));
+        SoftAssertions softly = new SoftAssertions();
+        softly.assertThat(page.texts("#lag b")).containsExactly("unknown");
+        softly.assertThat(page.texts(".replica.in-sync")).containsExactly("1");
+
+        cluster.set(DOWN, DOWN, DOWN);
+        await(() -> assertThat(page.texts("h1")).containsExactly("No answer."));
+        cluster.set(STARTING, DOWN, DOWN);
+        await(() -> assertThat(page.texts("h1")).doesNotContain("No answer."));
+        softly.assertThat(page.texts("h1").getFirst()).startsWith("Unavailable");
+        softly
+            .assertThat(page.texts("#totals dd"))
+            .containsExactly("1 of 3", "1", "unknown", "unknown");
+
+        cluster.set(UP, UP, UP);
+        await(() -> assertThat(page.texts("h1")).containsExactly("All is well."));
+        softly
+            .assertThat(page.texts("#events span"))
+            .anyMatch(event -> event.startsWith("No answer."))
+            .anyMatch(event -> event.startsWith("Unavailable"))
+            .noneMatch(event -> event.matches(".*(Merged|New:|has joined).*"));
+        softly.assertThat(page.exceptions()).isEmpty();
+        softly.assertAll();
+      } finally {
+        ui.destroyForcibly().waitFor();
+      }
+    } finally {
+      LocalNodes.delete(folder);
+    }
+  }
+
+  @Test
+  void aPageSaysThatItIsOldAndForgetsItsKeysWithItsSecret() throws Exception {
+    try (Browser page = new Browser(Programs.require("chromium"), folder);
+        CairnNode node =
+            io.cairn.cli.TestNode.start(
+                folder.resolve("data"), Map.of("split-keys", "private/m"))) {
+      TestShell shell = io.cairn.cli.TestNode.shell(node);
+      shell.run("put", "private/a", "private value", "--ttl", "7199s");
+      shell.run("put", "private/b", "private value", "--ttl", "72h");
+      Process ui = startUi(TestNodes.address(node), 0);
+      try {
+        String address = address();
+        page.open(address);
+        awaitKeys(page, "private/a", "private value", "private/b", "private value");
+        assertThat(expiry(page, 1)).matches("in 1 h 5\\d min, at .*\\d:\\d\\d:\\d\\d.*");
+        assertThat(expiry(page, 2)).startsWith("in 2 d 23 h, at ");
+        await(() -> assertThat(page.texts("h1")).containsExactly("All is well."));
+
+        signal("-STOP", ui);
+        await(() -> {
+          assertThat(page.texts("h1")).containsExactly("No answer.");
+          assertThat(page.texts(".card > .as-of")).hasSameSizeAs(page.texts(".card"));
+        });
+        signal("-CONT", ui);
+        await(() -> {
+          assertThat(page.texts("h1")).containsExactly("All is well.");
+          assertThat(page.texts(".as-of")).isEmpty();
+        });
+
+        ui.destroyForcibly().waitFor();
+        await(() -> assertThat(page.texts("body").getFirst()).doesNotContain("private"));
+        ui = startUi(TestNodes.address(node), URI.create(address).getPort());
+        await(() -> assertThat(page.texts("h1")).containsExactly("This address has ended."));
+        assertThat(page.texts("body").getFirst())
+            .contains("in its terminal")
+            .doesNotContain("private");
+        assertThat(page.exceptions()).isEmpty();
+      } finally {
+        ui.destroyForcibly().waitFor();
+      }
+    } finally {
+      LocalNodes.delete(folder);
+    }
+  }
+
+  /** Opens the key in a row, and returns what the page says about its expiry. */
+  private static String expiry(Browser page, int row) throws InterruptedException {
+    String key = page.texts("#keys td:first-child").get(row - 1);
+    await(() -> {
+      page.click("#keys tbody tr:nth-child(" + row + ")");
+      assertThat(page.texts("dialog[open] pre")).contains(key);
+    });
+    return page.texts("dialog dd").get(page.texts("dialog dt").indexOf("Expires"));
+  }
+
+  private static void signal(String name, Process process) throws Exception {
+    assertThat(new ProcessBuilder("kill", name, "" + process.pid()).start().waitFor()).isZero();
+  }
+
+  private Process startUi(String endpoints, int port) throws IOException {
+    String cairn = Path.of("target", "cairn", "bin", "cairn").toString();
+    return new ProcessBuilder(
+            cairn, "ui", "--timeout", "30s", "--endpoints", endpoints, "--port", "" + port)
+        .redirectErrorStream(true)
+        .redirectOutput(folder.resolve("ui.out").toFile())
+        .start();
+  }
+
+  /** Waits for the address that {@code cairn ui} prints. */
+  private String address() throws IOException {
+    Path out = folder.resolve("ui.out");
+    await(() -> assertThat(out).content().contains("Open this address"));
+    return Files.readAllLines(out).stream()
+        .filter(line -> line.startsWith("http:"))
+        .findFirst()
+        .orElseThrow();
   }
 
   private static void keysStayText(Browser page) throws InterruptedException {
