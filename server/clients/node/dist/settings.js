@@ -151,6 +151,10 @@ function readToken(file) {
 }
 function path(given, variable) {
     const name = given ?? process.env[variable];
+    // Other errors quote the path.
+    if (name?.includes('-----BEGIN')) {
+        throw new TypeError('a TLS setting must be the path of a file, not its contents');
+    }
     return name ? (0, node_path_1.resolve)(name) : undefined;
 }
 function pem(file) {

@@ -119,6 +119,10 @@ function readToken(file: string): string {
 
 function path(given: string | undefined, variable: string): string | undefined {
   const name = given ?? process.env[variable];
+  // Other errors quote the path.
+  if (name?.includes('-----BEGIN')) {
+    throw new TypeError('a TLS setting must be the path of a file, not its contents');
+  }
   return name ? resolve(name) : undefined;
 }
 

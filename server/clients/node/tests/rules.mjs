@@ -298,6 +298,8 @@ describe('a token', () => {
   test('that is given as its file is not quoted', () => {
     const isDiscreet = (error) => !inspect(error).includes('cairn_secret');
     assert.throws(() => cairn.connect({ tokenFile: 'cairn_secret' }), isDiscreet);
+    const tlsCa = '-----BEGIN PRIVATE KEY-----\ncairn_secret';
+    assert.throws(() => cairn.connect({ tlsCa }), isDiscreet);
   });
 });
 

@@ -176,6 +176,10 @@ class Tokens(Case):
             connect(token_file="cairn_secret")
         self.assertNotIn("cairn_secret", f"{raised.exception} {raised.exception.filename}")
 
+    def test_a_key_that_is_given_as_its_file_is_not_quoted(self):
+        with self.assertRaisesRegex(ValueError, "not its contents$"):
+            connect(tls_ca="ca", tls_certificate="crt", tls_key="-----BEGIN PRIVATE KEY-----")
+
 
 class Timeouts(Case):
     def test_each_call_takes_a_timeout(self):

@@ -101,6 +101,8 @@ def _read_token(file: Path) -> str:
 
 def _path(given: File | None, variable: str) -> Path | None:
     name = os.environ.get(variable) if given is None else given
+    if "-----BEGIN" in str(name):  # other errors quote the path
+        raise ValueError("a TLS setting must be the path of a file, not its contents")
     return Path(name).absolute() if name else None
 
 

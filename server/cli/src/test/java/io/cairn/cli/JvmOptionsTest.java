@@ -91,6 +91,14 @@ class JvmOptionsTest {
   }
 
   @Test
+  void aLogThatNamesNoOutputStaysOutOfTheData() throws Exception {
+    Output output = run("put", Map.of("JAVA_TOOL_OPTIONS", "-Xlog:gc -Xlog:gc+init::time"));
+
+    assertThat(output.out()).doesNotContain("Using Serial", "Heap Max Capacity");
+    assertThat(output.err()).contains("Using Serial", "Heap Max Capacity");
+  }
+
+  @Test
   void theErrorsOfTheJvmGoToStderr() throws Exception {
     Output output = run("put", Map.of("CAIRN_JAVA_OPTS", "-XX:+UseG1GC -XX:+UseZGC"));
 

@@ -53,6 +53,10 @@ public final class FileCredentials {
   }
 
   private static @Nullable CredentialFile fileOrNull(@Nullable Path path) {
+    if (path != null && path.toString().contains("-----BEGIN")) { // other errors quote the path
+      throw new IllegalArgumentException(
+          "A TLS setting must be the path of a file, not its contents.");
+    }
     return path == null ? null : new CredentialFile(path, "The TLS file " + path);
   }
 

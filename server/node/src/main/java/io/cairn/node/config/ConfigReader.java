@@ -150,6 +150,10 @@ record ConfigReader(Map<String, LoadedConfig.Value> values, List<String> problem
 
   private @Nullable Path pathOrNull(Setting setting) {
     String text = text(setting);
+    if (text.contains("-----BEGIN")) { // other problems quote the value
+      problems.add(setting.key() + " must be the path of a file, not its contents.");
+      return Path.of("");
+    }
     try {
       return text.isEmpty() ? null : Path.of(text);
     } catch (InvalidPathException impossible) {

@@ -367,6 +367,16 @@ class NodeConfigLoaderTest {
   }
 
   @Test
+  void aKeyInPlaceOfItsPathIsNotQuoted() throws IOException {
+    Map<String, String> flags =
+        Map.of("tls.certificate", "node.crt", "tls.key", "-----BEGIN PRIVATE KEY-----\nsecret");
+
+    assertThat(problems(flags, Map.of(), yaml("")).toString())
+        .contains("tls.key must be the path")
+        .doesNotContain("secret");
+  }
+
+  @Test
   void aGroupMayBeGivenTwice() throws IOException {
     Path file = yaml("limits:\nlimits:\nlimits:\n  max-keys: 1\nlimits:\n  max-scans: 3\n");
 
