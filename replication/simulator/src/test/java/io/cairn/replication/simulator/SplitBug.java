@@ -45,6 +45,7 @@ import io.cairn.replication.simulator.world.Machine;
 import io.cairn.replication.simulator.world.SimulatedLog;
 import io.cairn.replication.simulator.world.SimulatedStore;
 import io.cairn.replication.simulator.world.Snapshot;
+import io.cairn.replication.simulator.world.World;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -325,8 +326,9 @@ final class SplitBug {
   private static Parts emptyUnlessAtSplit() {
     return new Parts() {
       @Override
-      public boolean forks(boolean isAtSplit) {
-        return isAtSplit;
+      public boolean forks(boolean isAtSplit, World world) {
+        // The node repeats the split of an empty replica, so a run would never end.
+        return isAtSplit || world.isLiveness();
       }
     };
   }

@@ -36,6 +36,7 @@ import io.cairn.replication.simulator.world.SimulatedLog;
 import io.cairn.replication.simulator.world.SimulatedStore;
 import io.cairn.replication.simulator.world.SimulatedStore.Versioned;
 import io.cairn.replication.simulator.world.Snapshot;
+import io.cairn.replication.simulator.world.World;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
@@ -157,7 +158,7 @@ public class Parts {
   }
 
   /** False if a new shard begins empty, given whether its parent's log ends at the split. */
-  public boolean forks(boolean isAtSplit) {
+  public boolean forks(boolean isAtSplit, World world) {
     return true;
   }
 

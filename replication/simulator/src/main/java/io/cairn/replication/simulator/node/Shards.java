@@ -236,7 +236,7 @@ public final class Shards implements Host {
           boolean isAtSplit = origin.isEndOf(parent.held.log);
           world.countIf(!isAtSplit, Event.MISSED_SPLITS);
           Snapshot content =
-              cluster.parts.forks(isAtSplit)
+              cluster.parts.forks(isAtSplit, world)
                   ? cluster.parts.fork(parent.folder().store, parent.held.log)
                   : Snapshot.EMPTY;
           process.log(() -> "splits shard " + shard + " at " + content.offset());
