@@ -74,6 +74,12 @@ public final class DurableFiles {
   public static void writeWithUnforcedName(Path file, ByteBuffer bytes) throws IOException {
     Path temporary = file.resolveSibling(file.getFileName() + ".tmp");
     try (FileChannel channel = open(temporary, CREATE, TRUNCATE_EXISTING, WRITE)) {
+      try {
+        makePrivate(temporary);
+      } catch (IOException fixedModes) {
+        // Some file systems give all files the mode of their mount, which the node checks at its
+        // start.
+      }
       while (bytes.hasRemaining()) {
         channel.write(bytes);
       }
@@ -92,9 +98,15 @@ public final class DurableFiles {
     forceDirectory(parentOf(directory));
   }
 
-  /** Creates a directory and its missing parents. */
+  /** Creates a directory and its missing parents, which only this user may enter. */
   public static void createUnforcedDirectory(Path directory) throws IOException {
-    Files.createDirectories(directory);
+    if (directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
+      Files.createDirectories(
+          directory,
+          PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+    } else {
+      Files.createDirectories(directory);
+    }
   }
 
   /** Creates a directory that must not exist. */

@@ -86,7 +86,12 @@ public final class Main {
   }
 
   private static int onWrongUsage(Shell shell, ParameterException e) {
-    shell.err().println("cairn: " + e.getMessage());
+    // An unknown option may be followed by a secret, as in --token SECRET.
+    String problem =
+        e instanceof UnmatchedArgumentException unmatched && unmatched.isUnknownOption()
+            ? "Unknown option: '" + unmatched.getUnmatched().getFirst().split("=", 2)[0] + "'"
+            : e.getMessage();
+    shell.err().println("cairn: " + problem);
     CommandLine commandLine = e.getCommandLine();
     UnmatchedArgumentException.printSuggestions(e, commandLine.getErr());
     if (e instanceof MissingParameterException && !commandLine.getUnmatchedArguments().isEmpty()) {

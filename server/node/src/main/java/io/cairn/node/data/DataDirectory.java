@@ -13,8 +13,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermission;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
@@ -118,7 +116,7 @@ public final class DataDirectory implements AutoCloseable {
       lockChannel.write(ByteBuffer.wrap(pid.getBytes(StandardCharsets.US_ASCII)), 0);
       lockChannel.truncate(pid.length());
       identity = readOrCreate(path, config);
-      closeToOthers(path); // only now, because a mistyped path may be anybody's directory
+      PrivateData.close(path); // only now, because a mistyped path may be anybody's directory
       NestedDirectories.warnIfInsideAnother(realPath);
       starts = Starts.next(path);
       shards = findFolders(path, identity);
@@ -134,38 +132,6 @@ public final class DataDirectory implements AutoCloseable {
       closeQuietly(lockChannel, refused);
       throw refused;
     }
-  }
-
-  /**
-   * Keeps other users out of the directory, and out of the parts of it that are links to other
-   * disks. That covers every file inside, whichever library or release has created it.
-   */
-  private static void closeToOthers(Path path) throws IOException {
-    List<Path> parts = new ArrayList<>(DurableFiles.list(path));
-    for (Path shard : entriesOf(path.resolve("shards"))) {
-      parts.addAll(List.of(shard, shard.resolve("log"), shard.resolve("store")));
-    }
-    List<Path> entrances = new ArrayList<>(List.of(path));
-    parts.stream().filter(Files::isSymbolicLink).filter(Files::isDirectory).forEach(entrances::add);
-    for (Path entrance : entrances) {
-      try {
-        DurableFiles.makePrivate(entrance);
-      } catch (IOException notOwner) {
-        // A volume that belongs to root may be shared with the node through its group.
-        if (Files.getPosixFilePermissions(entrance).contains(PosixFilePermission.OTHERS_EXECUTE)) {
-          throw new NodeStartException(
-              "Other users can read "
-                  + entrance
-                  + ", and the node may not change that: give the directory to the node's user"
-                  + " (chown), or run chmod o-rwx on it.",
-              notOwner);
-        }
-      }
-    }
-  }
-
-  private static List<Path> entriesOf(Path folder) throws IOException {
-    return Files.isDirectory(folder) ? DurableFiles.list(folder) : List.of();
   }
 
   /** An earlier release changes the journal and the quorum's log, but not the notes about them. */

@@ -7,6 +7,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.cairn.files.CheckedText;
+import io.cairn.files.DurableFiles;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.config.NodeConfigLoader;
 import io.cairn.replication.core.TestJvm;
@@ -77,6 +78,44 @@ class DataDirectoryTest {
     }
     open().close();
     assertThat(List.of(mode(data), mode(otherDisk))).containsOnly("rwx------");
+  }
+
+  @Test
+  @DisabledOnOs(OS.WINDOWS)
+  void aLinkThatIsNotTheNodesKeepsItsMode() throws IOException {
+    open().close();
+    Path shared = Files.createDirectory(temporary.resolve("shared"));
+    Files.setPosixFilePermissions(shared, PosixFilePermissions.fromString("rwxrwxrwx"));
+    Files.createSymbolicLink(temporary.resolve("data/exports"), shared);
+
+    open().close();
+    assertThat(mode(shared)).isEqualTo("rwxrwxrwx");
+  }
+
+  @Test
+  @DisabledOnOs(OS.WINDOWS)
+  void inAVolumeOfAnotherUserTheFoldersWithDataAreClosed() throws IOException {
+    Path data = temporary.resolve("data");
+    Path shards = Files.createDirectories(data.resolve("shards"));
+    for (Path old : List.of(data, shards)) {
+      Files.setPosixFilePermissions(old, PosixFilePermissions.fromString("rwxrwxr-x"));
+    }
+    PrivateData.Chmod refuses =
+        path -> {
+          throw new IOException("not the owner");
+        };
+    assertThatThrownBy(() -> PrivateData.close(data, refuses))
+        .hasMessageContaining("Other users can read " + shards);
+
+    PrivateData.close(
+        data,
+        path ->
+            (path.equals(data) ? refuses : (PrivateData.Chmod) DurableFiles::makePrivate)
+                .makePrivate(path));
+    DurableFiles.createDirectory(data.resolve("journal"));
+    DurableFiles.write(data.resolve("metadata"), "boundaries");
+    assertThat(List.of(mode(shards), mode(data.resolve("journal")), mode(data.resolve("metadata"))))
+        .containsExactly("rwx------", "rwx------", "rw-------");
   }
 
   @Test
