@@ -46,7 +46,7 @@ class Background {
     /** Returns the place in the program that has started unfinished work, if there is any. */
     unfinished() {
         for (const promise of this.#pending) {
-            const place = promise.waiters === 0 && placeOfPromise(promise);
+            const place = (promise.waiters === 0 || isAsyncCall(promise)) && placeOfPromise(promise);
             if (place)
                 return place;
         }
@@ -76,7 +76,7 @@ class Background {
         }
     }
     static #onResource(_id, type, _cause, timer) {
-        const background = type === 'Timeout' && starter.getStore();
+        const background = (type === 'Timeout' || type === 'Immediate') && starter.getStore();
         if (!background || !background.#isRunning)
             return;
         background.#timers.set(timer, withStack({}, Background.#onResource, 3 * FRAMES));
@@ -96,6 +96,10 @@ function framesOf({ stack }) {
     const plumbing = /node:(internal\/(async_hooks|promise_hooks|timers)|timers):/;
     const frames = String(stack).split(/\n\s*at /);
     return frames.slice(1).filter((frame) => !plumbing.test(frame));
+}
+/** Such a call goes on although something waits for it, such as a race that it has lost. */
+function isAsyncCall(origin) {
+    return !origin.isChained && !framesOf(origin)[0]?.endsWith('(<anonymous>)');
 }
 function placeOfPromise(origin) {
     const frames = framesOf(origin);

@@ -248,7 +248,7 @@ class Transaction {
         try {
             const result = await background.start(() => work(this));
             // After a function that has only read, an iterator is most likely a view of what it has read.
-            const isLazy = (0, types_1.isGeneratorObject)(result) || result instanceof Iterator;
+            const isLazy = [result, ...partsOf(result)].some(isIteration);
             const hasOnlyRead = this.#state === 'open' && this.#writes.size === 0;
             this.#state = this.#unfinishedReads > 0 ? 'incomplete' : 'returned';
             await nextTurn(); // a read that needed no request may have a continuation that is still to run
@@ -288,6 +288,19 @@ class Transaction {
     }
 }
 exports.Transaction = Transaction;
+/** Returns the members of an array or a plain object, without running any getter. */
+function partsOf(value) {
+    if (Array.isArray(value))
+        return value;
+    if (!value || Object.getPrototypeOf(value) !== Object.prototype)
+        return [];
+    return Object.values(Object.getOwnPropertyDescriptors(value)).map((it) => it.value);
+}
+function isIteration(value) {
+    if (typeof value !== 'object' || value === null)
+        return false;
+    return (0, types_1.isGeneratorObject)(value) || value instanceof Iterator || Symbol.asyncIterator in value;
+}
 /** Joins ranges that overlap or touch, because a transaction may depend on only a few. */
 function merged(ranges) {
     const kept = [];

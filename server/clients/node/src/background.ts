@@ -71,7 +71,7 @@ export class Background {
   /** Returns the place in the program that has started unfinished work, if there is any. */
   unfinished(): string | undefined {
     for (const promise of this.#pending) {
-      const place = promise.waiters === 0 && placeOfPromise(promise);
+      const place = (promise.waiters === 0 || isAsyncCall(promise)) && placeOfPromise(promise);
       if (place) return place;
     }
     for (const [timer, origin] of this.#timers) {
@@ -100,7 +100,7 @@ export class Background {
   }
 
   static #onResource(this: void, _id: number, type: string, _cause: number, timer: object): void {
-    const background = type === 'Timeout' && starter.getStore();
+    const background = (type === 'Timeout' || type === 'Immediate') && starter.getStore();
     if (!background || !background.#isRunning) return;
     background.#timers.set(timer as Timer, withStack({}, Background.#onResource, 3 * FRAMES));
   }
@@ -120,6 +120,11 @@ function framesOf({ stack }: Origin): string[] {
   const plumbing = /node:(internal\/(async_hooks|promise_hooks|timers)|timers):/;
   const frames = String(stack).split(/\n\s*at /);
   return frames.slice(1).filter((frame) => !plumbing.test(frame));
+}
+
+/** Such a call goes on although something waits for it, such as a race that it has lost. */
+function isAsyncCall(origin: Pending): boolean {
+  return !origin.isChained && !framesOf(origin)[0]?.endsWith('(<anonymous>)');
 }
 
 function placeOfPromise(origin: Pending): string | undefined {

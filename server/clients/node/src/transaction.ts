@@ -249,7 +249,7 @@ export class Transaction<T = string> {
     try {
       const result = await background.start(() => work(this));
       // After a function that has only read, an iterator is most likely a view of what it has read.
-      const isLazy = isGeneratorObject(result) || result instanceof Iterator;
+      const isLazy = [result, ...partsOf(result)].some(isIteration);
       const hasOnlyRead = this.#state === 'open' && this.#writes.size === 0;
       this.#state = this.#unfinishedReads > 0 ? 'incomplete' : 'returned';
       await nextTurn(); // a read that needed no request may have a continuation that is still to run
@@ -288,6 +288,18 @@ export class Transaction<T = string> {
       throw new CairnError('LOCK_LOST', 'The lock is lost, so nothing was written.');
     return !answer.notMet;
   }
+}
+
+/** Returns the members of an array or a plain object, without running any getter. */
+function partsOf(value: unknown): unknown[] {
+  if (Array.isArray(value)) return value;
+  if (!value || Object.getPrototypeOf(value) !== Object.prototype) return [];
+  return Object.values(Object.getOwnPropertyDescriptors(value)).map((it): unknown => it.value);
+}
+
+function isIteration(value: unknown): boolean {
+  if (typeof value !== 'object' || value === null) return false;
+  return isGeneratorObject(value) || value instanceof Iterator || Symbol.asyncIterator in value;
 }
 
 /** Joins ranges that overlap or touch, because a transaction may depend on only a few. */

@@ -244,6 +244,9 @@ describe('a transaction', () => {
       (tx) => ({ credit: credit(tx) }),
       (tx) => void (timer = setTimeout(() => tx.put('b', '1'), 600_000)),
       (tx) => ['b'].values().map((key) => tx.delete(key)),
+      (tx) => ({ rows: ['b'].values().map((key) => tx.delete(key)) }),
+      (tx) => Promise.race([credit(tx), timers.setTimeout(1)]),
+      (tx) => Promise.all([credit(tx), Promise.reject(new Error())]).catch(ignore),
     ]) {
       const work = async (tx) => (tx.put('a', await tx.get('a')), rest(tx));
       await assert.rejects(store.transact(work), /nothing was written/, `${rest}`);
@@ -264,7 +267,7 @@ describe('a transaction', () => {
       let timer;
       t.after(() => clearTimeout(timer));
       const timeout = new Promise((_, reject) => (timer = setTimeout(reject, 600_000)));
-      await Promise.race([tx.get('a'), timeout, (async () => await NEVER)()]);
+      await Promise.race([tx.get('a'), timeout, NEVER]);
       await Promise.all([store.get('b'), timers.setTimeout(1), tx.scan({ limit: 1 })]);
       for await (const entry of store.scan({ limit: 1 })) tx.delete(entry.key);
       clearTimeout(setTimeout(ignore, 600_000));
