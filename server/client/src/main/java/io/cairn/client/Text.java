@@ -48,12 +48,7 @@ final class Text {
     try { // the character may be part of the text
       return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
     } catch (CharacterCodingException e) {
-      throw notText(
-          "The store holds a "
-              + what
-              + " of "
-              + bytes.length
-              + " bytes that is not UTF-8 text: read it as bytes.");
+      throw notText("The store holds a " + what + " that is not UTF-8 text: read it as bytes.");
     }
   }
 

@@ -44,7 +44,7 @@ class TextProperties {
     assertThat(Text.decode("key", Text.encode("key", "\uFFFD\uD83D\uDE00")))
         .isEqualTo("\uFFFD\uD83D\uDE00");
     assertThatThrownBy(() -> Text.decode("value", new byte[] {(byte) 0xFF, 1}))
-        .hasMessage("The store holds a value of 2 bytes that is not UTF-8 text: read it as bytes.");
+        .hasMessage("The store holds a value that is not UTF-8 text: read it as bytes.");
     assertThatThrownBy(new VersionedValue(new byte[] {(byte) 0xFF}, 1, 0)::text)
         .isInstanceOf(InvalidRequestException.class);
   }

@@ -53,6 +53,7 @@ class WriteIdReuseTest extends ClassNodeTest {
                 .setKey(bytes("first" + sequence))
                 .setWriteId(id(attempt))
                 .build()));
+    assertRefused(() -> kv.put(put("first", "1", attempt).setTtlMillis(60_000).build()));
     Condition.Builder absent = Condition.newBuilder().setAbsent(true);
     assertRefused(() -> kv.put(put("second", "1", attempt).setCondition(absent).build()));
     assertRefused(() -> kv.put(put("first", "2", attempt).setCondition(absent).build()));

@@ -90,14 +90,19 @@ public record Written(int shard, long epoch, long offset, List<byte[]> operation
         && Operation.sequence(operations.get(0)) == sequence;
   }
 
-  /** True if these operations include the same put or delete. Its time to live may differ. */
+  /**
+   * True if these operations include the same put or delete. Only the time of its expiry may
+   * differ.
+   */
   public boolean has(byte[] operation) {
     Key key = Operation.key(operation);
+    boolean keepsExpiry = Operation.expiry(operation) == Long.MAX_VALUE; // see Judgement.plan
     return operations.stream()
         .anyMatch(logged ->
             Operation.changesOneKey(logged)
                 && Operation.key(logged).equals(key)
                 && Operation.isDelete(logged) == Operation.isDelete(operation)
+                && (keepsExpiry || Operation.isExpiring(logged) == Operation.isExpiring(operation))
                 && Operation.value(logged).equals(Operation.value(operation)));
   }
 
