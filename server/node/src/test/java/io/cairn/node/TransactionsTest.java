@@ -108,12 +108,13 @@ class TransactionsTest extends OwnNodeTest {
       large.put("key " + i, "x".repeat(900_000));
     }
     assertRefused(store, large, "half of log.max-record");
-    store.put("word", "one");
+    store.put("words/first", "one");
     CairnException noNumber =
         catchThrowableOfType(
-            CairnException.class, () -> store.txn(new Txn().put("a", "1").increment("word", 1)));
+            CairnException.class,
+            () -> store.txn(new Txn().put("a", "1").increment("words/first", 1)));
     assertThat(noNumber.reason()).isEqualTo(Failure.NOT_A_NUMBER);
-    assertThat(noNumber).hasMessageContaining("word");
+    assertThat(noNumber).hasMessageContaining("words/#");
     assertThat(store.exists("a")).isFalse();
   }
 

@@ -80,7 +80,7 @@ class PeerCodecTest {
   void whatMayNotBeOfferedIsRefused() {
     for (byte[] operation :
         List.of(
-            Operation.put(KEY, KEY, 5, 6),
+            Operation.systemPut(KEY, KEY, 5, 6),
             offerable(Operation.deleteRange(KEY, KEY, 5, 6)),
             Operation.noOp())) {
       LogRecord record = LogRecord.of(LogRecord.Type.DATA, 3, 17, 0, 0, List.of(operation));

@@ -256,11 +256,12 @@ class ShardsTest {
   void aShardThatWasListedCanBeAskedWhenItIsGone() throws Exception {
     Shards shards = openWithAnother();
     try {
-      adopt(shards, divided(2, List.of(2, 1)));
+      adopt(shards, divided(2, List.of(2)));
+      adopt(shards, divided(3, List.of(2, 1)));
       List<Shard> listed = shards.held();
       assertThat(listed).hasSize(2);
-      adopt(shards, divided(3, List.of(2)));
-      assertThat(shards.held()).hasSize(1);
+      adopt(shards, divided(4, List.of(2)));
+      await().until(() -> shards.held().size() == 1);
       assertThat(listed).allMatch(shard -> shard.log().space() == LogSpace.AVAILABLE);
       assertThat(listed).allMatch(shard -> shard.problems().isEmpty());
     } finally {
