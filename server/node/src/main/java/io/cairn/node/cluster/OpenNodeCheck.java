@@ -22,10 +22,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a node without an access file from serving the data of a closed cluster, by polling the
- * members. An empty data directory cannot remember that the cluster is closed, so a new node serves
- * no client until most members have answered, and stops if any is stricter than itself. A node that
- * has passed this check stops only if most members close, so that one stray file stops no cluster.
+ * Keeps a node that lacks an access file or a client CA from serving the data of a closed cluster,
+ * by polling the members. An empty data directory cannot remember that the cluster is closed, so a
+ * new node serves no client until most members have answered, and stops if any is stricter than
+ * itself. A node that has passed this check stops only if most members close, so that one stray
+ * file stops no cluster. A node with users is checked only once, so that a cluster can add a client
+ * CA node by node.
  *
  * <p>Runs on a thread of its own.
  */
@@ -49,12 +51,13 @@ public final class OpenNodeCheck implements AutoCloseable {
 
   private boolean hasPassed;
 
-  /** True for a node of a cluster with TLS that has neither users nor the word to be open. */
+  /** True for a node of a cluster with TLS that may be more open than it was told to be. */
   public static boolean isNeeded(NodeConfig config) {
     NodeConfig.Network network = config.network();
     return config.cluster() != null
         && network.tls() != null
-        && network.accessFile() == null
+        && (network.accessFile() == null
+            || !(network.requiresCertificate() || network.tls().isClientOptional()))
         && !network.insecure();
   }
 
@@ -81,6 +84,9 @@ public final class OpenNodeCheck implements AutoCloseable {
   }
 
   private void turn() {
+    if (hasPassed && hasUsers()) {
+      return;
+    }
     if (poll.values().stream().allMatch(CompletableFuture::isDone)) {
       List<Integer> members = cluster.quorum().memberIds();
       judge(members);
@@ -112,8 +118,13 @@ public final class OpenNodeCheck implements AutoCloseable {
       failStop.fail(
           "It would open a closed cluster",
           new IllegalStateException(
-              "nodes %s have %s, and this node has not. Set it here too, or set insecure: true if everybody may read and change this node's data."
-                  .formatted(closed, lacking)));
+              "nodes %s have %s, and this node has not. Set it here too, or set %s."
+                  .formatted(
+                      closed,
+                      lacking,
+                      hasUsers()
+                          ? "tls.client-certificate-optional: true to admit clients without a certificate"
+                          : "insecure: true if everybody may read and change this node's data")));
     } else if (!hasPassed && 2 * open > members.size() && failStop.failureOrNull() == null) {
       hasPassed = true;
       record(true);
@@ -121,9 +132,13 @@ public final class OpenNodeCheck implements AutoCloseable {
     }
   }
 
+  private boolean hasUsers() {
+    return config.network().accessFile() != null;
+  }
+
   /** Returns the setting by which a member keeps out callers whom this node would serve. */
   private @Nullable String lackingOrNull(AccessAnswer member) {
-    if (!member.getOpen()) {
+    if (!member.getOpen() && !hasUsers()) {
       return "access.file";
     }
     return member.getRequiresCertificate() && !config.network().requiresCertificate()

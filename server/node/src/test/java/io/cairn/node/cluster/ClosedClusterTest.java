@@ -81,6 +81,22 @@ class ClosedClusterTest {
   }
 
   @Test
+  @Tag("drawn")
+  void aNewNodeWithUsersNeedsTheClientCaOfItsCluster() throws Exception {
+    String users = write("access.yaml", USERS + "  anonymous: {roles: admin}\n");
+    String people = write("people.pem", TestCertificate.authority("people").pem());
+    List.of(1, 2).forEach(id -> cluster.start(id, "access.file", users, "tls.client-ca", people));
+    CairnNode open = cluster.start(3, "access.file", users);
+
+    await()
+        .until(() -> {
+          assertThat(strangersGet(open)).isNotEqualTo(Code.OK);
+          return open.failureOrNull() != null;
+        });
+    assertThat(open.failureOrNull()).contains("tls.client-ca", "tls.client-certificate-optional");
+  }
+
+  @Test
   void anOpenNodeOutlivesOneStrayAccessFileButNotAClosedMajority() throws Exception {
     cluster.startAll();
     cluster.awaitInSync(3);
