@@ -92,7 +92,7 @@ public sealed interface Effect {
 
   /**
    * Cut off the log from this offset on, then report {@link Input.LogDurable}. The removed records
-   * were never committed.
+   * were never committed, unless an {@link InDoubt} has preceded this.
    *
    * @param lost the records that are cut off and still known, oldest first. Some of them may have
    *     been confirmed as EVENTUAL.
