@@ -93,7 +93,8 @@ final class Operator implements AutoCloseable {
     if (oneIn(12)) {
       String prefix = prefixOrAll();
       note("clear '" + prefix + "'");
-      site.client.clear(KeyRange.prefix(prefix.getBytes(UTF_8)), ConsistencyLevel.STRONG);
+      KeyRange range = prefix.isEmpty() ? KeyRange.all() : KeyRange.prefix(prefix.getBytes(UTF_8));
+      site.client.clear(range, ConsistencyLevel.STRONG);
       Model.under(prefix, model.data).clear();
     }
   }
