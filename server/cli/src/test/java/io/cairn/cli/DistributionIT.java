@@ -80,7 +80,7 @@ class DistributionIT {
 
       Result huge = run(node, new byte[2 << 20], "put", "huge", "-");
       assertThat(huge.exitCode()).isEqualTo(ExitCode.FAILED);
-      assertThat(huge.err()).contains("1048576").doesNotContain("\tat ");
+      assertThat(huge.err()).contains("limits.max-value (1 MiB)").doesNotContain("\tat ");
 
       assertThat(run(node, "log", "verify", "--data-dir", data.toString()).err())
           .contains("stop it first");

@@ -42,6 +42,10 @@ class ParserFuzzTest {
                 "--sun-misc-unsafe-memory-access=allow",
                 "-Djava.io.tmpdir=" + scratch,
                 "-D" + FuzzTarget.SCRATCH + "=" + scratch,
+                "-D"
+                    + TextTargets.TLS_FOLDER
+                    + "="
+                    + Path.of("../node/src/test/resources/tls").toAbsolutePath(),
                 Jazzer.class.getName(),
                 "--target_class=" + ParserFuzzer.class.getName(),
                 "--target_args=" + corpus,

@@ -18,17 +18,20 @@ import io.cairn.node.config.Setting.Kind;
 import io.cairn.node.config.Values;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
 import picocli.CommandLine.TypeConversionException;
 
 /** What people write: settings, addresses, PEM files and the rows of an import. */
 final class TextTargets {
+  /** The property that names the folder of a certificate and its key, which no jar contains. */
+  static final String TLS_FOLDER = "cairn.fuzz.tls";
+
   private TextTargets() {}
 
   static List<FuzzTarget> all() throws IOException {
@@ -46,12 +49,12 @@ final class TextTargets {
             .refusing(IllegalArgumentException.class));
     all.add(FuzzTarget.of("notation", TextTargets::roundTrip, "a\t\\é\u202e".getBytes(UTF_8)));
     all.add(FuzzTarget.ofText("printable", TextTargets::print, "a\n\u001b[0m"));
-    byte[] certificate = resource("/tls/server.pem");
+    byte[] certificate = tlsFile("server.pem");
     all.add(
         FuzzTarget.of("pem-certificate", Pem::certificates, certificate)
             .refusing(GeneralSecurityException.class));
     all.add(
-        FuzzTarget.of("pem-key", input -> readKey(input, certificate), resource("/tls/server.key"))
+        FuzzTarget.of("pem-key", input -> readKey(input, certificate), tlsFile("server.key"))
             .refusing(GeneralSecurityException.class));
     all.add(rows(RowFormat.TSV, "key\tvalue\na\\x00\tb\\n\n"));
     all.add(rows(RowFormat.CSV, "key,value\r\n\"a\"\"\",'=1\n", "sep=;\na;\"b\nc\"\n"));
@@ -123,9 +126,7 @@ final class TextTargets {
     throw new AssertionError("the file has more rows than bytes");
   }
 
-  private static byte[] resource(String name) throws IOException {
-    try (InputStream in = Objects.requireNonNull(TextTargets.class.getResourceAsStream(name))) {
-      return in.readAllBytes();
-    }
+  private static byte[] tlsFile(String name) throws IOException {
+    return Files.readAllBytes(Path.of(System.getProperty(TLS_FOLDER), name));
   }
 }

@@ -1,5 +1,7 @@
 package io.cairn.replication.simulator;
 
+import io.cairn.replication.core.metadata.ChangeSetting;
+import io.cairn.replication.core.metadata.ClusterSetting;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.simulator.node.Cluster;
 import io.cairn.replication.simulator.node.NodeDisk;
@@ -45,6 +47,8 @@ final class DiskSnapshot {
    * @param work runs a new client to its end
    */
   void run(Runnable work) {
+    // The operator's last change may have arrived after the faults had ended.
+    cluster.authority.apply(new ChangeSetting(ClusterSetting.MIN_INSYNC_REPLICAS, 0));
     List<SimulatedNode> nodes = new ArrayList<>(cluster.nodes());
     SimulatedNode absent = nodes.remove(world.chance.between(0, 2));
     SimulatedNode copied = nodes.remove(world.chance.between(0, 1));

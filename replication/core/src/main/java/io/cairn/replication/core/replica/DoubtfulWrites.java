@@ -27,6 +27,12 @@ final class DoubtfulWrites {
   /** The transactions that are still to be offered, oldest first. */
   private final Deque<List<OfferedWrite>> waiting = new ArrayDeque<>();
 
+  /**
+   * The keys of earlier offers that were placed. The leader takes such a write for a newer one if
+   * it is of another epoch than the next, so the next must not count as overwritten.
+   */
+  private final Set<Key> placedKeys = new TreeSet<>();
+
   private final long firstEpoch;
   private final long firstOffset;
   private long cutOffset;
@@ -146,13 +152,16 @@ final class DoubtfulWrites {
       for (OfferedWrite write : transaction) {
         if (placedOffsets.contains(write.offset())) {
           back.add(write);
-        } else if (OfferedWrite.isIndivisible(transaction) || mayHaveRead(write, lostKeys)) {
+        } else if (OfferedWrite.isIndivisible(transaction)
+            || mayHaveRead(write, lostKeys)
+            || placedKeys.contains(write.key())) {
           lostKeys.add(write.key());
         } else {
           superseded.add(write);
         }
       }
     }
+    back.forEach(write -> placedKeys.add(write.key()));
     placed += back.size();
     overwritten += superseded.size();
     giveUp(write -> false, lostKeys);

@@ -79,6 +79,17 @@ class DoubtfulWritesTest {
   }
 
   @Test
+  void aWriteIsNotReportedAsOverwrittenByItsOwnPredecessor() {
+    log(Reads.SAME_KEY, put("a"));
+    log(Reads.SAME_KEY, put("a"));
+    DoubtfulWrites writes = new DoubtfulWrites(cut, KeySelection.ALL);
+
+    writes.onAnswer(writes.next(1), placed(0L));
+    writes.onAnswer(writes.next(1), placed());
+    assertThat(writes.report().missing()).isEqualTo(1);
+  }
+
+  @Test
   void aSplitLeavesATransactionWithKeysOfBothShardsMissing() {
     log(Reads.WRITTEN_KEYS, put("a"), put("z"));
     log(Reads.SAME_KEY, put("b"));

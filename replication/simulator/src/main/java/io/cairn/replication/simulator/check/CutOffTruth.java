@@ -6,6 +6,7 @@ import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.record.OperationCursor;
 import io.cairn.replication.core.replica.Consistency;
 import io.cairn.replication.core.replica.OfferedWrite;
+import io.cairn.replication.core.replica.PeerMessage;
 import io.cairn.replication.simulator.history.OperationRecord;
 import io.cairn.replication.simulator.world.Failure;
 import io.cairn.replication.simulator.world.Keys;
@@ -14,6 +15,7 @@ import java.nio.ByteOrder;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -76,9 +78,13 @@ final class CutOffTruth {
   /**
    * Checks a truncated write that was offered to the leader and written again. Fails if it is not
    * in the committed log. Also fails if its key was changed between the cut offset and the write,
-   * by anything but a write that was first appended before it, and is EVENTUAL or of its epoch.
+   * by anything but a write that was first appended before it, and is EVENTUAL, or of its epoch or
+   * offer.
    */
-  void onOfferPlaced(OfferedWrite write, long cutOffset, Records committed) {
+  void onOfferPlaced(OfferedWrite write, PeerMessage.Offer offer, Records committed) {
+    long cutOffset = offer.cutOffset();
+    List<Place> offered =
+        offer.writes().stream().map(each -> new Place(each.epoch(), each.offset())).toList();
     Key operation = Operations.bare(write.operation());
     Failure.require(
         wasCutOff(operation),
@@ -98,7 +104,9 @@ final class CutOffTruth {
                   || (first != null
                       && first.isBefore(write)
                       && Operation.isOfferable(write.operation()))
-                  || (noted != null && noted.epoch == write.epoch() && noted.isBefore(write)),
+                  || (noted != null
+                      && noted.isBefore(write)
+                      && (noted.epoch == write.epoch() || offered.contains(noted))),
               "an offer won against something newer, at offset {}",
               cursor.offset());
         }

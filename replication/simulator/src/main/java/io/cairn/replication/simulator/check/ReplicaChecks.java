@@ -188,7 +188,7 @@ public final class ReplicaChecks {
       if (heard.from.equals(to) && heard.offer.number() == answer.number()) {
         for (OfferedWrite write : heard.offer.writes()) {
           if (answer.placedOffsets().contains(write.offset())) {
-            cluster.cutOff.onOfferPlaced(write, heard.offer.cutOffset(), shard.committed());
+            cluster.cutOff.onOfferPlaced(write, heard.offer, shard.committed());
           }
         }
         return; // the offer may have come more than once
