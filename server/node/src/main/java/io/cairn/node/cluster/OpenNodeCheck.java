@@ -3,7 +3,6 @@ package io.cairn.node.cluster;
 import io.cairn.node.access.Access;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.Protections;
-import io.cairn.node.peer.PeerCalls;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.peer.v1.AccessAnswer;
@@ -35,9 +34,6 @@ public final class OpenNodeCheck implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(OpenNodeCheck.class);
   private static final long WAITING_PAUSE_MILLIS = 50;
   private static final long SERVING_PAUSE_MILLIS = 1_000;
-
-  /** Stands for the answer of a release that has no access files. */
-  private static final AccessAnswer OLDER = AccessAnswer.newBuilder().setOpen(true).build();
 
   private final NodeConfig config;
   private final Protections protections;
@@ -169,8 +165,7 @@ public final class OpenNodeCheck implements AutoCloseable {
           .ask(
               nodeId,
               AccessQuestion.getDefaultInstance(),
-              (answer, status) ->
-                  end.complete(Optional.ofNullable(PeerCalls.isOlder(status) ? OLDER : answer)));
+              (answer, _) -> end.complete(Optional.ofNullable(answer)));
     }
   }
 
