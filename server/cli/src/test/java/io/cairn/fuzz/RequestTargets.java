@@ -16,7 +16,7 @@ import io.cairn.v1.WatchRequest;
 import java.util.List;
 import java.util.Map;
 
-/** What clients send. */
+/** Fuzz targets for the parsers of client requests. */
 final class RequestTargets {
   private static final Checks CHECKS = new Checks(TestNodes.load(Map.of()).limits());
 

@@ -27,7 +27,7 @@ import java.util.Arrays;
 import java.util.List;
 import picocli.CommandLine.TypeConversionException;
 
-/** What people write: settings, addresses, PEM files and the rows of an import. */
+/** Fuzz targets for the parsers of settings, addresses, PEM files and the rows of an import. */
 final class TextTargets {
   /** The property that names the folder of a certificate and its key, which no jar contains. */
   static final String TLS_FOLDER = "cairn.fuzz.tls";

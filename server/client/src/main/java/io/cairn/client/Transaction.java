@@ -93,7 +93,7 @@ public final class Transaction {
     return get(key) != null;
   }
 
-  /** Of concurrent reads of a key, all return what the first to finish has found. */
+  /** Concurrent reads of a key all return the result of the first one to finish. */
   private Found read(byte[] key) {
     synchronized (this) {
       Found earlier = read.get(key);

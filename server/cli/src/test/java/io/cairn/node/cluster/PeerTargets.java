@@ -22,7 +22,7 @@ import io.cairn.replication.metadata.v1.ClusterMetadataMessage;
 import io.cairn.replication.metadata.v1.MetadataChangeMessage;
 import java.util.List;
 
-/** What nodes send to each other. */
+/** Fuzz targets for the parsers of messages between nodes. */
 public final class PeerTargets {
   private PeerTargets() {}
 

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class KeyRights {
 
-  /** What a user may not do. */
+  /** Describes a denied action, for the audit log and the error message. */
   @FunctionalInterface
   interface Denial {
     /** Returns the words that follow "may not". */
