@@ -12,16 +12,16 @@
   <description>The parent of Cairn's node, client and command line</description>
 
   <modules>
-    <module>reliability/test-defaults</module>
+    <module>fault-tests/test-defaults</module>
     <module>bom</module>
     <module>api</module>
     <module>spring-boot-starter</module>
-    <module>client</module>
+    <module>clients/java</module>
     <module>node</module>
-    <module>rig</module>
+    <module>local-cluster</module>
     <module>test</module>
     <module>backup</module>
     <module>cli</module>
-    <module>reliability</module>
+    <module>fault-tests</module>
   </modules>
 </project>

@@ -143,9 +143,9 @@
                 <publish module="server" artifact="cairn-server"/>
                 <publish module="server/api" artifact="cairn-server-api"/>
                 <publish module="server/bom" artifact="cairn-bom"/>
-                <publish module="server/client" artifact="cairn-server-client"/>
+                <publish module="server/clients/java" artifact="cairn-server-client"/>
                 <publish module="server/node" artifact="cairn-server-node"/>
-                <publish module="server/rig" artifact="cairn-server-rig"/>
+                <publish module="server/local-cluster" artifact="cairn-server-rig"/>
                 <publish module="server/spring-boot-starter" artifact="cairn-spring-boot-starter"/>
                 <publish module="server/test" artifact="cairn-test"/>
                 <publish module="storage-engine" artifact="cairn-storage-engine"/>

@@ -3,7 +3,7 @@
     capacity.py CAIRN FOLDER=INTERPRETER... [get | put]
 
 Each call has 1 s, and at least 0.7 of the capacity must succeed within that time. It does for
-Python and Node.js what `server/reliability/run overload` does for Java, at rates that they can
+Python and Node.js what `server/fault-tests/run overload` does for Java, at rates that they can
 offer. Needs cc, and a quiet machine.
 """
 
@@ -46,7 +46,7 @@ DELAYS_AT, ROOT_AT = 40, 80  # in the library's struct; see FaultyDisk.java
 
 def slow_disk(work, data):
     """Puts the nodes' folder on the disk of faulty-disk.c, and returns the disk's settings."""
-    source = next(Path(__file__).parents[2].glob("reliability/src/**/faulty-disk.c"))
+    source = next(Path(__file__).parents[2].glob("fault-tests/src/**/faulty-disk.c"))
     library, control = work / "faulty-disk.so", work / "disk"
     subprocess.run(["cc", "-shared", "-fPIC", "-w", "-o", library, source, "-ldl"], check=True)
     control.write_bytes((bytes(ROOT_AT) + os.fsencode(data)).ljust(4096, b"\0"))

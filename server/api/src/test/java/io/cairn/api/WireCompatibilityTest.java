@@ -13,7 +13,7 @@ import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks the protos against those of the last release, which {@code server/reliability/interfaces}
+ * Checks the protos against those of the last release, which {@code server/fault-tests/interfaces}
  * lists with one line for every field, enum value and method. None of them may disappear, or change
  * its number, type or name.
  */
@@ -21,7 +21,7 @@ class WireCompatibilityTest {
 
   @Test
   void nothingReleasedIsGone() throws IOException {
-    List<String> released = Files.readAllLines(Path.of("../reliability/interfaces/wire.txt"));
+    List<String> released = Files.readAllLines(Path.of("../fault-tests/interfaces/wire.txt"));
 
     assertThat(released).isNotEmpty();
     assertThat(WireFormat.broken(released, WireFormat.describe(WireFormat.FILES)))

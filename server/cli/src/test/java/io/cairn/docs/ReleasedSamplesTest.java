@@ -28,7 +28,7 @@ class ReleasedSamplesTest {
   void theSamplesCompileAndPrintWhatTheyDid() throws IOException {
     List<String> samples = new ArrayList<>();
     for (String page : List.of("README.md", "java-client.md", "watching.md", "coming-from.md")) {
-      samples.addAll(Markdown.read("server/reliability/interfaces/samples/" + page).blocks("java"));
+      samples.addAll(Markdown.read("server/fault-tests/interfaces/samples/" + page).blocks("java"));
     }
     String program =
         """

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** No class, method or property of the starter is gone that the last release's user docs show. */
 class ReleasedStarterTest {
-  private static final Path LIST = Path.of("../reliability/interfaces");
+  private static final Path LIST = Path.of("../fault-tests/interfaces");
 
   static List<String> properties() throws IOException {
     return Files.readAllLines(LIST.resolve("spring-properties.txt"));

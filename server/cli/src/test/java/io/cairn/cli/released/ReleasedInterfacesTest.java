@@ -18,11 +18,11 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Nothing is gone that the user docs of the last release show. Break such a program only where
- * users gain: then delete the entry from {@code server/reliability/interfaces}, and put the upgrade
+ * users gain: then delete the entry from {@code server/fault-tests/interfaces}, and put the upgrade
  * step into the changelog.
  */
 class ReleasedInterfacesTest {
-  private static final Path LIST = Path.of("../reliability/interfaces");
+  private static final Path LIST = Path.of("../fault-tests/interfaces");
 
   @Test
   void javaSignatures() throws Exception {
@@ -40,7 +40,7 @@ class ReleasedInterfacesTest {
             Stream.of("CairnClient", "AsyncCairnClient", "Relay", "MicrometerListener")
                 .map("io.cairn.client."::concat)
                 .toList(),
-            Path.of("../client/src"));
+            Path.of("../clients/java/src"));
 
     assertThat(classes.promises("`CairnClient` and the internal `Relay`", _ -> false))
         .map(Baseline::ownerOf)
