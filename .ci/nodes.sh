@@ -1,11 +1,11 @@
 # shellcheck shell=bash
-# Builds releases, and runs nodes of any build. For scripts that source it from the repository's root.
+# Builds a release, and runs nodes of any build. For scripts that source it from the repository's root.
 #
-# A release is built in target/releases/COMMIT. If RELEASE_BUILDS names a folder with built checkouts, one for each
-# COMMIT, those are used instead.
+# A release is built in target/releases/COMMIT. If RELEASE_BUILDS names a folder that has its built checkout under the
+# name COMMIT, that is used instead.
 set -euo pipefail
-# Most of the time goes into starting Java, so the builds come with class data archives. Those in RELEASE_BUILDS are
-# only read, and an old launcher would write its archive there.
+# Most of the time goes into starting Java, so the builds come with an AOT cache. A checkout in RELEASE_BUILDS is only
+# read, so its launcher must not write one.
 [ -z "${RELEASE_BUILDS:-}" ] || : "${CAIRN_CDS:=off}"
 export CAIRN_CDS=${CAIRN_CDS:-use}
 unset CAIRN_CONFIG CAIRN_ENDPOINTS
@@ -40,7 +40,7 @@ built() { # COMMIT: prints the folder of its built checkout
     tree=$PWD/target/releases/$1
     mkdir -p "${tree%/*}" || return
     (
-      flock 9 # .ci/nightly builds them beside its other parts
+      flock 9 # .ci/nightly builds it beside its other parts
       [ ! -e "$tree/.built" ] || exit 0
       # A newer compiler has warnings that the release could not know.
       rm -rf "$tree" && mkdir "$tree" && git archive "$1" | tar -x -C "$tree" &&
