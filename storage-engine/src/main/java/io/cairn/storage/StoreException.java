@@ -16,16 +16,30 @@ public final class StoreException extends RuntimeException {
     FAILED
   }
 
+  /** The system call on the disk that has failed, if the store knows it. */
+  public enum DiskCall {
+    READ,
+    FSYNC,
+    UNKNOWN
+  }
+
   private final Category category;
+  private final DiskCall failedCall;
 
   public StoreException(Category category, String message) {
     super(message);
     this.category = category;
+    failedCall = DiskCall.UNKNOWN;
   }
 
   public StoreException(Category category, String message, Throwable cause) {
+    this(category, message, cause, DiskCall.UNKNOWN);
+  }
+
+  public StoreException(Category category, String message, Throwable cause, DiskCall failedCall) {
     super(message, cause);
     this.category = category;
+    this.failedCall = failedCall;
   }
 
   public Category category() {
@@ -34,11 +48,11 @@ public final class StoreException extends RuntimeException {
 
   /** True if the disk failed to read a file. Unlike a wrong checksum, that may pass. */
   public boolean isReadError() {
-    return StoreErrors.isReadError(getCause());
+    return failedCall == DiskCall.READ;
   }
 
   /** True if an fsync has failed. The disk may then have lost data that it had accepted. */
   public boolean isSyncError() {
-    return StoreErrors.isSyncError(getCause());
+    return failedCall == DiskCall.FSYNC;
   }
 }

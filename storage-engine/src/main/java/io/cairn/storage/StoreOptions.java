@@ -44,7 +44,7 @@ public record StoreOptions(
   private static final long MIB = 1024 * KIB;
   private static final long GIB = 1024 * MIB;
 
-  static final int MAX_LEVELS = 7;
+  public static final int MAX_LEVELS = 7;
 
   public StoreOptions {
     compressionByLevel = List.copyOf(compressionByLevel);

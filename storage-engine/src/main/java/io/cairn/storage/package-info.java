@@ -1,6 +1,18 @@
 /**
- * Internal: the state of one shard replica, kept in an LSM tree. Knows keys, values and offsets; no
- * epochs, peers or network.
+ * The interface of the storage engine: {@link KeyValueStore}, the state of one shard replica in an
+ * LSM tree. Knows keys, values and offsets; no epochs, peers or network. Internal to Cairn.
+ *
+ * <p>The other packages implement it. Each uses only this package and those below it in the list:
+ *
+ * <ol>
+ *   <li>{@code engine} opens stores, and connects their parts
+ *   <li>{@code compaction} compacts, and reclaims disk space
+ *   <li>{@code read} serves gets and scans
+ *   <li>{@code table} inspects, verifies and copies table files
+ *   <li>{@code cache} is the row cache
+ *   <li>{@code db} holds the open RocksDB database
+ *   <li>{@code format} encodes keys, values and batches
+ * </ol>
  */
 @NullMarked
 package io.cairn.storage;

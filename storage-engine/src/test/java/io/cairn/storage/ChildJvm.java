@@ -8,20 +8,20 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /** Runs a main class of the tests in a process of its own. */
-final class ChildJvm {
+public final class ChildJvm {
 
   /** Exit code and output of the process. */
-  record Result(int exitCode, String output) {
+  public record Result(int exitCode, String output) {
 
     /** Returns the program's own output; newer JVMs print warnings before it. */
-    String lastLine() {
+    public String lastLine() {
       return output.lines().reduce("", (before, line) -> line);
     }
   }
 
   private ChildJvm() {}
 
-  static Result run(Class<?> main, List<String> jvmFlags, List<String> arguments)
+  public static Result run(Class<?> main, List<String> jvmFlags, List<String> arguments)
       throws IOException, InterruptedException {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());

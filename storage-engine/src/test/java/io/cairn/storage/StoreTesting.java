@@ -5,9 +5,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Shortcuts to fill and read a store in tests. */
-final class StoreTesting {
+public final class StoreTesting {
   /** Small limits, so that a test causes flushes and cache evictions. */
-  static final StoreOptions SMALL =
+  public static final StoreOptions SMALL =
       new StoreOptions(
           8 << 20,
           64 << 20,
@@ -20,24 +20,24 @@ final class StoreTesting {
           2);
 
   /** The cache has no room for whole filters and indexes. */
-  static final StoreOptions PARTITIONED =
+  public static final StoreOptions PARTITIONED =
       SMALL.withBlockCacheBytes(1 << 20).withWriteBufferBytes(8 << 20);
 
   private StoreTesting() {}
 
-  static byte[] bytes(String text) {
+  public static byte[] bytes(String text) {
     return text.getBytes(StandardCharsets.UTF_8);
   }
 
-  static String text(byte[] bytes) {
+  public static String text(byte[] bytes) {
     return new String(bytes, StandardCharsets.UTF_8);
   }
 
-  static void put(StoreBatch batch, byte[] key, byte[] value, long version) {
+  public static void put(StoreBatch batch, byte[] key, byte[] value, long version) {
     put(batch, key, value, version, 1000 + version, 0);
   }
 
-  static void put(
+  public static void put(
       StoreBatch batch, byte[] key, byte[] value, long version, long modified, long expiry) {
     // As in a log record, the key does not begin at index 0 of the array.
     byte[] array = new byte[3 + key.length + value.length];
@@ -46,13 +46,13 @@ final class StoreTesting {
     batch.put(array, 3, key.length, 3 + key.length, value.length, version, modified, expiry);
   }
 
-  static void delete(StoreBatch batch, byte[] key) {
+  public static void delete(StoreBatch batch, byte[] key) {
     byte[] array = new byte[2 + key.length];
     System.arraycopy(key, 0, array, 2, key.length);
     batch.delete(array, 2, key.length);
   }
 
-  static void deleteRange(StoreBatch batch, byte[] start, byte[] end) {
+  public static void deleteRange(StoreBatch batch, byte[] start, byte[] end) {
     byte[] array = new byte[1 + start.length + end.length];
     System.arraycopy(start, 0, array, 1, start.length);
     System.arraycopy(end, 0, array, 1 + start.length, end.length);
@@ -60,7 +60,7 @@ final class StoreTesting {
   }
 
   /** Puts one key and value, and sets the applied offset to {@code version + 1}. */
-  static void apply(KeyValueStore store, String key, String value, long version) {
+  public static void apply(KeyValueStore store, String key, String value, long version) {
     try (StoreBatch batch = store.newBatch()) {
       put(batch, bytes(key), bytes(value), version);
       store.apply(batch, version + 1);
@@ -68,7 +68,7 @@ final class StoreTesting {
   }
 
   /** Returns "key=value" for each record, in the order of the scan. */
-  static List<String> scan(KeyValueStore store, ScanRange range) {
+  public static List<String> scan(KeyValueStore store, ScanRange range) {
     List<String> found = new ArrayList<>();
     try (StoreCursor cursor = store.scan(range)) {
       while (cursor.next()) {

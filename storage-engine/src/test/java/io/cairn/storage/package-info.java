@@ -1,4 +1,4 @@
-/** Tests of the store, and an in-memory store for tests of the modules that use it. */
+/** What the tests of all packages of the storage engine share. */
 @NullMarked
 package io.cairn.storage;
 

@@ -1,0 +1,187 @@
+package io.cairn.storage.compaction;
+
+import io.cairn.storage.KeyValueStore;
+import io.cairn.storage.StoreOptions;
+import io.cairn.storage.db.RocksHandles;
+import io.cairn.storage.db.RocksOptions;
+import io.cairn.storage.read.OpenCursors;
+import io.cairn.storage.table.Levels;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.ColumnFamilyOptions;
+import org.rocksdb.MutableColumnFamilyOptions;
+import org.rocksdb.RocksDBException;
+
+/**
+ * Keeps a store's compactions within the free space of its disk.
+ *
+ * <p>A compaction frees its input only at its end. One that does not fit fills the disk, fails, and
+ * makes RocksDB refuse the next ones. So compactions get smaller as the room shrinks, and RocksDB's
+ * own are paused while its largest would not fit. {@link RangeCompaction} then does their work.
+ *
+ * <p>Any thread, between {@link RocksHandles#enter} and {@link RocksHandles#exit}.
+ */
+public final class CompactionLimiter {
+  /** RocksDB's own limit for the input of one compaction. */
+  private static final long USUAL_STEP_BYTES = 25 * (64L << 20);
+
+  /** RocksDB may exceed the limit by a file and all below it, and two compactions may run. */
+  private static final int STEPS_IN_ROOM = 4;
+
+  /** No step is smaller than a file, so a file must fit into the last quarter of the reserve. */
+  private static final long MOST_FILE_BYTES = 32 << 20;
+
+  private static final long LEAST_FILE_BYTES = 1 << 20;
+
+  /** Files are as large as a write buffer, unless a store would then have more than so many. */
+  private static final int MANY_FILES = 256;
+
+  private record Limits(long stepBytes, long fileBytes, boolean isPaused, boolean isHeld) {}
+
+  private final long writeBufferBytes;
+  private final BooleanSupplier holdsCompactions;
+  private final ReentrantLock lock = new ReentrantLock();
+
+  // Guarded by lock
+  private long standingRoomBytes = Long.MAX_VALUE;
+
+  /** Added to a limit in order to change it, because RocksDB skips options that stay the same. */
+  private int extraByte;
+
+  /** Null if they must be set again, as after a failed change that may have been applied. */
+  private volatile @Nullable Limits limits;
+
+  /** Also sets the options with which the store opens. */
+  public CompactionLimiter(
+      StoreOptions options,
+      BooleanSupplier holdsCompactions,
+      long storeBytes,
+      ColumnFamilyOptions family) {
+    this.holdsCompactions = holdsCompactions;
+    boolean isHeld = holdsCompactions.getAsBoolean();
+    writeBufferBytes = options.writeBufferBytes();
+    limits = new Limits(USUAL_STEP_BYTES, fileBytes(storeBytes), false, isHeld);
+    family.setDisableAutoCompactions(isHeld || family.disableAutoCompactions());
+    family.setMaxCompactionBytes(USUAL_STEP_BYTES).setTargetFileSizeBase(fileBytes(storeBytes));
+  }
+
+  private long fileBytes(long storeBytes) {
+    long wanted = Math.max(writeBufferBytes, Long.highestOneBit(storeBytes / MANY_FILES));
+    return Math.max(LEAST_FILE_BYTES, Math.min(MOST_FILE_BYTES, wanted));
+  }
+
+  /** Returns the input of a compaction that is sure to fit. */
+  static long stepBytes(long roomBytes) {
+    return Math.min(USUAL_STEP_BYTES, Long.highestOneBit(Math.max(1, roomBytes / STEPS_IN_ROOM)));
+  }
+
+  /** See {@link KeyValueStore#fitCompactions}. Does nothing during {@link #exclusively}. */
+  public boolean fit(RocksHandles handles, OpenCursors cursors, long roomBytes)
+      throws RocksDBException {
+    if (!lock.tryLock()) {
+      return false;
+    }
+    try {
+      standingRoomBytes = roomBytes;
+      deleteObsoleteFiles(handles);
+      noticeEndedSnapshots(handles, cursors.takeEndedSnapshotOffset());
+      limit(handles, roomBytes, false);
+      return isBehind(handles);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
+   * If a read is under way when a compaction ends, RocksDB keeps the input until the next flush or
+   * compaction. On a full disk that may never come. Allowing deletions again makes it look now.
+   */
+  private static void deleteObsoleteFiles(RocksHandles handles) throws RocksDBException {
+    if (handles.db.getLongProperty("rocksdb.obsolete-sst-files-size") > 0) {
+      handles.db.disableFileDeletions();
+      handles.db.enableFileDeletions();
+    }
+  }
+
+  /**
+   * RocksDB rewrites the files in which a snapshot has kept old values. But it notices the
+   * snapshot's end only at the next flush, compaction or change of options, or else after ten
+   * minutes. So a limit is changed if the files have writes that are newer than the snapshot.
+   */
+  private void noticeEndedSnapshots(RocksHandles handles, long offset) throws RocksDBException {
+
+    if (offset != Long.MAX_VALUE
+        && offset < handles.readAppliedOffset(handles.persistedReadOptions)) {
+      extraByte ^= 1;
+      limits = null;
+    }
+  }
+
+  /** True if RocksDB's own compactions are paused, and level 0 has the files for one. */
+  boolean isBehind(RocksHandles handles) {
+    Limits now = limits;
+    return now != null
+        && now.isPaused
+        && new Levels(handles).in(0).size() >= RocksOptions.FEW_FILES;
+  }
+
+  /** Runs work that calls {@link #limit}, and then returns to the room of the last {@link #fit}. */
+  void exclusively(RocksHandles handles, RocksHandles.Work work) throws RocksDBException {
+    lock.lock();
+    try {
+      work.run();
+    } finally {
+      try {
+        limit(handles, standingRoomBytes, false);
+      } finally {
+        lock.unlock();
+      }
+    }
+  }
+
+  /**
+   * Returns true if RocksDB's own compactions are now paused.
+   *
+   * @param expectsWorst true to expect a compaction of the whole store
+   */
+  boolean limit(RocksHandles handles, long roomBytes, boolean expectsWorst)
+      throws RocksDBException {
+    long storeBytes = storeBytes(handles);
+    long fileBytes = fileBytes(storeBytes);
+    boolean isHeld = holdsCompactions.getAsBoolean();
+    Limits wanted = new Limits(USUAL_STEP_BYTES, fileBytes, false, isHeld);
+    if (storeBytes > roomBytes) {
+      long stepBytes = stepBytes(roomBytes);
+      wanted =
+          new Limits(
+              stepBytes,
+              Math.max(fileBytes / 4, Math.min(fileBytes, stepBytes / 2)),
+              expectsWorst || isTooLittle(handles, roomBytes),
+              isHeld);
+    }
+    if (!wanted.equals(limits)) {
+      limits = null;
+      handles.db.setOptions(
+          handles.data,
+          MutableColumnFamilyOptions.builder()
+              .setMaxCompactionBytes(wanted.stepBytes + extraByte)
+              .setTargetFileSizeBase(wanted.fileBytes)
+              .setDisableAutoCompactions(wanted.isPaused || isHeld)
+              .build());
+      limits = wanted;
+    }
+    return wanted.isPaused;
+  }
+
+  /** True if a compaction that RocksDB chooses may not fit, at the latest after the next flush. */
+  boolean isTooLittle(RocksHandles handles, long roomBytes) throws RocksDBException {
+    return storeBytes(handles) > roomBytes
+        && stepBytes(roomBytes) < USUAL_STEP_BYTES
+        && new Levels(handles).largestInputBytes() + writeBufferBytes > roomBytes;
+  }
+
+  private static long storeBytes(RocksHandles handles) throws RocksDBException {
+    return handles.property("live-sst-files-size") + handles.property("cur-size-all-mem-tables");
+  }
+}

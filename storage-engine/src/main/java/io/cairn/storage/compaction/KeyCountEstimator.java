@@ -1,0 +1,214 @@
+package io.cairn.storage.compaction;
+
+import static io.cairn.storage.format.StoreFormat.END;
+import static io.cairn.storage.format.StoreFormat.FIRST;
+
+import io.cairn.storage.db.RocksHandles;
+import io.cairn.storage.table.RangeSize;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.rocksdb.LiveFileMetaData;
+import org.rocksdb.PerfContext;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.ReadTier;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
+import org.rocksdb.Slice;
+import org.rocksdb.TableProperties;
+
+/**
+ * Estimates how many keys a store has. RocksDB knows only the number of entries in memory and in
+ * files, which include old values and deleted keys. Samples show which share of them are live keys.
+ * Keys lie next to their values, so every limit here is also one of bytes.
+ */
+public final class KeyCountEstimator {
+  /** A store within these three limits, two for files and one for memory, is counted exactly. */
+  private static final long COUNTED_ENTRIES = 100_000;
+
+  private static final long COUNTED_BYTES = 32 << 20;
+  private static final long COUNTED_MEMORY_KEYS = 8192;
+
+  /** RocksDB counts up to this many entries in memory exactly. */
+  private static final int MEMORY_SAMPLE_ENTRIES = 32;
+
+  /** Ends the search for a sample at a key with many old values. */
+  private static final int MOST_HALVINGS = 256;
+
+  private static final int ATTEMPTS = 3;
+  private static final int SAMPLES = 32;
+  private static final int SAMPLE_KEYS = 128;
+  private static final int SAMPLE_BYTES = 64 << 10;
+
+  /** A sample ends when it has skipped this many old values and deletions in a row. */
+  private static final int MAX_SKIPPED = 4096;
+
+  /** RocksDB measures ranges in whole blocks, so a gap of a few blocks proves nothing. */
+  private static final int GAP_BLOCKS = 4;
+
+  private static final int BLOCK_BYTES = 16 << 10;
+
+  private final RocksHandles handles;
+  private final Level0Policy shape;
+  private final RangeSize sizes;
+
+  /** Use it only between {@link RocksHandles#enter} and {@link RocksHandles#exit}. */
+  public KeyCountEstimator(RocksHandles handles, Level0Policy shape) {
+    this.handles = handles;
+    this.shape = shape;
+    sizes = RangeSize.inFiles(handles);
+  }
+
+  /** Tries again if the files have changed, because the samples then miss entries. */
+  public long estimate() throws RocksDBException {
+    for (int attempt = 1; ; attempt++) {
+      List<LiveFileMetaData> files = handles.dataFiles();
+      long keys = estimate(files);
+      if (attempt == ATTEMPTS || names(handles.dataFiles()).equals(names(files))) {
+        return keys;
+      }
+    }
+  }
+
+  private static List<String> names(List<LiveFileMetaData> files) {
+    return files.stream().map(LiveFileMetaData::fileName).toList();
+  }
+
+  private long estimate(List<LiveFileMetaData> files) throws RocksDBException {
+    // After a start, the list of files has the number of entries only for a few of them.
+    Map<String, TableProperties> tables = new HashMap<>();
+    handles
+        .db
+        .getPropertiesOfAllTables(handles.data)
+        .forEach((path, table) -> tables.put(name(path), table));
+    long entries = tables.values().stream().mapToLong(TableProperties::getNumEntries).sum();
+    long bytes =
+        tables.values().stream()
+            .mapToLong(one -> one.getRawKeySize() + one.getRawValueSize())
+            .sum();
+    long inMemory = walk(ReadTier.MEMTABLE_TIER, FIRST, END, COUNTED_MEMORY_KEYS).keys;
+    if (inMemory == COUNTED_MEMORY_KEYS) {
+      double share = memoryShares(FIRST, END, 0, SAMPLES, MOST_HALVINGS) / SAMPLES;
+      inMemory = Math.max(inMemory, Math.round(share * handles.inMemtables("entries")));
+    } else if (entries > 0 && entries <= COUNTED_ENTRIES && bytes <= COUNTED_BYTES) {
+      long keys = walk(ReadTier.READ_ALL_TIER, FIRST, END, Long.MAX_VALUE).keys;
+      noteLiveShare(files, Math.min(1, (double) keys / entries));
+      return keys;
+    }
+    double step = (double) entries / SAMPLES;
+    double next = step / 2;
+    double shares = 0;
+    int samples = 0;
+    for (LiveFileMetaData file : files) {
+      TableProperties table = tables.get(name(file.fileName()));
+      long own = table == null ? 0 : table.getNumEntries();
+      for (; table != null && next < own; next += step) {
+        byte[] place = sizes.place(file.smallestKey(), file.largestKey(), next / own, BLOCK_BYTES);
+        shares += liveShare(place, (table.getRawKeySize() + table.getRawValueSize()) / own);
+        samples++;
+      }
+      next -= own;
+    }
+    double liveShare = shares / Math.max(1, samples);
+    noteLiveShare(files, liveShare);
+    return Math.round(entries * liveShare) + inMemory;
+  }
+
+  private void noteLiveShare(List<LiveFileMetaData> files, double share) {
+    long bytes = files.stream().mapToLong(LiveFileMetaData::size).sum();
+    shape.onSampled(handles, (1 - share) * bytes);
+  }
+
+  /**
+   * Returns the sum of the live shares of a range's samples in memory. The range has the samples
+   * from {@code first} to {@code end}, and its halves get them in proportion to their entries.
+   */
+  private double memoryShares(byte[] from, byte[] to, double first, double end, int halvings)
+      throws RocksDBException {
+    long samples = Math.round(end) - Math.round(first);
+    if (samples == 0) {
+      return 0;
+    }
+    byte[] middle = halvings == 0 ? null : RangeSize.betweenOrNull(from, to);
+    if (middle != null) {
+      long before = sizes.entriesInMemory(from, middle);
+      long all = before + sizes.entriesInMemory(middle, to);
+      if (all > MEMORY_SAMPLE_ENTRIES) {
+        double border = first + (end - first) * before / all;
+        return memoryShares(from, middle, first, border, halvings - 1)
+            + memoryShares(middle, to, border, end, halvings - 1);
+      }
+    }
+    Walk walk = walk(ReadTier.MEMTABLE_TIER, from, to, samples * SAMPLE_KEYS);
+    if (walk.keys > 0 && walk.entries <= walk.keys && !walk.followsDeletions) {
+      return (double) samples; // it has met no old value, whatever RocksDB estimates
+    }
+    // An iterator jumps over most old values of a key, so its own count is the second choice.
+    long entries =
+        walk.keys < samples * SAMPLE_KEYS ? sizes.entriesInMemory(from, to) : walk.entries;
+    return samples * Math.min(1, (double) walk.keys / Math.max(1, entries));
+  }
+
+  private static String name(String path) {
+    return String.valueOf(Path.of(path).getFileName());
+  }
+
+  /** Returns the share of the files' entries near a place that are live keys, and not in memory. */
+  private double liveShare(byte[] place, long entryBytes) throws RocksDBException {
+    long most = Math.max(2, Math.min(SAMPLE_KEYS, SAMPLE_BYTES / Math.max(1, entryBytes)));
+    Walk all;
+    byte[] end;
+    try (ReadOptions options =
+            new ReadOptions().setFillCache(false).setMaxSkippableInternalKeys(MAX_SKIPPED);
+        RocksIterator iterator = handles.db.newIterator(handles.data, options)) {
+      iterator.seek(place);
+      // RocksDB jumps over a deleted range without counting its entries.
+      if (!iterator.isValid()
+          || sizes.bytes(place, iterator.key()) > GAP_BLOCKS * Math.max(BLOCK_BYTES, entryBytes)) {
+        return 0;
+      }
+      place = iterator.key();
+      all = walk(iterator, most);
+      end = iterator.isValid() ? iterator.key() : END;
+    }
+    Walk memory = walk(ReadTier.MEMTABLE_TIER, place, end, most);
+    long keys = Math.max(0, all.keys - memory.keys);
+    return (double) keys / Math.max(Math.max(1, keys), all.entries - memory.entries);
+  }
+
+  /**
+   * The live keys that an iterator has passed, and all entries that it has passed.
+   *
+   * @param followsDeletions true if its range has deleted keys before the first live one
+   */
+  private record Walk(long keys, long entries, boolean followsDeletions) {}
+
+  private Walk walk(ReadTier tier, byte[] from, byte[] to, long mostKeys) throws RocksDBException {
+    try (Slice end = new Slice(to);
+        ReadOptions options =
+            new ReadOptions().setFillCache(false).setReadTier(tier).setIterateUpperBound(end);
+        RocksIterator iterator = handles.db.newIterator(handles.data, options)) {
+      PerfContext counters = handles.db.getPerfContext();
+      counters.reset();
+      iterator.seek(from);
+      boolean followsDeletions = counters.getInternalDeleteSkippedCount() > 0;
+      Walk walk = walk(iterator, mostKeys);
+      iterator.status();
+      return new Walk(walk.keys, walk.entries, followsDeletions);
+    }
+  }
+
+  private Walk walk(RocksIterator iterator, long mostKeys) {
+    PerfContext counters = handles.db.getPerfContext();
+    counters.reset();
+    long keys = 0;
+    for (; keys < mostKeys && iterator.isValid(); keys++) {
+      iterator.next();
+    }
+    return new Walk(
+        keys,
+        counters.getInternalKeySkippedCount() + counters.getInternalDeleteSkippedCount(),
+        false);
+  }
+}

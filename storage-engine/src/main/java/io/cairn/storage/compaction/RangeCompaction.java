@@ -1,0 +1,247 @@
+package io.cairn.storage.compaction;
+
+import io.cairn.storage.db.RocksHandles;
+import io.cairn.storage.format.StoreFormat;
+import io.cairn.storage.table.Levels;
+import java.io.File;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.CompactRangeOptions;
+import org.rocksdb.CompactionOptions;
+import org.rocksdb.LiveFileMetaData;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.SstFileMetaData;
+
+/**
+ * Compacts a range of keys down to the last level, in steps that fit into the free space whatever
+ * the shape of the tree. The smallest step rewrites one table file.
+ *
+ * <p>RocksDB can take such steps by itself, with two exceptions. It compacts all of level 0 at
+ * once, so that level is first {@linkplain #stage moved away} piece by piece. And it takes a file
+ * together with all that lies below it, so the files are {@linkplain #mark marked} to be cut.
+ *
+ * <p>Any thread, within {@link CompactionLimiter#exclusively}.
+ */
+final class RangeCompaction implements AutoCloseable {
+  /** Only stores of hundreds of GiB use this level and those above it for themselves. */
+  private static final int STAGING_LEVEL = 3;
+
+  /** A piece of level 0 is one part in this many of a step, so that what lies below it fits too. */
+  private static final int PIECES_PER_STEP = 32;
+
+  private static final int STAGED_FILES_PER_STEP = 4;
+
+  /** A step of the staging cannot be cancelled, so a store that closes must wait for it. */
+  private static final long MOST_STAGED_BYTES = 256 << 20;
+
+  private final RocksHandles handles;
+  private final CompactionLimiter limiter;
+  private final CompactRangeOptions options =
+      new CompactRangeOptions()
+          .setExclusiveManualCompaction(false)
+          .setAllowWriteStall(true)
+          .setCanceled(false);
+
+  RangeCompaction(RocksHandles handles, CompactionLimiter limiter) {
+    this.handles = handles;
+    this.limiter = limiter;
+  }
+
+  /**
+   * Flushes, without starting a compaction that may not fit. If none would, also drops the {@link
+   * DeadFiles}.
+   *
+   * @return false if a compaction should wait, because the other half of a split has yet to drop
+   *     the same files, or because rewriting the files that it shares would only fill the disk
+   */
+  boolean prepare(long roomBytes) throws RocksDBException {
+    if (!flushAndStop(roomBytes)) {
+      return true;
+    }
+    return !DeadFiles.drop(handles) && new Levels(handles).sharedBytes(0) <= roomBytes / 4 * 3;
+  }
+
+  /** Returns true if RocksDB's own compactions may not fit, and have been stopped. */
+  private boolean flushAndStop(long roomBytes) throws RocksDBException {
+    boolean isPaused = limiter.limit(handles, roomBytes, true);
+    handles.flush();
+    if (!isPaused || !limiter.isTooLittle(handles, roomBytes)) {
+      return false;
+    }
+    handles.db.abortAllCompactions();
+    handles.db.resumeAllCompactions();
+    return true;
+  }
+
+  /** Compacts the stored keys from {@code first} to {@code last}. */
+  void run(byte[] first, byte[] last, long roomBytes) throws RocksDBException {
+    try {
+      compact(first, last, roomBytes);
+    } catch (RocksDBException failed) {
+      if (!options.canceled()) {
+        endRefusals(failed);
+      }
+      throw failed;
+    }
+  }
+
+  private void compact(byte[] first, byte[] last, long roomBytes) throws RocksDBException {
+    long stepBytes = Math.min(MOST_STAGED_BYTES, 2 * CompactionLimiter.stepBytes(roomBytes));
+    boolean isStaged = flushAndStop(roomBytes);
+    if (isStaged) {
+      stage(stepBytes);
+    }
+    mark(first, last);
+    handles.flush();
+    if (isStaged || (limiter.limit(handles, roomBytes, false) && flushAndStop(roomBytes))) {
+      stage(stepBytes);
+    }
+    handles.db.compactRange(handles.data, first, last, options);
+  }
+
+  /**
+   * Empties level 0, oldest files first. They are cut into pieces in level 1, and the pieces are
+   * merged into the staging level a few at a time. A piece with very many keys below it waits for
+   * the next pieces. Those of the last files stay, and RocksDB cuts them on its way through the
+   * empty level 2.
+   */
+  private void stage(long stepBytes) throws RocksDBException {
+    // Files that arrive meanwhile are not waited for, or writers could keep this going.
+    int files = new Levels(handles).in(0).size();
+    while (files > 0 && !options.canceled()) {
+      mergeIntoStaging(2, stepBytes);
+      mergeIntoStaging(1, stepBytes);
+      Levels tables = new Levels(handles);
+      List<SstFileMetaData> level0 = tables.in(0);
+      if (level0.isEmpty()) {
+        return;
+      }
+      int from = level0.size() - 1;
+      // The only hope for a file that cannot be copied is that the newer ones have deleted its
+      // keys.
+      boolean takesAll = level0.get(from).size() > usableBytes(level0.get(from));
+      while (from > 0
+          && (takesAll || Levels.bytes(level0.subList(from - 1, level0.size())) <= stepBytes)) {
+        from--;
+      }
+      List<SstFileMetaData> oldest = level0.subList(from, level0.size());
+      rewrite(handles.data, oldest, 1, stepBytes / PIECES_PER_STEP);
+      files -= oldest.size();
+    }
+  }
+
+  private static long usableBytes(SstFileMetaData onDisk) {
+    return new File(onDisk.path()).getUsableSpace();
+  }
+
+  private void mergeIntoStaging(int level, long stepBytes) throws RocksDBException {
+    long pieceBytes = stepBytes / PIECES_PER_STEP;
+    for (SstFileMetaData file : new Levels(handles).in(level)) {
+      if (file.size() > stepBytes / 2 && !options.canceled()) { // RocksDB has put it there
+        rewrite(handles.data, List.of(file), level, pieceBytes);
+      }
+    }
+    int from = 0;
+    while (!options.canceled()) {
+      Levels tables = new Levels(handles);
+      List<SstFileMetaData> pieces = tables.in(level);
+      if (from >= pieces.size()) {
+        return;
+      }
+      int to = from;
+      while (to < pieces.size()
+          && Levels.bytes(tables.input(pieces.subList(from, to + 1), level, STAGING_LEVEL))
+              <= stepBytes) {
+        to++;
+      }
+      if (to == from) {
+        from++;
+      } else {
+        long fileBytes = stepBytes / STAGED_FILES_PER_STEP;
+        rewrite(handles.data, pieces.subList(from, to), STAGING_LEVEL, fileBytes);
+      }
+    }
+  }
+
+  private void rewrite(
+      ColumnFamilyHandle family, List<SstFileMetaData> files, int outputLevel, long fileBytes)
+      throws RocksDBException {
+    try (CompactionOptions step = new CompactionOptions().setOutputFileSizeLimit(fileBytes)) {
+      List<String> names = files.stream().map(SstFileMetaData::fileName).toList();
+      handles.db.compactFiles(step, family, names, outputLevel, 0, null);
+    }
+  }
+
+  /**
+   * Deletes an absent key in each file that must be rewritten, which changes no data. RocksDB cuts
+   * a file along the files below it, but only when something from above is merged into it, and it
+   * cuts a range tombstone only at a key.
+   */
+  private void mark(byte[] first, byte[] last) throws RocksDBException {
+    Levels tables = new Levels(handles);
+    for (int level = 1; level <= Levels.LAST_LEVEL; level++) {
+      for (SstFileMetaData file : tables.between(level, first, last)) {
+        byte[] key = file.smallestKey();
+        key = Arrays.compareUnsigned(key, first) < 0 ? first : key;
+        boolean mustBeRewritten = level < Levels.LAST_LEVEL || file.numDeletions() > 0;
+        while (!options.canceled() && !deleteIfAbsent(key) && mustBeRewritten) {
+          key = StoreFormat.after(key);
+        }
+      }
+    }
+  }
+
+  private boolean deleteIfAbsent(byte[] key) throws RocksDBException {
+    if (!isAbsent(key)) { // before the lock, so that no write waits for the disk
+      return false;
+    }
+    synchronized (handles.writing) {
+      if (!isAbsent(key)) {
+        return false;
+      }
+      handles.db.delete(handles.data, handles.writeOptions, key);
+      return true;
+    }
+  }
+
+  private boolean isAbsent(byte[] key) throws RocksDBException {
+    return handles.db.get(handles.data, handles.readOptions, key, new byte[1]) == RocksDB.NOT_FOUND;
+  }
+
+  /**
+   * After a compaction has filled the disk, RocksDB asks for twice the usual room, until as much is
+   * free as its last compaction had to read. Rewriting the smallest file lowers that amount.
+   */
+  private void endRefusals(RocksDBException failed) {
+    try {
+      handles.refuseAfterBackgroundError();
+      LiveFileMetaData smallest =
+          handles.db.getLiveFilesMetaData().stream()
+              .min(Comparator.comparingLong(LiveFileMetaData::size))
+              .orElse(null);
+      if (smallest != null) {
+        boolean isData = Arrays.equals(smallest.columnFamilyName(), RocksDB.DEFAULT_COLUMN_FAMILY);
+        rewrite(
+            isData ? handles.data : handles.meta,
+            List.of(smallest),
+            smallest.level(),
+            Long.MAX_VALUE);
+      }
+    } catch (RocksDBException again) {
+      failed.addSuppressed(again);
+    }
+  }
+
+  /** Ends the running compaction and all later ones. */
+  void cancel() {
+    options.setCanceled(true);
+  }
+
+  @Override
+  public void close() {
+    options.close();
+  }
+}

@@ -1,0 +1,214 @@
+package io.cairn.storage.compaction;
+
+import io.cairn.storage.ScanRange;
+import io.cairn.storage.db.RocksHandles;
+import io.cairn.storage.format.StoreFormat;
+import io.cairn.storage.table.Levels;
+import io.cairn.storage.table.RangeSize;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.CompactRangeOptions;
+import org.rocksdb.LiveFileMetaData;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.SstFileMetaData;
+
+/**
+ * The deleted keys and values that are still in a store's files. RocksDB drops them only when new
+ * writes cause a compaction, and a full disk accepts none.
+ *
+ * <p>Any thread may call it between {@link RocksHandles#enter} and {@link RocksHandles#exit}.
+ */
+public final class SpaceReclaimer implements AutoCloseable {
+  private static final long UNKNOWN = -1;
+  private static final Span ALL = new Span(StoreFormat.FIRST, StoreFormat.END, 0);
+
+  private final RocksHandles handles;
+  private final CompactionLimiter limiter;
+  private final RangeCompaction compaction;
+
+  /** A file of tombstones would otherwise only move to the last level. */
+  private final CompactRangeOptions metaOptions =
+      new CompactRangeOptions()
+          .setExclusiveManualCompaction(false)
+          .setAllowWriteStall(true)
+          .setBottommostLevelCompaction(
+              CompactRangeOptions.BottommostLevelCompaction.kForceOptimized)
+          .setCanceled(false);
+
+  /** The oldest snapshot during the last {@link #reclaim}, which could not drop what that saw. */
+  private volatile long sparedSequence = UNKNOWN;
+
+  /** Encloses the ranges that were deleted since the last {@link #reclaim}. */
+  private @Nullable Span ranges; // guarded by this
+
+  /** The sequence number at which the first of the {@link #ranges} was deleted. */
+  private volatile long firstRangeSequence;
+
+  /** Stored keys from {@code start} to {@code end}, among which this many bytes are deleted. */
+  private record Span(byte[] start, byte[] end, long bytes) {
+    Span with(@Nullable Span other) {
+      return other == null
+          ? this
+          : new Span(
+              Arrays.compareUnsigned(start, other.start) < 0 ? start : other.start,
+              Arrays.compareUnsigned(end, other.end) > 0 ? end : other.end,
+              bytes + other.bytes);
+    }
+  }
+
+  public SpaceReclaimer(RocksHandles handles, CompactionLimiter limiter) {
+    this.handles = handles;
+    this.limiter = limiter;
+    compaction = new RangeCompaction(handles, limiter);
+  }
+
+  public void onDeleted(ScanRange range) {
+    long bytes = new RangeSize(handles, range).bytes();
+    if (inRanges() == 0) {
+      firstRangeSequence = handles.db.getLatestSequenceNumber();
+    }
+    add(
+        new Span(
+            StoreFormat.lowerBound(range.start()), StoreFormat.upperBound(range.end()), bytes));
+  }
+
+  private synchronized void add(Span deleted) {
+    ranges = deleted.with(ranges);
+  }
+
+  private synchronized @Nullable Span takeRangesOrNull() {
+    Span taken = ranges;
+    ranges = null;
+    return taken;
+  }
+
+  /** Takes each deleted key to be as large as the average. */
+  public long bytes() throws RocksDBException {
+    List<LiveFileMetaData> files = handles.dataFiles();
+    long deletions =
+        handles.inMemtables("deletes") + hidingData(files).mapToLong(f -> f.numDeletions()).sum();
+    long bytes = handles.property("cur-size-all-mem-tables");
+    long entries = handles.inMemtables("entries");
+    for (LiveFileMetaData file : files) {
+      bytes += file.numEntries() == 0 ? 0 : file.size(); // RocksDB has not read all counts yet
+      entries += file.numEntries();
+    }
+    long ofKeys = deletions * Math.max(1, bytes / Math.max(1, entries - deletions));
+    long oldest = oldestSnapshot();
+    // While a snapshot keeps the ranges, compacting them would only copy them.
+    return ofKeys
+        + (oldest != 0 && oldest < firstRangeSequence ? Math.min(1, inRanges()) : inRanges());
+  }
+
+  public synchronized long inRanges() {
+    return ranges == null ? 0 : Math.max(1, ranges.bytes);
+  }
+
+  /** A deletion in the last level hides only the values that a snapshot has kept. */
+  private Stream<LiveFileMetaData> hidingData(List<LiveFileMetaData> files)
+      throws RocksDBException {
+    boolean isSnapshotGone = oldestSnapshot() != sparedSequence;
+    return files.stream()
+        .filter(file -> file.numDeletions() > 0)
+        .filter(file -> file.level() < Levels.LAST_LEVEL || isSnapshotGone);
+  }
+
+  private long oldestSnapshot() throws RocksDBException {
+    return handles.property("oldest-snapshot-sequence");
+  }
+
+  /** Deleted ranges come first and alone, because their files go without being written again. */
+  public void reclaim(long roomBytes) throws RocksDBException {
+    limiter.exclusively(handles, () -> reclaimNext(roomBytes));
+  }
+
+  private void reclaimNext(long roomBytes) throws RocksDBException {
+    if (!compaction.prepare(roomBytes)) {
+      return;
+    }
+    Span taken = takeRangesOrNull();
+    try {
+      long snapshot = oldestSnapshot();
+      Span span = taken;
+      if (span == null) {
+        span = limiter.isBehind(handles) ? ALL : deletedKeysOrNull();
+      }
+      if (span != null) {
+        compaction.run(span.start, span.end, roomBytes);
+      }
+      sparedSequence = taken == null ? snapshot : UNKNOWN;
+    } catch (RocksDBException failed) {
+      if (taken != null) {
+        add(taken);
+      }
+      throw failed;
+    }
+  }
+
+  public void reclaimOutside(ScanRange kept, long roomBytes) throws RocksDBException {
+    if (kept.start().length > 0) {
+      compact(new Span(ALL.start, StoreFormat.lowerBound(kept.start()), 0), roomBytes);
+    }
+    if (kept.end().length > 0) {
+      compact(new Span(StoreFormat.upperBound(kept.end()), ALL.end, 0), roomBytes);
+    }
+  }
+
+  /**
+   * Returns the size of the files that have keys on both sides of a stored key. Those of level 0
+   * are compacted together with the files that they overlap in the next level, which count too.
+   */
+  public long bytesAcross(byte[] key) {
+    Levels tables = new Levels(handles);
+    List<SstFileMetaData> level0 = across(tables, 0, key);
+    Set<SstFileMetaData> files = new HashSet<>(tables.input(level0, 0, tables.nextLevel(0)));
+    for (int level = 1; level <= Levels.LAST_LEVEL; level++) {
+      files.addAll(across(tables, level, key));
+    }
+    return Levels.bytes(List.copyOf(files));
+  }
+
+  private static List<SstFileMetaData> across(Levels tables, int level, byte[] key) {
+    return tables.between(level, key, key).stream()
+        .filter(file -> !Arrays.equals(file.smallestKey(), key))
+        .toList();
+  }
+
+  private @Nullable Span deletedKeysOrNull() throws RocksDBException {
+    return hidingData(handles.dataFiles())
+        .map(file -> new Span(file.smallestKey(), file.largestKey(), 0))
+        .reduce(Span::with)
+        .orElse(null);
+  }
+
+  /** Rewrites a file together with the newer data of its keys. */
+  void compact(LiveFileMetaData file, long roomBytes) throws RocksDBException {
+    handles.refuseAfterBackgroundError();
+    compact(new Span(file.smallestKey(), file.largestKey(), 0), roomBytes);
+  }
+
+  void compactMeta() throws RocksDBException {
+    handles.flush();
+    handles.db.compactRange(handles.meta, null, null, metaOptions);
+  }
+
+  private void compact(Span span, long roomBytes) throws RocksDBException {
+    limiter.exclusively(handles, () -> compaction.run(span.start, span.end, roomBytes));
+  }
+
+  /** Ends a running {@link #reclaim} and all later ones, so that the store can close at once. */
+  public void cancel() {
+    compaction.cancel();
+    metaOptions.setCanceled(true);
+  }
+
+  @Override
+  public void close() {
+    compaction.close();
+    metaOptions.close();
+  }
+}

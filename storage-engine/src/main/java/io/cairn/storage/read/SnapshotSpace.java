@@ -1,0 +1,181 @@
+package io.cairn.storage.read;
+
+import io.cairn.storage.KeyValueStore;
+import io.cairn.storage.OpenCursor;
+import io.cairn.storage.db.RocksHandles;
+import io.cairn.storage.db.StoreErrors;
+import io.cairn.storage.format.StoreFormat;
+import io.cairn.storage.format.StoredValue;
+import io.cairn.storage.table.RangeSize;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
+import org.rocksdb.Slice;
+
+/**
+ * One measurement of {@link KeyValueStore#keptBytes}, which RocksDB does not report.
+ *
+ * <p>It cuts the table files into parts of equal size, and reads the last few keys of each. The
+ * part's space is divided like the versions of these keys that the cursors and the store itself
+ * see. So it does not matter how often a key was written, or whether it was overwritten, deleted or
+ * cleared.
+ *
+ * <p>One thread, between {@link RocksHandles#enter} and {@link RocksHandles#exit}.
+ */
+final class SnapshotSpace {
+  /** A sample ends after so many keys or bytes. The odd number follows no pattern in the data. */
+  private static final int SAMPLE_KEYS = 15;
+
+  private static final int SAMPLE_BYTES = 256 << 10;
+
+  /** Only a value above this size must be found exactly, which takes many more steps. */
+  private static final int SLACK_BYTES = 4 << 10;
+
+  /** A view has no key at a place if so many deleted keys lie before it. */
+  private static final int MOST_SKIPPED = 64;
+
+  /** A snapshot, or without a cursor the store as it is now. */
+  private record View(@Nullable OpenCursor cursor, RocksIterator keys) {}
+
+  /** A value is told from the key's other ones by its header. */
+  private record Version(ByteBuffer header, long bytes) {}
+
+  private final RocksHandles handles;
+  private final List<OpenCursor> cursors;
+  private final List<View> views = new ArrayList<>();
+  private final Map<Set<OpenCursor>, Long> shares = new HashMap<>();
+
+  // The parts that were read to their start. They are too small for their size on disk to be exact,
+  // so they are counted together.
+  private final Map<Set<OpenCursor>, Long> wholeParts = new HashMap<>();
+  private long wholePartsBytes;
+
+  SnapshotSpace(RocksHandles handles, List<OpenCursor> cursors) {
+    this.handles = handles;
+    this.cursors = cursors;
+  }
+
+  Map<Set<OpenCursor>, Long> measure(int samples) throws RocksDBException {
+    byte[] first = StoreFormat.lowerBound(new byte[0]);
+    byte[] last = StoreFormat.upperBound(new byte[0]);
+    RangeSize sizes = RangeSize.inFiles(handles);
+    long partBytes = sizes.bytes() / samples + 1;
+    byte[] start = first;
+    for (int part = 1; part <= samples; part++) {
+      // A large value ends its block, and the place lies just behind a block.
+      double share = (double) part / samples;
+      byte[] end = part == samples ? last : sizes.place(first, last, share, SLACK_BYTES);
+      if (GapList.isBefore(start, end)) {
+        read(start, end, sizes.bytes(start, end), partBytes);
+        start = end;
+      }
+    }
+    add(wholeParts, wholePartsBytes, 0);
+    return shares;
+  }
+
+  /** Each part has its own iterators, because only a bound stops one amid deleted values. */
+  private void read(byte[] start, byte[] end, long bytes, long usualBytes) throws RocksDBException {
+    try (Slice bound = new Slice(StoreFormat.after(start));
+        ReadOptions options = new ReadOptions()) {
+      options
+          .setFillCache(false)
+          .setMaxSkippableInternalKeys(MOST_SKIPPED)
+          .setIterateLowerBound(bound);
+      try {
+        views.add(new View(null, handles.db.newIterator(handles.data, options)));
+        for (OpenCursor cursor : cursors) {
+          RocksIterator keys = ((RocksDbCursor) cursor).newIteratorOrNull(options);
+          if (keys != null) {
+            views.add(new View(cursor, keys));
+          }
+        }
+        views.forEach(view -> view.keys.seekForPrev(end));
+        count(bytes, usualBytes);
+      } finally {
+        views.forEach(view -> view.keys.close());
+        views.clear();
+      }
+    }
+  }
+
+  /**
+   * @param bytes the size of this part, which is above the usual one if its last key is large
+   */
+  private void count(long bytes, long usualBytes) throws RocksDBException {
+    Map<Set<OpenCursor>, Long> sample = new HashMap<>();
+    long sampleBytes = 0;
+    byte[] key = lastKeyOrNull();
+    for (int keys = 0; key != null && keys < SAMPLE_KEYS && sampleBytes < SAMPLE_BYTES; keys++) {
+      sampleBytes += take(key, sample);
+      key = lastKeyOrNull();
+    }
+    if (key == null) {
+      sample.forEach((group, seen) -> wholeParts.merge(group, seen, Long::sum));
+      wholePartsBytes += bytes;
+    } else {
+      add(sample, bytes, usualBytes);
+    }
+  }
+
+  /** Disk space beyond the sample and the data that was not read is garbage, which nobody keeps. */
+  private void add(Map<Set<OpenCursor>, Long> sample, long diskBytes, long unreadBytes) {
+    long sampleBytes = sample.values().stream().mapToLong(Long::longValue).sum();
+    double scale = (double) Math.min(diskBytes, sampleBytes + unreadBytes) / sampleBytes;
+    sample.forEach((group, seen) -> shares.merge(group, (long) Math.ceil(seen * scale), Long::sum));
+  }
+
+  /** Returns the greatest key on which a view stands. */
+  private byte @Nullable [] lastKeyOrNull() throws RocksDBException {
+    byte[] last = null;
+    for (View view : views) {
+      if (!view.keys.isValid()) {
+        throwUnlessSkipped(view.keys);
+      } else if (last == null || GapList.isBefore(last, view.keys.key())) {
+        last = view.keys.key();
+      }
+    }
+    return last;
+  }
+
+  private static void throwUnlessSkipped(RocksIterator ended) throws RocksDBException {
+    try {
+      ended.status();
+    } catch (RocksDBException failed) {
+      if (!StoreErrors.isIncomplete(failed)) {
+        throw failed;
+      }
+    }
+  }
+
+  /** Adds the key's versions to the sample, and moves the views on. Returns their size. */
+  private long take(byte[] key, Map<Set<OpenCursor>, Long> sample) {
+    Map<Version, Set<OpenCursor>> readers = new HashMap<>();
+    Version present = null;
+    for (View view : views) {
+      if (view.keys.isValid() && Arrays.equals(view.keys.key(), key)) {
+        byte[] header = new byte[StoredValue.MAX_HEADER_BYTES];
+        int valueBytes = view.keys.value(header);
+        Version version = new Version(ByteBuffer.wrap(header), (long) key.length + valueBytes);
+        Set<OpenCursor> seenBy = readers.computeIfAbsent(version, _ -> new HashSet<>());
+        if (view.cursor == null) {
+          present = version;
+        } else if (!version.equals(present)) {
+          seenBy.add(view.cursor);
+        }
+        view.keys.prev();
+      }
+    }
+    readers.forEach((version, seenBy) -> sample.merge(seenBy, version.bytes, Long::sum));
+    return readers.keySet().stream().mapToLong(Version::bytes).sum();
+  }
+}
