@@ -1,9 +1,9 @@
 package io.cairn.benchmarks;
 
-import io.cairn.storage.RocksDbStore;
 import io.cairn.storage.StoreBatch;
 import io.cairn.storage.StoreOptions;
-import io.cairn.storage.StoreResources;
+import io.cairn.storage.engine.RocksDbStore;
+import io.cairn.storage.engine.StoreResources;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Random;

@@ -19,7 +19,7 @@ import com.tngtech.archunit.library.dependencies.SlicesRuleDefinition;
 import io.cairn.node.CairnNode;
 import io.cairn.replication.journal.ChronicleLog;
 import io.cairn.replication.metadata.RatisMetadata;
-import io.cairn.storage.RocksDbStore;
+import io.cairn.storage.engine.RocksDbStore;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -60,6 +60,50 @@ class LibraryWallsTest {
   @Test
   void onlyTheStoreCallsRocksDb() {
     onlyIn("io.cairn.storage..", "org.rocksdb..").check(PRODUCT);
+  }
+
+  @Test
+  void eachLayerOfTheStoreUsesOnlyThoseBelowIt() {
+    List<String> layers =
+        Stream.of("", ".format", ".db", ".cache", ".table", ".read", ".compaction", ".engine")
+            .map("io.cairn.storage"::concat)
+            .toList();
+    assertThat(PRODUCT.that(resideInAPackage("io.cairn.storage..")))
+        .extracting(JavaClass::getPackageName)
+        .hasSameElementsAs(layers);
+    for (int layer = 0; layer < layers.size(); layer++) {
+      String[] allowed = layers.subList(0, layer + 1).toArray(String[]::new);
+      noClasses()
+          .that()
+          .resideInAPackage(layers.get(layer))
+          .should()
+          .dependOnClassesThat(
+              resideInAPackage("io.cairn.storage..").and(resideOutsideOfPackages(allowed)))
+          .check(PRODUCT);
+    }
+  }
+
+  @Test
+  void otherModulesUseOnlyTheInterfaceAndTheEntryPointOfTheStore() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackage("io.cairn.storage..")
+        .should()
+        .dependOnClassesThat(
+            resideInAPackage("io.cairn.storage..")
+                .and(resideOutsideOfPackages("io.cairn.storage", "io.cairn.storage.engine")))
+        .check(PRODUCT);
+  }
+
+  @Test
+  void theInterfaceOfTheStoreKnowsNoRocksDb() {
+    noClasses()
+        .that()
+        .resideInAPackage("io.cairn.storage")
+        .should()
+        .dependOnClassesThat()
+        .resideInAPackage("org.rocksdb..")
+        .check(PRODUCT);
   }
 
   @Test

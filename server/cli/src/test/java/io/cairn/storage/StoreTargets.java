@@ -1,6 +1,9 @@
 package io.cairn.storage;
 
 import io.cairn.fuzz.FuzzTarget;
+import io.cairn.storage.db.NativeLibrary;
+import io.cairn.storage.format.StoredValue;
+import io.cairn.storage.table.TableFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -11,8 +11,8 @@ import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.ScanRange;
 import io.cairn.storage.StoreBatch;
 import io.cairn.storage.StoreCursor;
-import io.cairn.storage.StoreRemains;
 import io.cairn.storage.StoredRecord;
+import io.cairn.storage.engine.SalvageReader;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -32,7 +32,7 @@ final class ReplayedStore {
 
   private static final long BATCH_BYTES = 4 << 20;
 
-  private final @Nullable StoreRemains base;
+  private final @Nullable SalvageReader base;
   private final KeyValueStore changes;
   private final List<Range> cleared = new ArrayList<>();
   private final Map<Key, Key> system = new TreeMap<>();
@@ -42,7 +42,7 @@ final class ReplayedStore {
    * @param base null to begin with no keys
    * @param changes an empty store
    */
-  ReplayedStore(@Nullable StoreRemains base, ShardHistory history, KeyValueStore changes)
+  ReplayedStore(@Nullable SalvageReader base, ShardHistory history, KeyValueStore changes)
       throws IOException {
     this.base = base;
     this.changes = changes;
@@ -133,7 +133,7 @@ final class ReplayedStore {
   }
 
   /** Visits the records in order. Returns the keys for which the store has lost writes. */
-  KeySelection scan(KeySelection keys, StoreRemains.Visitor visitor) throws IOException {
+  KeySelection scan(KeySelection keys, SalvageReader.Visitor visitor) throws IOException {
     KeySelection gone = KeySelection.of(cleared);
     List<ScanRange> lost = new ArrayList<>();
     for (Range range : keys.ranges()) {
@@ -157,13 +157,13 @@ final class ReplayedStore {
         ranges.stream().map(keys -> new Range(Key.of(keys.start()), Key.of(keys.end()))).toList());
   }
 
-  private static final class Merge implements StoreRemains.Visitor {
+  private static final class Merge implements SalvageReader.Visitor {
     private final StoreCursor newer;
     private final KeySelection gone;
-    private final StoreRemains.Visitor visitor;
+    private final SalvageReader.Visitor visitor;
     private boolean hasChange;
 
-    Merge(StoreCursor newer, KeySelection gone, StoreRemains.Visitor visitor) {
+    Merge(StoreCursor newer, KeySelection gone, SalvageReader.Visitor visitor) {
       this.newer = newer;
       this.gone = gone;
       this.visitor = visitor;

@@ -5,7 +5,7 @@ import io.cairn.node.shard.Shard;
 import io.cairn.node.snapshot.ReceivedSnapshot;
 import io.cairn.replication.core.log.ReplicaLog.LogCorruptedException;
 import io.cairn.replication.journal.LogRemains;
-import io.cairn.storage.StoreRemains;
+import io.cairn.storage.engine.SalvageReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,8 +46,8 @@ record ReplicaRemains(int nodeId, int shard, LogRemains log, Path store, long co
     LogRemains remains = LogRemains.survey(log, node.path().resolve(DataDirectory.JOURNAL));
     long committed = notedOffset;
     if (!remains.isEndKnown() || remains.endOffset() == 0) {
-      try (StoreRemains stored =
-          StoreRemains.openOrNull(store, scratch, Long.MAX_VALUE, any -> {})) {
+      try (SalvageReader stored =
+          SalvageReader.openOrNull(store, scratch, Long.MAX_VALUE, any -> {})) {
         committed = Math.max(committed, stored == null ? 0 : stored.appliedOffset());
       }
     }

@@ -7,10 +7,10 @@ import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.KeySelection.Range;
 import io.cairn.storage.KeyValueStore;
-import io.cairn.storage.RocksDbStore;
 import io.cairn.storage.StoreOptions;
-import io.cairn.storage.StoreRemains;
-import io.cairn.storage.StoreResources;
+import io.cairn.storage.engine.RocksDbStore;
+import io.cairn.storage.engine.SalvageReader;
+import io.cairn.storage.engine.StoreResources;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -40,7 +40,7 @@ final class ShardSalvage implements Closeable {
    * @param isCurrent true if the history leads from the store to its end without a gap
    */
   private record Source(
-      int nodeId, @Nullable StoreRemains store, KeySelection lost, boolean isCurrent) {
+      int nodeId, @Nullable SalvageReader store, KeySelection lost, boolean isCurrent) {
     long appliedOffset() {
       return store == null ? -1 : store.appliedOffset();
     }
@@ -79,8 +79,8 @@ final class ShardSalvage implements Closeable {
       if (needed.isEmpty()) {
         break;
       }
-      StoreRemains store =
-          StoreRemains.openOrNull(
+      SalvageReader store =
+          SalvageReader.openOrNull(
               replica.store(), scratch, logStart, found -> sink.onTrouble(replica.sentence(found)));
       if (store == null) {
         sink.onTrouble(replica.sentence("its store is missing"));
@@ -146,7 +146,7 @@ final class ShardSalvage implements Closeable {
 
   private void copyRecords(ReplayedStore store, KeySelection keys) throws IOException {
     LongUnaryOperator wallMillis = store.wallMillis();
-    StoreRemains.Visitor copier =
+    SalvageReader.Visitor copier =
         (key, record) -> {
           endVersion = Math.max(endVersion, record.version() + 1);
           long expiresMillis = wallMillis.applyAsLong(record.expiryMillis());

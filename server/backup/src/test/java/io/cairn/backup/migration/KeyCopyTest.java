@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.cairn.storage.KeyValueStore;
-import io.cairn.storage.RocksDbStore;
 import io.cairn.storage.StoreBatch;
 import io.cairn.storage.StoreOptions;
-import io.cairn.storage.StoreResources;
 import io.cairn.storage.StoredRecord;
+import io.cairn.storage.engine.RocksDbStore;
+import io.cairn.storage.engine.StoreResources;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;

@@ -7,9 +7,9 @@ import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.replica.CommitMark;
 import io.cairn.replication.journal.LogRemains;
-import io.cairn.storage.StoreCopies;
 import io.cairn.storage.StoreException;
-import io.cairn.storage.StoreRemains;
+import io.cairn.storage.engine.SalvageReader;
+import io.cairn.storage.engine.StoreVerifier;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -131,7 +131,7 @@ public final class DamagedReplica {
 
   private long storedOffset(LogRemains remains) throws IOException {
     try {
-      return StoreCopies.appliedOffset(store);
+      return StoreVerifier.appliedOffset(store);
     } catch (StoreException damaged) {
       if (remains.isEndKnown() && remains.endOffset() > 0) {
         return 0; // a store is never ahead of its log
@@ -139,7 +139,8 @@ public final class DamagedReplica {
     }
     Path scratch = log.resolveSibling("scratch");
     DurableFiles.createUnforcedDirectory(scratch);
-    try (StoreRemains stored = StoreRemains.openOrNull(store, scratch, Long.MAX_VALUE, any -> {})) {
+    try (SalvageReader stored =
+        SalvageReader.openOrNull(store, scratch, Long.MAX_VALUE, any -> {})) {
       return stored == null ? 0 : stored.appliedOffset();
     } finally {
       DurableFiles.delete(scratch);

@@ -8,8 +8,8 @@ import io.cairn.node.data.ShardFolders;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.journal.LogRepair;
 import io.cairn.replication.journal.SharedJournal;
-import io.cairn.storage.StoreCopies;
 import io.cairn.storage.StoreException;
+import io.cairn.storage.engine.StoreVerifier;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -54,7 +54,7 @@ final class ShardFiles {
       if (Files.notExists(store) || DurableFiles.list(store).isEmpty()) {
         log.maybeCreate();
       }
-      long stored = StoreCopies.appliedOffset(store);
+      long stored = StoreVerifier.appliedOffset(store);
       if (isAlone && Files.exists(consent)) {
         acceptLoss();
       }
@@ -67,7 +67,7 @@ final class ShardFiles {
   /** Like {@link #check}, for a closed store whose log is open and begins at this offset. */
   void checkStore(long logStartOffset) {
     try {
-      checkContinues(StoreCopies.appliedOffset(store), logStartOffset);
+      checkContinues(StoreVerifier.appliedOffset(store), logStartOffset);
     } catch (IOException failed) {
       throw new StoreException(
           StoreException.Category.FAILED, "store " + store + " cannot be used: " + failed, failed);
@@ -90,7 +90,7 @@ final class ShardFiles {
 
   /** A repair drops the records below this offset. With a damaged store they are the last copy. */
   private long verifiedOffset() throws IOException {
-    return StoreCopies.appliedOffset(store) == 0 ? 0 : StoreCopies.verify(store);
+    return StoreVerifier.appliedOffset(store) == 0 ? 0 : StoreVerifier.verify(store);
   }
 
   private void acceptLoss() throws IOException {

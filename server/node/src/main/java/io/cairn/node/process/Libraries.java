@@ -1,7 +1,7 @@
 package io.cairn.node.process;
 
 import io.cairn.node.data.NodeStartException;
-import io.cairn.storage.StoreResources;
+import io.cairn.storage.engine.StoreResources;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

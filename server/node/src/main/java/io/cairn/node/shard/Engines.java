@@ -141,11 +141,12 @@ public interface Engines extends AutoCloseable {
 
   KeyValueStore openStore(int shard);
 
-  /** See {@link io.cairn.storage.StoreResources#holdCompactions}. */
+  /** See {@link io.cairn.storage.engine.StoreResources#holdCompactions}. */
   void holdCompactions(boolean holds);
 
   /**
-   * Opens a store again while its log stays open. See {@link io.cairn.storage.RocksDbStore#reopen}.
+   * Opens a store again while its log stays open. See {@link
+   * io.cairn.storage.engine.RocksDbStore#reopen}.
    *
    * @param logStartOffset a store that ends before it is refused, and its files stay as they are
    */

@@ -12,8 +12,8 @@ import io.cairn.replication.core.host.History;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.replica.CommitMark;
-import io.cairn.storage.StoreCopies;
 import io.cairn.storage.StoreException;
+import io.cairn.storage.engine.StoreVerifier;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.UncheckedIOException;
@@ -52,7 +52,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReceivedSnapshot implements AutoCloseable {
 
-  /** Opens a copy, and returns its applied offset; see {@link StoreCopies#verifyOpens}. */
+  /** Opens a copy, and returns its applied offset; see {@link StoreVerifier#verifyOpens}. */
   public interface Check {
     long verify(Path store) throws IOException;
   }
@@ -207,7 +207,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
         content.crc.update(buffer.flip());
       }
       contents.put(name, content);
-      StoreCopies.verifyFile(file); // now, while the source keeps no log for this node
+      StoreVerifier.verifyFile(file); // now, while the source keeps no log for this node
       content.isVerified = true;
     } catch (ClosedChannelException stopping) {
       throw stopping;
@@ -321,7 +321,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
     try (channel) {
       channel.force(true);
       if (content != null && !content.isVerified) {
-        StoreCopies.verifyFile(file);
+        StoreVerifier.verifyFile(file);
         content.isVerified = true;
       }
     } catch (IOException | StoreException untrusted) { // the disk may not have what was written

@@ -9,7 +9,7 @@ import io.cairn.peer.v1.SnapshotHeader;
 import io.cairn.replication.core.host.History;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ShardMetadata;
-import io.cairn.storage.StoreCopies;
+import io.cairn.storage.engine.StoreVerifier;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -166,7 +166,7 @@ final class SnapshotCopy implements AutoCloseable {
 
   /** Verifies every block of one of its files. */
   void verify(String file) {
-    StoreCopies.verifyFile(directory.resolve(file));
+    StoreVerifier.verifyFile(directory.resolve(file));
   }
 
   int fileCount() {

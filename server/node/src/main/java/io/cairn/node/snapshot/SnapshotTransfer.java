@@ -9,8 +9,8 @@ import io.cairn.peer.v1.SnapshotPart;
 import io.cairn.replication.core.host.History;
 import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.replication.core.metadata.NodeMetadata;
-import io.cairn.storage.StoreCopies;
 import io.cairn.storage.StoreException;
+import io.cairn.storage.engine.StoreVerifier;
 import io.grpc.Channel;
 import io.grpc.Status;
 import io.grpc.StatusException;
@@ -69,7 +69,7 @@ final class SnapshotTransfer {
     this.replicas = replicas;
     files = directory.snapshot(shard);
     waitMillis = limits.waitMillis();
-    snapshot = new ReceivedSnapshot(files, StoreCopies::verifyOpens);
+    snapshot = new ReceivedSnapshot(files, StoreVerifier::verifyOpens);
     choice = new SourceChoice(snapshot.source(), limits.bytesPerSecond());
     Path store = files.resolveSibling("store");
     room = new CopyRoom(shard, hello.getNodeId(), store, limits.reserveBytes(), replicas);

@@ -3,13 +3,13 @@ package io.cairn.node.flow;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.storage.KeyValueStore;
-import io.cairn.storage.RocksDbStore;
 import io.cairn.storage.ScanRange;
 import io.cairn.storage.StoreBatch;
 import io.cairn.storage.StoreCursor;
 import io.cairn.storage.StoreException;
 import io.cairn.storage.StoreOptions;
-import io.cairn.storage.StoreResources;
+import io.cairn.storage.engine.RocksDbStore;
+import io.cairn.storage.engine.StoreResources;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
