@@ -35,185 +35,116 @@ import java.util.List;
 final class ChangeMessages {
   private ChangeMessages() {}
 
-  static MetadataChangeMessage.Builder toMessage(MetadataChange change) {
+  static MetadataChangeMessage.Builder toMessage(MetadataChange any) {
     MetadataChangeMessage.Builder message = MetadataChangeMessage.newBuilder();
-    change.accept(new Encoder(message));
-    return message;
-  }
-
-  private record Encoder(MetadataChangeMessage.Builder message) implements MetadataChange.Visitor {
-    @Override
-    public void register(NodeChange.Register change) {
-      message
-          .getRegisterBuilder()
-          .setProcess(MetadataMessages.process(change.process()))
-          .addAllEndpoints(change.endpoints())
-          .setSeenVersion(change.seenVersion())
-          .setRelease(MetadataMessages.release(change.release()))
-          .setZone(change.zone())
-          .setHasData(change.hasData());
-    }
-
-    @Override
-    public void ready(NodeChange.Ready change) {
-      message.setReady(processChange(change.process(), change.knownEnds()));
-    }
-
-    @Override
-    public void failed(NodeChange.Failed change) {
-      message.setFailed(processChange(change.process(), change.knownEnds()));
-    }
-
-    @Override
-    public void removeNode(NodeChange.Remove change) {
-      message.getRemoveNodeBuilder().setNodeId(change.nodeId());
-    }
-
-    @Override
-    public void leave(NodeChange.Leave change) {
-      message.getLeaveBuilder().setNodeId(change.nodeId()).setLeaving(change.leaving());
-    }
-
-    @Override
-    public void alterIsr(IsrChange.AlterIsr change) {
-      AlterIsr.Builder alterIsr =
+    switch (any) {
+      case NodeChange.Register change ->
           message
-              .getAlterIsrBuilder()
+              .getRegisterBuilder()
+              .setProcess(MetadataMessages.process(change.process()))
+              .addAllEndpoints(change.endpoints())
+              .setSeenVersion(change.seenVersion())
+              .setRelease(MetadataMessages.release(change.release()))
+              .setZone(change.zone())
+              .setHasData(change.hasData());
+      case NodeChange.Ready change ->
+          message.setReady(processChange(change.process(), change.knownEnds()));
+      case NodeChange.Failed change ->
+          message.setFailed(processChange(change.process(), change.knownEnds()));
+      case NodeChange.Remove change -> message.getRemoveNodeBuilder().setNodeId(change.nodeId());
+      case NodeChange.Leave change ->
+          message.getLeaveBuilder().setNodeId(change.nodeId()).setLeaving(change.leaving());
+      case IsrChange.AlterIsr change -> {
+        AlterIsr.Builder alterIsr =
+            message
+                .getAlterIsrBuilder()
+                .setShard(change.shard())
+                .setLeader(change.leader())
+                .setEpoch(change.epoch())
+                .setExpectedVersion(change.expectedVersion());
+        change.isr().forEach(candidate -> alterIsr.addIsr(MetadataMessages.process(candidate)));
+      }
+      case IsrBatch batch -> {
+        IsrChanges.Builder all = message.getIsrBatchBuilder();
+        batch.changes().forEach(change -> all.addChanges(toMessage(change).getAlterIsr()));
+        batch.elections().forEach(election -> all.addElections(toMessage(election).getElect()));
+      }
+      case ShardBatch batch -> {
+        ShardChanges.Builder all = message.getShardBatchBuilder();
+        batch.parts().forEach(part -> all.addParts(toMessage(part)));
+      }
+      case IsrChange.Elect change ->
+          message
+              .getElectBuilder()
+              .setShard(change.shard())
+              .setEpoch(change.epoch())
+              .addAllKnownEnds(endMessages(change.knownEnds()));
+      case IsrChange.Resign change ->
+          message
+              .getResignBuilder()
+              .setShard(change.shard())
+              .setLeader(change.leader())
+              .setEpoch(change.epoch());
+      case IsrChange.Transfer change ->
+          message.setTransfer(leaderChange(change.shard(), change.epoch(), change.target()));
+      case IsrChange.ForceLeader change ->
+          message.setForceLeader(leaderChange(change.shard(), change.epoch(), change.target()));
+      case SplitChange.PlanSplit change -> {
+        Key at = change.at();
+        message
+            .getPlanSplitBuilder()
+            .setShard(change.shard())
+            .setAt(at == null ? ByteString.EMPTY : ByteString.copyFrom(at.toByteArray()));
+      }
+      case SplitChange.Split change ->
+          message
+              .getSplitBuilder()
               .setShard(change.shard())
               .setLeader(change.leader())
               .setEpoch(change.epoch())
-              .setExpectedVersion(change.expectedVersion());
-      change.isr().forEach(candidate -> alterIsr.addIsr(MetadataMessages.process(candidate)));
-    }
-
-    @Override
-    public void isrBatch(IsrBatch batch) {
-      IsrChanges.Builder all = message.getIsrBatchBuilder();
-      batch.changes().forEach(change -> all.addChanges(toMessage(change).getAlterIsr()));
-      batch.elections().forEach(election -> all.addElections(toMessage(election).getElect()));
-    }
-
-    @Override
-    public void shardBatch(ShardBatch batch) {
-      ShardChanges.Builder all = message.getShardBatchBuilder();
-      batch.parts().forEach(part -> all.addParts(toMessage(part)));
-    }
-
-    @Override
-    public void elect(IsrChange.Elect change) {
-      message
-          .getElectBuilder()
-          .setShard(change.shard())
-          .setEpoch(change.epoch())
-          .addAllKnownEnds(endMessages(change.knownEnds()));
-    }
-
-    @Override
-    public void resign(IsrChange.Resign change) {
-      message
-          .getResignBuilder()
-          .setShard(change.shard())
-          .setLeader(change.leader())
-          .setEpoch(change.epoch());
-    }
-
-    @Override
-    public void transfer(IsrChange.Transfer change) {
-      message.setTransfer(leaderChange(change.shard(), change.epoch(), change.target()));
-    }
-
-    @Override
-    public void forceLeader(IsrChange.ForceLeader change) {
-      message.setForceLeader(leaderChange(change.shard(), change.epoch(), change.target()));
-    }
-
-    @Override
-    public void planSplit(SplitChange.PlanSplit change) {
-      Key at = change.at();
-      message
-          .getPlanSplitBuilder()
-          .setShard(change.shard())
-          .setAt(at == null ? ByteString.EMPTY : ByteString.copyFrom(at.toByteArray()));
-    }
-
-    @Override
-    public void split(SplitChange.Split change) {
-      message
-          .getSplitBuilder()
-          .setShard(change.shard())
-          .setLeader(change.leader())
-          .setEpoch(change.epoch())
-          .setExpectedVersion(change.expectedVersion())
-          .setLastEpoch(change.lastEpoch())
-          .setEndOffset(change.endOffset())
-          .setLastCrc(change.lastCrc());
-    }
-
-    @Override
-    public void planMerge(MergeChange.PlanMerge change) {
-      PlanMerge.Builder plan = message.getPlanMergeBuilder().setShard(change.shard());
-      if (change.plan() != null) {
-        plan.setPlan(MetadataMessages.mergePlan(change.plan()));
+              .setExpectedVersion(change.expectedVersion())
+              .setLastEpoch(change.lastEpoch())
+              .setEndOffset(change.endOffset())
+              .setLastCrc(change.lastCrc());
+      case MergeChange.PlanMerge change -> {
+        PlanMerge.Builder plan = message.getPlanMergeBuilder().setShard(change.shard());
+        if (change.plan() != null) {
+          plan.setPlan(MetadataMessages.mergePlan(change.plan()));
+        }
       }
+      case MergeChange.Merge change ->
+          message
+              .getMergeBuilder()
+              .setShard(change.shard())
+              .setLeader(change.leader())
+              .setEpoch(change.epoch())
+              .setExpectedVersion(change.expectedVersion())
+              .setLastEpoch(change.lastEpoch())
+              .setEndOffset(change.endOffset());
+      case ReplicaChange.CreateShard change -> message.setCreateShard(createShard(change));
+      case ReplicaChange.CreateShards change ->
+          message
+              .getCreateShardsBuilder()
+              .addAllShards(change.shards().stream().map(ChangeMessages::createShard).toList());
+      case ReplicaChange.AddReplica change ->
+          message
+              .getAddReplicaBuilder()
+              .setShard(change.shard())
+              .setAdding(change.adding())
+              .setRemoving(change.removing());
+      case ReplicaChange.CancelAdd change -> message.getCancelAddBuilder().setShard(change.shard());
+      case ReplicaChange.RemoveReplica change ->
+          message.getRemoveReplicaBuilder().setShard(change.shard()).setRemoving(change.removing());
+      case ChangeSetting change ->
+          message.setChangeSetting(MetadataMessages.setting(change.setting(), change.value()));
+      case AssignId change -> message.setAssignId(change.randomId());
+      case FeatureLevel.Raise change ->
+          message
+              .getRaiseLevelBuilder()
+              .setLevel(change.level())
+              .setByOperator(change.byOperator());
     }
-
-    @Override
-    public void merge(MergeChange.Merge change) {
-      message
-          .getMergeBuilder()
-          .setShard(change.shard())
-          .setLeader(change.leader())
-          .setEpoch(change.epoch())
-          .setExpectedVersion(change.expectedVersion())
-          .setLastEpoch(change.lastEpoch())
-          .setEndOffset(change.endOffset());
-    }
-
-    @Override
-    public void createShard(ReplicaChange.CreateShard change) {
-      message.setCreateShard(ChangeMessages.createShard(change));
-    }
-
-    @Override
-    public void createShards(ReplicaChange.CreateShards change) {
-      message
-          .getCreateShardsBuilder()
-          .addAllShards(change.shards().stream().map(ChangeMessages::createShard).toList());
-    }
-
-    @Override
-    public void addReplica(ReplicaChange.AddReplica change) {
-      message
-          .getAddReplicaBuilder()
-          .setShard(change.shard())
-          .setAdding(change.adding())
-          .setRemoving(change.removing());
-    }
-
-    @Override
-    public void cancelAdd(ReplicaChange.CancelAdd change) {
-      message.getCancelAddBuilder().setShard(change.shard());
-    }
-
-    @Override
-    public void removeReplica(ReplicaChange.RemoveReplica change) {
-      message.getRemoveReplicaBuilder().setShard(change.shard()).setRemoving(change.removing());
-    }
-
-    @Override
-    public void changeSetting(ChangeSetting change) {
-      message.setChangeSetting(MetadataMessages.setting(change.setting(), change.value()));
-    }
-
-    @Override
-    public void assignId(AssignId change) {
-      message.setAssignId(change.randomId());
-    }
-
-    @Override
-    public void raiseLevel(FeatureLevel.Raise change) {
-      message.getRaiseLevelBuilder().setLevel(change.level()).setByOperator(change.byOperator());
-    }
+    return message;
   }
 
   private static CreateShard createShard(ReplicaChange.CreateShard create) {

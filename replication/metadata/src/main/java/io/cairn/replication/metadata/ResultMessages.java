@@ -12,13 +12,15 @@ final class ResultMessages {
 
   static ChangeResultMessage.Builder toMessage(ChangeResult result) {
     ChangeResultMessage.Builder message = ChangeResultMessage.newBuilder();
-    result.handTo(
-        applied -> message.setApplied(MetadataMessages.toMessage(applied.metadata())),
-        refused ->
-            message
-                .getRefusedBuilder()
-                .setRefusal(Refusal.valueOf(PREFIX + refused.refusal().name()))
-                .setSentence(refused.sentence()));
+    switch (result) {
+      case ChangeResult.Applied applied ->
+          message.setApplied(MetadataMessages.toMessage(applied.metadata()));
+      case ChangeResult.Refused refused ->
+          message
+              .getRefusedBuilder()
+              .setRefusal(Refusal.valueOf(PREFIX + refused.refusal().name()))
+              .setSentence(refused.sentence());
+    }
     return message;
   }
 

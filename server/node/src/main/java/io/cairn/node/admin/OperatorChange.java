@@ -252,9 +252,10 @@ final class OperatorChange {
                             + ". Look at the cluster's status before you try again.")
                     .toException());
           } else {
-            result.handTo(
-                applied -> then.accept(applied.metadata()),
-                refused -> refuse(refused.sentence() + "."));
+            switch (result) {
+              case ChangeResult.Applied applied -> then.accept(applied.metadata());
+              case ChangeResult.Refused refused -> refuse(refused.sentence() + ".");
+            }
           }
         });
   }

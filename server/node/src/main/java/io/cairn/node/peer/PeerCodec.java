@@ -32,26 +32,13 @@ import java.util.UUID;
  * bytes as in the log. Their own checksums show whether they arrived intact.
  */
 public final class PeerCodec {
-  private static final PeerMessage.Visitor<io.cairn.peer.v1.PeerMessage.Builder> ENCODER =
-      new Encoder();
-
   private PeerCodec() {}
 
   public static io.cairn.peer.v1.PeerMessage encode(int shard, PeerMessage message) {
-    return message.accept(ENCODER).setShard(shard).setEpoch(message.epoch()).build();
-  }
-
-  /** Encodes the fields of a wire message that depend on the message's type. */
-  private static final class Encoder
-      implements PeerMessage.Visitor<io.cairn.peer.v1.PeerMessage.Builder> {
-    private static io.cairn.peer.v1.PeerMessage.Builder wire() {
-      return io.cairn.peer.v1.PeerMessage.newBuilder();
-    }
-
-    @Override
-    public io.cairn.peer.v1.PeerMessage.Builder append(PeerMessage.Append append) {
-      return wire()
-          .setAppend(
+    var wire = io.cairn.peer.v1.PeerMessage.newBuilder().setShard(shard).setEpoch(message.epoch());
+    switch (message) {
+      case PeerMessage.Append append ->
+          wire.setAppend(
               Append.newBuilder()
                   .setRecords(bytes(append.records()))
                   .setHighWatermark(append.highWatermark())
@@ -59,92 +46,64 @@ public final class PeerCodec {
                   .setClockMillis(append.clockMillis())
                   .setFreshNanos(append.freshNanos())
                   .setRestTicks(append.restTicks()));
-    }
-
-    @Override
-    public io.cairn.peer.v1.PeerMessage.Builder ack(PeerMessage.Ack ack) {
-      return wire()
-          .setAck(
+      case PeerMessage.Ack ack ->
+          wire.setAck(
               Ack.newBuilder()
                   .setDurableEndOffset(ack.durableEndOffset())
                   .setLogEndOffset(ack.logEndOffset())
                   .setRound(ack.round())
                   .setTickNanos(ack.tickNanos())
                   .setReopened(ack.reopened()));
-    }
-
-    @Override
-    public io.cairn.peer.v1.PeerMessage.Builder join(PeerMessage.Join join) {
-      Join.Builder builder =
-          Join.newBuilder()
-              .setNumber(join.number())
-              .setLogEndOffset(join.logEndOffset())
-              .setHighWatermark(join.highWatermark())
-              .setMetadataVersion(join.metadataVersion())
-              .setClockMillis(join.clockMillis());
-      for (ReplicaLog.EpochStart start : join.history()) {
-        builder.addHistory(
-            EpochStart.newBuilder().setEpoch(start.epoch()).setStartOffset(start.startOffset()));
+      case PeerMessage.Join join -> {
+        Join.Builder builder =
+            Join.newBuilder()
+                .setNumber(join.number())
+                .setLogEndOffset(join.logEndOffset())
+                .setHighWatermark(join.highWatermark())
+                .setMetadataVersion(join.metadataVersion())
+                .setClockMillis(join.clockMillis());
+        for (ReplicaLog.EpochStart start : join.history()) {
+          builder.addHistory(
+              EpochStart.newBuilder().setEpoch(start.epoch()).setStartOffset(start.startOffset()));
+        }
+        wire.setJoin(builder);
       }
-      return wire().setJoin(builder);
-    }
-
-    @Override
-    public io.cairn.peer.v1.PeerMessage.Builder joinAnswer(PeerMessage.JoinAnswer answer) {
-      return wire()
-          .setJoinAnswer(
+      case PeerMessage.JoinAnswer answer ->
+          wire.setJoinAnswer(
               JoinAnswer.newBuilder()
                   .setNumber(answer.number())
                   .setCommonEndOffset(answer.commonEndOffset())
                   .setSnapshotNeeded(answer.snapshotNeeded()));
-    }
-
-    @Override
-    public io.cairn.peer.v1.PeerMessage.Builder offer(PeerMessage.Offer offer) {
-      return wire()
-          .setOffer(
+      case PeerMessage.Offer offer ->
+          wire.setOffer(
               Offer.newBuilder()
                   .setNumber(offer.number())
                   .setCutOffset(offer.cutOffset())
                   .setWrites(bytes(offer.writes().stream().map(OfferedWrite::toRecord).toList())));
-    }
-
-    @Override
-    public io.cairn.peer.v1.PeerMessage.Builder offerAnswer(PeerMessage.OfferAnswer answer) {
-      return wire()
-          .setOfferAnswer(
+      case PeerMessage.OfferAnswer answer ->
+          wire.setOfferAnswer(
               OfferAnswer.newBuilder()
                   .setNumber(answer.number())
                   .setOutOfReach(answer.outOfReach())
                   .addAllPlacedOffsets(answer.placedOffsets()));
-    }
-
-    @Override
-    public io.cairn.peer.v1.PeerMessage.Builder slice(PeerMessage.Slice slice) {
-      LogRecord keys = LogRecord.of(LogRecord.Type.DATA, 0, 0, 0, 0, slice.operations());
-      return wire()
-          .setSlice(
-              Slice.newBuilder()
-                  .setShard(slice.shard())
-                  .setEpoch(slice.shardEpoch())
-                  .setNumber(slice.number())
-                  .setKeys(bytes(List.of(keys))));
-    }
-
-    @Override
-    public io.cairn.peer.v1.PeerMessage.Builder sliceAck(PeerMessage.SliceAck ack) {
-      return wire()
-          .setSliceAck(
+      case PeerMessage.Slice slice -> {
+        LogRecord keys = LogRecord.of(LogRecord.Type.DATA, 0, 0, 0, 0, slice.operations());
+        wire.setSlice(
+            Slice.newBuilder()
+                .setShard(slice.shard())
+                .setEpoch(slice.shardEpoch())
+                .setNumber(slice.number())
+                .setKeys(bytes(List.of(keys))));
+      }
+      case PeerMessage.SliceAck ack ->
+          wire.setSliceAck(
               SliceAck.newBuilder()
                   .setShard(ack.shard())
                   .setEpoch(ack.shardEpoch())
                   .setNumber(ack.number()));
+      case PeerMessage.StaleEpoch _ -> wire.setStaleEpoch(StaleEpoch.getDefaultInstance());
     }
-
-    @Override
-    public io.cairn.peer.v1.PeerMessage.Builder staleEpoch(PeerMessage.StaleEpoch stale) {
-      return wire().setStaleEpoch(StaleEpoch.getDefaultInstance());
-    }
+    return wire.build();
   }
 
   private static ByteString bytes(List<LogRecord> records) {

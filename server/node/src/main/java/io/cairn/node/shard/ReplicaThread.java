@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * <p>The queue needs no limit of its own. Calls hold a share of the node's bytes in flight, and
  * log, store and flush have at most one report each under way.
  */
-final class ReplicaThread extends Worker<Object> implements Effect.Handler, WriteDelay.Listener {
+final class ReplicaThread extends Worker<Object> implements WriteDelay.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaThread.class);
   private static final Object TICK = new Object();
   private static final long PROMPT_NANOS = Shards.TICK_MILLIS * 1_000_000L;
@@ -315,78 +315,51 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler, Writ
   /** Carries out only answers. The threads for the other effects have ended, or are about to. */
   private void carryOutAfterEnd(Effect effect) {
     if (effect instanceof Effect.Answer) {
-      effect.handTo(this);
+      carryOut(effect);
     }
   }
 
   // Effects of the replica
 
   private void carryOut(Effect effect) {
-    effect.handTo(this);
+    switch (effect) {
+      case Effect.CompleteWrite complete -> onCompleteWrite(complete);
+      case Effect.CompleteRead complete ->
+          answerUnpaced((PendingRead) complete.barrier().context());
+      case Effect.Send send -> sends.add(send);
+      case Effect.ForLog forLog -> {
+        pacing.onForLog(forLog);
+        log.put(forLog);
+      }
+      case Effect.Apply apply -> onApply(apply);
+      case Effect.FailRead fail -> onFailRead(fail);
+      case Effect.Paused paused -> onPaused(paused);
+      case Effect.ReadLog read -> logReads.accept(read);
+      case Effect.ReadKeys read -> keyReads.accept(read);
+      case Effect.SendToShard send -> links.sendToShard(send.shard(), send.to(), send.message());
+      case Effect.ProposeIsr propose -> {
+        metrics.isrProposed();
+        links.propose(propose.change());
+      }
+      case Effect.ProposeKeys propose -> links.propose(shard, propose.change());
+      case Effect.Resign resign -> links.resign(resign.change());
+      case Effect.Rebuild rebuild -> {
+        log.keepLost(rebuild.lost());
+        links.rebuild(shard, rebuild.reason());
+      }
+      case Effect.Withdrawn withdrawn -> log.keepLost(withdrawn.lost());
+      case Effect.Halt halt ->
+          failStop.fail("Shard " + shard + " halted", new IllegalStateException(halt.reason()));
+    }
   }
 
-  @Override
-  public void onForLog(Effect.ForLog effect) {
-    pacing.onForLog(effect);
-    log.put(effect);
-  }
-
-  @Override
-  public void onReadLog(Effect.ReadLog read) {
-    logReads.accept(read);
-  }
-
-  @Override
-  public void onApply(Effect.Apply apply) {
+  private void onApply(Effect.Apply apply) {
     applier.put(apply.record());
     hasCommitted = true;
     applyRule.onCommitted(apply.record());
   }
 
-  @Override
-  public void onSend(Effect.Send send) {
-    sends.add(send);
-  }
-
-  @Override
-  public void onSendToShard(Effect.SendToShard send) {
-    links.sendToShard(send.shard(), send.to(), send.message());
-  }
-
-  @Override
-  public void onReadKeys(Effect.ReadKeys read) {
-    keyReads.accept(read);
-  }
-
-  @Override
-  public void onProposeIsr(Effect.ProposeIsr propose) {
-    metrics.isrProposed();
-    links.propose(propose.change());
-  }
-
-  @Override
-  public void onProposeKeys(Effect.ProposeKeys propose) {
-    links.propose(shard, propose.change());
-  }
-
-  @Override
-  public void onResign(Effect.Resign resign) {
-    links.resign(resign.change());
-  }
-
-  @Override
-  public void onRebuild(Effect.Rebuild rebuild) {
-    log.keepLost(rebuild.lost());
-    links.rebuild(shard, rebuild.reason());
-  }
-
-  @Override
-  public void onWithdrawn(Effect.Withdrawn withdrawn) {
-    log.keepLost(withdrawn.lost());
-  }
-
-  @Override
-  public void onCompleteWrite(Effect.CompleteWrite complete) {
+  private void onCompleteWrite(Effect.CompleteWrite complete) {
     PendingWrite write = (PendingWrite) complete.proposal().context();
     write.settle(complete.result());
     noteSettled(write);
@@ -438,31 +411,19 @@ final class ReplicaThread extends Worker<Object> implements Effect.Handler, Writ
     }
   }
 
-  @Override
-  public void onCompleteRead(Effect.CompleteRead complete) {
-    answerUnpaced((PendingRead) complete.barrier().context());
-  }
-
-  @Override
-  public void onPaused(Effect.Paused paused) {
+  private void onPaused(Effect.Paused paused) {
     PendingPause pause = (PendingPause) paused.barrier().context();
     pause.settle(paused.bound());
     answerUnpaced(pause);
   }
 
-  @Override
-  public void onFailRead(Effect.FailRead fail) {
+  private void onFailRead(Effect.FailRead fail) {
     PendingRead read = (PendingRead) fail.barrier().context();
     if (fail.reason() == WriteResult.Refusal.OVERLOADED) {
       metrics.limits().onRefusal(Limit.MAX_WAITING_READS);
     }
     read.refuse(fail.reason());
     answerUnpaced(read);
-  }
-
-  @Override
-  public void onHalt(Effect.Halt halt) {
-    failStop.fail("Shard " + shard + " halted", new IllegalStateException(halt.reason()));
   }
 
   private void noteSettled(PendingCall call) {

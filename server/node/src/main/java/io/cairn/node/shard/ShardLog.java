@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * of the store. Any failure is final: it is not retried, and it stops the node. A full disk is not
  * a failure: the log waits for space, which looks like a stalled disk to the rest of the node.
  */
-final class ShardLog implements Effect.LogHandler {
+final class ShardLog {
   private static final Logger LOG = LoggerFactory.getLogger(ShardLog.class);
 
   /** After this time without a record, a log releases its reserved space. */
@@ -372,7 +372,7 @@ final class ShardLog implements Effect.LogHandler {
     groupBytes = 0;
     for (int i = 0; i < effects.size(); i++) {
       try {
-        effects.get(i).handTo(this);
+        carryOut(effects.get(i));
         isRetry = false;
       } catch (ReplicaLog.LogFullException full) {
         effects.subList(0, i).clear();
@@ -405,8 +405,17 @@ final class ShardLog implements Effect.LogHandler {
     checkLog();
   }
 
-  @Override
-  public void onAppend(Effect.Append append) {
+  private void carryOut(Effect.ForLog effect) {
+    switch (effect) {
+      case Effect.Append append -> onAppend(append);
+      case Effect.TrimLog trim -> onTrimLog(trim);
+      case Effect.CutLog cut -> onCutLog(cut);
+      case Effect.OfferSettled settled -> lost.settle(settled);
+      case Effect.InDoubt doubt -> lost.report(doubt);
+    }
+  }
+
+  private void onAppend(Effect.Append append) {
     LogRecord record = append.record();
     log.append(record);
     groupRecords++;
@@ -414,8 +423,7 @@ final class ShardLog implements Effect.LogHandler {
     groupBytes += record.lengthBytes();
   }
 
-  @Override
-  public void onTrimLog(Effect.TrimLog trim) {
+  private void onTrimLog(Effect.TrimLog trim) {
     unneeded = trim;
     maybeTrim();
   }
@@ -439,8 +447,7 @@ final class ShardLog implements Effect.LogHandler {
     return pins.add();
   }
 
-  @Override
-  public void onCutLog(Effect.CutLog cut) {
+  private void onCutLog(Effect.CutLog cut) {
     if (!isRetry) {
       lost.keepBeforeCut(cut);
     }
@@ -466,16 +473,6 @@ final class ShardLog implements Effect.LogHandler {
           }
         },
         0);
-  }
-
-  @Override
-  public void onOfferSettled(Effect.OfferSettled settled) {
-    lost.settle(settled);
-  }
-
-  @Override
-  public void onInDoubt(Effect.InDoubt doubt) {
-    lost.report(doubt);
   }
 
   private void reportDurable() {

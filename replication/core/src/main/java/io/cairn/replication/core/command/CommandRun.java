@@ -119,7 +119,7 @@ public final class CommandRun {
   }
 
   /** One lookup of the keys, and the proposal that rests on it. */
-  private final class Attempt implements Guard.Judge, WriteResult.Handler {
+  private final class Attempt implements Guard.Judge {
     private final boolean ledAlone;
     private final Look look;
     private final long lookedMillis;
@@ -228,12 +228,7 @@ public final class CommandRun {
       host.propose(
           new Guard(look, operations, !isWhole, this),
           operations.isEmpty() ? WriteId.NONE : stage.writeId(),
-          result -> {
-            if (!(result instanceof WriteResult.LookAgain)) {
-              onResult(result);
-            }
-            result.handTo(this);
-          });
+          this::onProposed);
     }
 
     /** Leaves the value room to grow, but never so much that the room alone exceeds a record. */
@@ -277,13 +272,21 @@ public final class CommandRun {
       return operations;
     }
 
-    @Override
-    public void onLookAgain(WriteResult.LookAgain again) {
-      begin();
+    private void onProposed(WriteResult result) {
+      if (!(result instanceof WriteResult.LookAgain)) {
+        onResult(result);
+      }
+      switch (result) {
+        case WriteResult.Confirmed confirmed -> onConfirmed(confirmed);
+        case WriteResult.NotMet notMet -> onNotMet(notMet);
+        case WriteResult.LookAgain _ -> begin();
+        case WriteResult.Refused refused -> refuse(refused.reason());
+        case WriteResult.BelowLevel below -> replyUnconfirmed(below, Refusal.NOT_ENOUGH_REPLICAS);
+        case WriteResult.Unknown unknown -> replyUnconfirmed(unknown, Refusal.NOT_SERVING);
+      }
     }
 
-    @Override
-    public void onConfirmed(WriteResult.Confirmed confirmed) {
+    private void onConfirmed(WriteResult.Confirmed confirmed) {
       long offset = confirmed.offset();
       Written written = new Written(host.shard(), look.epoch(), offset, operations);
       if (!confirmed.duplicate()) {
@@ -342,8 +345,7 @@ public final class CommandRun {
       return new Answer(true, 0, true, List.of(), List.of(), List.of(earlier), List.of(seen));
     }
 
-    @Override
-    public void onNotMet(WriteResult.NotMet notMet) {
+    private void onNotMet(WriteResult.NotMet notMet) {
       long epoch = notMet.epoch();
       if (ReadRule.mayAnswer(host.status(), epoch, ledAlone, notMet.offset(), host::nowNanos)) {
         reply(unwritten(notMet));
@@ -409,21 +411,6 @@ public final class CommandRun {
                     host.clock().timeLeft(entry.expiryMillis(), host.nowNanos())));
       }
       return values;
-    }
-
-    @Override
-    public void onRefused(WriteResult.Refused refused) {
-      refuse(refused.reason());
-    }
-
-    @Override
-    public void onBelowLevel(WriteResult.BelowLevel below) {
-      replyUnconfirmed(below, Refusal.NOT_ENOUGH_REPLICAS);
-    }
-
-    @Override
-    public void onUnknown(WriteResult.Unknown unknown) {
-      replyUnconfirmed(unknown, Refusal.NOT_SERVING);
     }
 
     /** A part that is not confirmed is aborted, so it does not matter if the log has it. */

@@ -9,19 +9,6 @@ import org.jspecify.annotations.Nullable;
 /** The end of a command, or of one shard's part of it. */
 public sealed interface Reply {
 
-  void handTo(Handler handler);
-
-  /** Handles a reply. An implementation does not compile until it handles every kind. */
-  interface Handler {
-    void onAnswer(Answer answer);
-
-    void onProblem(Problem problem);
-
-    void onUnconfirmed(Unconfirmed unconfirmed);
-
-    void onBroken(Broken broken);
-  }
-
   /**
    * The value of a key.
    *
@@ -59,11 +46,6 @@ public sealed interface Reply {
     /** Returns the size of the values that the gets found. */
     public long foundBytes() {
       return found.stream().mapToLong(value -> value == null ? 0 : value.data.length()).sum();
-    }
-
-    @Override
-    public void handTo(Handler handler) {
-      handler.onAnswer(this);
     }
   }
 
@@ -116,11 +98,6 @@ public sealed interface Reply {
             new Problem(Kind.TRANSACTION_PENDING, subject + "does not answer: try again.");
       };
     }
-
-    @Override
-    public void handTo(Handler handler) {
-      handler.onProblem(this);
-    }
   }
 
   /**
@@ -133,18 +110,8 @@ public sealed interface Reply {
     public static Unconfirmed refused(WriteResult.Refusal reason) {
       return new Unconfirmed(new WriteResult.Refused(reason));
     }
-
-    @Override
-    public void handTo(Handler handler) {
-      handler.onUnconfirmed(this);
-    }
   }
 
   /** The store or the log could not be read. This attempt has written nothing. */
-  record Broken(RuntimeException cause) implements Reply {
-    @Override
-    public void handTo(Handler handler) {
-      handler.onBroken(this);
-    }
-  }
+  record Broken(RuntimeException cause) implements Reply {}
 }

@@ -240,7 +240,7 @@ public final class Coordinator {
     if (run == null) {
       return;
     }
-    switch (Decision.outcomeOf(result)) {
+    switch (outcomeOf(result)) {
       case COMMITTED -> {
         List<Integer> writing = new ArrayList<>();
         run.transaction
@@ -260,48 +260,17 @@ public final class Coordinator {
   }
 
   /** Maps the result of writing the decision to the outcome of this attempt. */
-  private static final class Decision implements WriteResult.Handler {
-    private Outcome outcome = Outcome.UNDECIDED;
-
-    static Outcome outcomeOf(WriteResult result) {
-      Decision decision = new Decision();
-      result.handTo(decision);
-      return decision.outcome;
-    }
-
-    @Override
-    public void onConfirmed(WriteResult.Confirmed done) {
-      outcome = done.duplicate() ? Outcome.ABORTED : Outcome.COMMITTED;
-    }
-
-    @Override
-    public void onBelowLevel(WriteResult.BelowLevel done) {
-      outcome = done.duplicate() ? Outcome.ABORTED : Outcome.COMMITTED;
-    }
-
-    @Override
-    public void onUnknown(WriteResult.Unknown unknown) {
-      outcome =
+  private static Outcome outcomeOf(WriteResult result) {
+    return switch (result) {
+      case WriteResult.Confirmed done -> done.duplicate() ? Outcome.ABORTED : Outcome.COMMITTED;
+      case WriteResult.BelowLevel done -> done.duplicate() ? Outcome.ABORTED : Outcome.COMMITTED;
+      case WriteResult.Unknown unknown ->
           switch (unknown.reason()) {
             case OUTSIDE_RETRY_WINDOW -> Outcome.ABORTED; // this attempt has written nothing
             case STOPPED, LEADERSHIP_LOST -> Outcome.UNDECIDED;
           };
-    }
-
-    @Override
-    public void onRefused(WriteResult.Refused refused) {
-      outcome = Outcome.ABORTED;
-    }
-
-    @Override
-    public void onNotMet(WriteResult.NotMet notMet) {
-      outcome = Outcome.ABORTED;
-    }
-
-    @Override
-    public void onLookAgain(WriteResult.LookAgain again) {
-      outcome = Outcome.ABORTED;
-    }
+      case WriteResult.Refused _, WriteResult.NotMet _, WriteResult.LookAgain _ -> Outcome.ABORTED;
+    };
   }
 
   /**

@@ -9,10 +9,6 @@ import io.cairn.replication.core.metadata.ChangeResult.Refusal;
  * @param randomId 32 hex digits
  */
 public record AssignId(String randomId) implements MetadataChange {
-  @Override
-  public void accept(Visitor visitor) {
-    visitor.assignId(this);
-  }
 
   @Override
   public ChangeResult applyTo(ClusterMetadata before) {

@@ -1,35 +1,20 @@
 package io.cairn.replication.core.metadata;
 
-import java.util.function.Consumer;
-
 /** The result of a change of the metadata. */
 public sealed interface ChangeResult {
-
-  /** Calls the consumer for this kind of result. */
-  void handTo(Consumer<Applied> ifApplied, Consumer<Refused> ifRefused);
 
   /**
    * The change was accepted. Holds the resulting metadata, which is the same as before if there was
    * nothing to change.
    */
-  record Applied(ClusterMetadata metadata) implements ChangeResult {
-    @Override
-    public void handTo(Consumer<Applied> ifApplied, Consumer<Refused> ifRefused) {
-      ifApplied.accept(this);
-    }
-  }
+  record Applied(ClusterMetadata metadata) implements ChangeResult {}
 
   /**
    * Nothing was changed.
    *
    * @param sentence tells the operator what was wrong and what to do
    */
-  record Refused(Refusal refusal, String sentence) implements ChangeResult {
-    @Override
-    public void handTo(Consumer<Applied> ifApplied, Consumer<Refused> ifRefused) {
-      ifRefused.accept(this);
-    }
-  }
+  record Refused(Refusal refusal, String sentence) implements ChangeResult {}
 
   /** Why a change was refused. */
   enum Refusal {

@@ -5,10 +5,6 @@ import io.cairn.replication.core.metadata.ChangeResult.Refusal;
 
 /** Gives a {@linkplain ClusterSetting setting} another value. */
 public record ChangeSetting(ClusterSetting setting, int value) implements MetadataChange {
-  @Override
-  public void accept(Visitor visitor) {
-    visitor.changeSetting(this);
-  }
 
   @Override
   public ChangeResult applyTo(ClusterMetadata before) {

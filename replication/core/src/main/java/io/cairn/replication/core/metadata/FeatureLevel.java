@@ -67,10 +67,6 @@ public final class FeatureLevel {
    *     ClusterSetting#UPGRADE_HOLD} prevents
    */
   public record Raise(int level, boolean byOperator) implements MetadataChange {
-    @Override
-    public void accept(Visitor visitor) {
-      visitor.raiseLevel(this);
-    }
 
     @Override
     public ChangeResult applyTo(ClusterMetadata before) {

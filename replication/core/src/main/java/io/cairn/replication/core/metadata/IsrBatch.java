@@ -17,11 +17,6 @@ public record IsrBatch(List<IsrChange.AlterIsr> changes, List<IsrChange.Elect> e
   }
 
   @Override
-  public void accept(Visitor visitor) {
-    visitor.isrBatch(this);
-  }
-
-  @Override
   public ChangeResult applyTo(ClusterMetadata before) {
     Map<Integer, ShardMetadata> accepted = new TreeMap<>();
     for (IsrChange.AlterIsr change : changes) {

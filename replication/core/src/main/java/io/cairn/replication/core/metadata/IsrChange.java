@@ -47,11 +47,6 @@ public sealed interface IsrChange extends ShardChange {
     }
 
     @Override
-    public void accept(Visitor visitor) {
-      visitor.alterIsr(this);
-    }
-
-    @Override
     public ChangeResult applyTo(ClusterMetadata before, ShardMetadata old) {
       ChangeResult refusal = refusalOrNull(before, old);
       return refusal == null ? new Applied(before.withShard(shardAfter(before, old))) : refusal;
@@ -169,11 +164,6 @@ public sealed interface IsrChange extends ShardChange {
     }
 
     @Override
-    public void accept(Visitor visitor) {
-      visitor.elect(this);
-    }
-
-    @Override
     public ChangeResult applyTo(ClusterMetadata before, ShardMetadata old) {
       if (!isDue(old)) {
         return otherEpoch(old, epoch);
@@ -195,10 +185,6 @@ public sealed interface IsrChange extends ShardChange {
    * opened its own log.
    */
   record Resign(int shard, int leader, long epoch) implements IsrChange {
-    @Override
-    public void accept(Visitor visitor) {
-      visitor.resign(this);
-    }
 
     @Override
     public ChangeResult applyTo(ClusterMetadata before, ShardMetadata old) {
@@ -227,10 +213,6 @@ public sealed interface IsrChange extends ShardChange {
 
   /** Makes another in-sync replica the leader. */
   record Transfer(int shard, long epoch, int target) implements IsrChange, ShardBatch.Part {
-    @Override
-    public void accept(Visitor visitor) {
-      visitor.transfer(this);
-    }
 
     @Override
     public ChangeResult applyTo(ClusterMetadata before, ShardMetadata old) {
@@ -269,10 +251,6 @@ public sealed interface IsrChange extends ShardChange {
    * accepts the loss of what this replica does not have.
    */
   record ForceLeader(int shard, long epoch, int target) implements IsrChange {
-    @Override
-    public void accept(Visitor visitor) {
-      visitor.forceLeader(this);
-    }
 
     @Override
     public ChangeResult applyTo(ClusterMetadata before, ShardMetadata old) {

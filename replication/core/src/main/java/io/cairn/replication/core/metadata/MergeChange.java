@@ -21,10 +21,6 @@ public sealed interface MergeChange extends ShardChange {
    * @param plan null to cancel an earlier plan
    */
   record PlanMerge(int shard, @Nullable MergePlan plan) implements MergeChange {
-    @Override
-    public void accept(Visitor visitor) {
-      visitor.planMerge(this);
-    }
 
     @Override
     public ChangeResult applyTo(ClusterMetadata before, ShardMetadata old) {
@@ -70,10 +66,6 @@ public sealed interface MergeChange extends ShardChange {
   record Merge(
       int shard, int leader, long epoch, long expectedVersion, long lastEpoch, long endOffset)
       implements MergeChange {
-    @Override
-    public void accept(Visitor visitor) {
-      visitor.merge(this);
-    }
 
     @Override
     public ChangeResult applyTo(ClusterMetadata before) {

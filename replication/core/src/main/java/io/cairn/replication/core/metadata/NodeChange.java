@@ -48,11 +48,6 @@ public sealed interface NodeChange extends MetadataChange {
     }
 
     @Override
-    public void accept(Visitor visitor) {
-      visitor.register(this);
-    }
-
-    @Override
     public ChangeResult applyTo(ClusterMetadata before) {
       int nodeId = process.nodeId();
       if (nodeId <= NodeMetadata.NONE || process.incarnation() <= 0) {
@@ -127,11 +122,6 @@ public sealed interface NodeChange extends MetadataChange {
     }
 
     @Override
-    public void accept(Visitor visitor) {
-      visitor.ready(this);
-    }
-
-    @Override
     public ChangeResult applyTo(ClusterMetadata before) {
       return applyIfNewest(
           before,
@@ -159,11 +149,6 @@ public sealed interface NodeChange extends MetadataChange {
     }
 
     @Override
-    public void accept(Visitor visitor) {
-      visitor.failed(this);
-    }
-
-    @Override
     public ChangeResult applyTo(ClusterMetadata before) {
       return applyIfNewest(
           before, process, node -> withoutLeader(before, node.withAlive(false), knownEnds));
@@ -172,10 +157,6 @@ public sealed interface NodeChange extends MetadataChange {
 
   /** Removes a node from the metadata. The node must be stopped and must hold no shard. */
   record Remove(int nodeId) implements NodeChange {
-    @Override
-    public void accept(Visitor visitor) {
-      visitor.removeNode(this);
-    }
 
     @Override
     public ChangeResult applyTo(ClusterMetadata before) {
@@ -199,10 +180,6 @@ public sealed interface NodeChange extends MetadataChange {
 
   /** Marks a node as leaving, or clears that mark. The shards of a leaving node move elsewhere. */
   record Leave(int nodeId, boolean leaving) implements NodeChange {
-    @Override
-    public void accept(Visitor visitor) {
-      visitor.leave(this);
-    }
 
     @Override
     public ChangeResult applyTo(ClusterMetadata before) {

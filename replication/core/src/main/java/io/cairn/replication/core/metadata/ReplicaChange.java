@@ -34,11 +34,6 @@ public sealed interface ReplicaChange extends MetadataChange {
     }
 
     @Override
-    public void accept(Visitor visitor) {
-      visitor.createShard(this);
-    }
-
-    @Override
     public ChangeResult applyTo(ClusterMetadata before) {
       if (before.shards().containsKey(shard) || before.isMerged(shard)) {
         return refused(Refusal.INVALID, "shard " + shard + " exists already, or has existed");
@@ -99,11 +94,6 @@ public sealed interface ReplicaChange extends MetadataChange {
     }
 
     @Override
-    public void accept(Visitor visitor) {
-      visitor.createShards(this);
-    }
-
-    @Override
     public ChangeResult applyTo(ClusterMetadata before) {
       if (!before.shards().isEmpty()) {
         return refused(Refusal.INVALID, "the shards of this cluster exist already");
@@ -129,10 +119,6 @@ public sealed interface ReplicaChange extends MetadataChange {
    * @param removing the replica that it then replaces, or {@link NodeMetadata#NONE}
    */
   record AddReplica(int shard, int adding, int removing) implements ReplicaChange, ShardBatch.Part {
-    @Override
-    public void accept(Visitor visitor) {
-      visitor.addReplica(this);
-    }
 
     @Override
     public ChangeResult applyTo(ClusterMetadata before, ShardMetadata old) {
@@ -157,10 +143,6 @@ public sealed interface ReplicaChange extends MetadataChange {
 
   /** Takes back an {@link AddReplica}. */
   record CancelAdd(int shard) implements ReplicaChange, ShardBatch.Part {
-    @Override
-    public void accept(Visitor visitor) {
-      visitor.cancelAdd(this);
-    }
 
     @Override
     public ChangeResult applyTo(ClusterMetadata before, ShardMetadata old) {
@@ -173,10 +155,6 @@ public sealed interface ReplicaChange extends MetadataChange {
 
   /** Removes a node's replica. If that node is the leader, another in-sync replica takes over. */
   record RemoveReplica(int shard, int removing) implements ReplicaChange, ShardBatch.Part {
-    @Override
-    public void accept(Visitor visitor) {
-      visitor.removeReplica(this);
-    }
 
     @Override
     public ChangeResult applyTo(ClusterMetadata before, ShardMetadata old) {

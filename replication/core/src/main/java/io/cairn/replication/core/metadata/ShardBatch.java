@@ -22,11 +22,6 @@ public record ShardBatch(List<Part> parts) implements MetadataChange {
   }
 
   @Override
-  public void accept(Visitor visitor) {
-    visitor.shardBatch(this);
-  }
-
-  @Override
   public ChangeResult applyTo(ClusterMetadata before) {
     if (before.level() < FeatureLevel.SHARD_BATCH) {
       return ClusterMetadata.refused(

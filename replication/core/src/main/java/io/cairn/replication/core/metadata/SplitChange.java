@@ -27,10 +27,6 @@ public sealed interface SplitChange extends ShardChange {
    * @param at the first key of the new shard; null to take back an earlier plan
    */
   record PlanSplit(int shard, @Nullable Key at) implements SplitChange {
-    @Override
-    public void accept(Visitor visitor) {
-      visitor.planSplit(this);
-    }
 
     @Override
     public ChangeResult applyTo(ClusterMetadata before, ShardMetadata old) {
@@ -73,10 +69,6 @@ public sealed interface SplitChange extends ShardChange {
       long endOffset,
       int lastCrc)
       implements SplitChange {
-    @Override
-    public void accept(Visitor visitor) {
-      visitor.split(this);
-    }
 
     @Override
     public ChangeResult applyTo(ClusterMetadata before, ShardMetadata old) {

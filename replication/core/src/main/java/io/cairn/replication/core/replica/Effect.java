@@ -12,70 +12,11 @@ import java.util.List;
 /** A step that a replica asks its caller to take. The caller carries out effects in their order. */
 public sealed interface Effect {
 
-  /** Calls the handler's method for this kind of effect. */
-  void handTo(Handler handler);
-
-  /** Carries out effects. An implementation does not compile until it handles every kind. */
-  interface Handler {
-
-    /** To be handed to a {@link LogHandler}, perhaps on another thread. */
-    void onForLog(ForLog effect);
-
-    void onReadLog(ReadLog read);
-
-    void onApply(Apply apply);
-
-    void onSend(Send send);
-
-    void onSendToShard(SendToShard send);
-
-    void onReadKeys(ReadKeys read);
-
-    void onProposeIsr(ProposeIsr propose);
-
-    void onResign(Resign resign);
-
-    void onProposeKeys(ProposeKeys propose);
-
-    void onRebuild(Rebuild rebuild);
-
-    void onWithdrawn(Withdrawn withdrawn);
-
-    void onCompleteWrite(CompleteWrite complete);
-
-    void onCompleteRead(CompleteRead complete);
-
-    void onPaused(Paused paused);
-
-    void onFailRead(FailRead fail);
-
-    void onHalt(Halt halt);
-  }
-
-  /** Carries out the {@link ForLog} effects, which must reach the log in order. */
-  interface LogHandler {
-    void onAppend(Append append);
-
-    void onCutLog(CutLog cut);
-
-    void onTrimLog(TrimLog trim);
-
-    void onOfferSettled(OfferSettled settled);
-
-    void onInDoubt(InDoubt doubt);
-  }
-
-  /** A change of the log, or a report about writes that were cut off from it. */
-  sealed interface ForLog extends Effect {
-
-    /** Calls the handler's method for this kind of effect. */
-    void handTo(LogHandler handler);
-
-    @Override
-    default void handTo(Handler handler) {
-      handler.onForLog(this);
-    }
-  }
+  /**
+   * A change of the log, or a report about writes that were cut off from it. These effects must
+   * reach the log in order, perhaps on another thread.
+   */
+  sealed interface ForLog extends Effect {}
 
   /**
    * The answer to a read or write request. It is carried out even after the replica has stopped.
@@ -83,12 +24,7 @@ public sealed interface Effect {
   sealed interface Answer extends Effect {}
 
   /** Append the record, and report {@link Input.LogDurable} once it is forced to disk. */
-  record Append(LogRecord record) implements ForLog {
-    @Override
-    public void handTo(LogHandler handler) {
-      handler.onAppend(this);
-    }
-  }
+  record Append(LogRecord record) implements ForLog {}
 
   /**
    * Cut off the log from this offset on, then report {@link Input.LogDurable}. The removed records
@@ -97,12 +33,7 @@ public sealed interface Effect {
    * @param lost the records that are cut off and still known, oldest first. Some of them may have
    *     been confirmed as EVENTUAL.
    */
-  record CutLog(long endOffset, List<LogRecord> lost) implements ForLog {
-    @Override
-    public void handTo(LogHandler handler) {
-      handler.onCutLog(this);
-    }
-  }
+  record CutLog(long endOffset, List<LogRecord> lost) implements ForLog {}
 
   /**
    * Lets the log delete records.
@@ -119,11 +50,6 @@ public sealed interface Effect {
     public long beforeOffset(boolean isShortOfSpace) {
       return isShortOfSpace ? ifShortBeforeOffset : beforeOffset;
     }
-
-    @Override
-    public void handTo(LogHandler handler) {
-      handler.onTrimLog(this);
-    }
   }
 
   /**
@@ -137,12 +63,7 @@ public sealed interface Effect {
    */
   record OfferSettled(
       List<OfferedWrite> placed, List<OfferedWrite> superseded, List<OfferedWrite> outOfReach)
-      implements ForLog {
-    @Override
-    public void handTo(LogHandler handler) {
-      handler.onOfferSettled(this);
-    }
-  }
+      implements ForLog {}
 
   /**
    * Writes that may have been acknowledged are cut off from the log: see {@link DoubtfulWrites}.
@@ -160,11 +81,6 @@ public sealed interface Effect {
     public int missing() {
       return writes - placed - overwritten;
     }
-
-    @Override
-    public void handTo(LogHandler handler) {
-      handler.onInDoubt(this);
-    }
   }
 
   /**
@@ -172,42 +88,22 @@ public sealed interface Effect {
    * report {@link Input.LogRead}. Not urgent. There is at most one such read at a time for each
    * peer, and one for the replica itself.
    */
-  record ReadLog(ProcessId to, long fromOffset, int maxBytes) implements Effect {
-    @Override
-    public void handTo(Handler handler) {
-      handler.onReadLog(this);
-    }
-  }
+  record ReadLog(ProcessId to, long fromOffset, int maxBytes) implements Effect {}
 
   /**
    * Apply a committed record to the store, then report {@link Input.Applied}. Records come in the
    * order of the log.
    */
-  record Apply(LogRecord record) implements Effect {
-    @Override
-    public void handTo(Handler handler) {
-      handler.onApply(this);
-    }
-  }
+  record Apply(LogRecord record) implements Effect {}
 
   /** Send the message, or drop it if there is no connection. */
-  record Send(ProcessId to, PeerMessage message) implements Effect {
-    @Override
-    public void handTo(Handler handler) {
-      handler.onSend(this);
-    }
-  }
+  record Send(ProcessId to, PeerMessage message) implements Effect {}
 
   /**
    * Send the message to the replica of another shard, which may be in this process. It may get
    * lost.
    */
-  record SendToShard(int shard, ProcessId to, PeerMessage message) implements Effect {
-    @Override
-    public void handTo(Handler handler) {
-      handler.onSendToShard(this);
-    }
-  }
+  record SendToShard(int shard, ProcessId to, PeerMessage message) implements Effect {}
 
   /**
    * Read the first keys of the range from the store, at least one and as many as fit into {@code
@@ -217,41 +113,21 @@ public sealed interface Effect {
    * @param plan the merge for which the keys are copied
    */
   record ReadKeys(ShardKeys.MergePlan plan, KeySelection.Range range, int maxBytes)
-      implements Effect {
-    @Override
-    public void handTo(Handler handler) {
-      handler.onReadKeys(this);
-    }
-  }
+      implements Effect {}
 
   /** Propose new in-sync replicas. The replica sees the result in the metadata. */
-  record ProposeIsr(IsrChange.AlterIsr change) implements Effect {
-    @Override
-    public void handTo(Handler handler) {
-      handler.onProposeIsr(this);
-    }
-  }
+  record ProposeIsr(IsrChange.AlterIsr change) implements Effect {}
 
   /**
    * Propose that this leader resigns. The effect is repeated until this replica no longer leads.
    */
-  record Resign(IsrChange.Resign change) implements Effect {
-    @Override
-    public void handTo(Handler handler) {
-      handler.onResign(this);
-    }
-  }
+  record Resign(IsrChange.Resign change) implements Effect {}
 
   /**
    * Propose that the shard is divided or merged, or that a merge is given up. The replica sees the
    * result in the metadata.
    */
-  record ProposeKeys(MetadataChange change) implements Effect {
-    @Override
-    public void handTo(Handler handler) {
-      handler.onProposeKeys(this);
-    }
-  }
+  record ProposeKeys(MetadataChange change) implements Effect {}
 
   /**
    * Replace log and store by a snapshot of another in-sync replica, then build a new replica on
@@ -260,65 +136,30 @@ public sealed interface Effect {
    * @param lost the records that are not known to be committed, oldest first. Some of them may have
    *     been confirmed as EVENTUAL.
    */
-  record Rebuild(String reason, List<LogRecord> lost) implements Effect {
-    @Override
-    public void handTo(Handler handler) {
-      handler.onRebuild(this);
-    }
-  }
+  record Rebuild(String reason, List<LogRecord> lost) implements Effect {}
 
   /**
    * The answer to {@link Input.Withdraw}. The node may delete log and store.
    *
    * @param lost records that are not known to be committed, and that perhaps no other replica has
    */
-  record Withdrawn(List<LogRecord> lost) implements Effect {
-    @Override
-    public void handTo(Handler handler) {
-      handler.onWithdrawn(this);
-    }
-  }
+  record Withdrawn(List<LogRecord> lost) implements Effect {}
 
   /** The write has this result. */
-  record CompleteWrite(Proposal proposal, WriteResult result) implements Answer {
-    @Override
-    public void handTo(Handler handler) {
-      handler.onCompleteWrite(this);
-    }
-  }
+  record CompleteWrite(Proposal proposal, WriteResult result) implements Answer {}
 
   /**
    * Resume the read that waits at this barrier. After a COMMITTED barrier it may return what it
    * saw. After an APPLIED barrier it may read the store.
    */
-  record CompleteRead(ReadBarrier barrier) implements Answer {
-    @Override
-    public void handTo(Handler handler) {
-      handler.onCompleteRead(this);
-    }
-  }
+  record CompleteRead(ReadBarrier barrier) implements Answer {}
 
   /** The answer to a PAUSE barrier: the shard's keys, and the end of its log. */
-  record Paused(ReadBarrier barrier, Frontier.Span bound) implements Answer {
-    @Override
-    public void handTo(Handler handler) {
-      handler.onPaused(this);
-    }
-  }
+  record Paused(ReadBarrier barrier, Frontier.Span bound) implements Answer {}
 
   /** The read cannot be answered here. */
-  record FailRead(ReadBarrier barrier, WriteResult.Refusal reason) implements Answer {
-    @Override
-    public void handTo(Handler handler) {
-      handler.onFailRead(this);
-    }
-  }
+  record FailRead(ReadBarrier barrier, WriteResult.Refusal reason) implements Answer {}
 
   /** Stop the node. */
-  record Halt(String reason) implements Effect {
-    @Override
-    public void handTo(Handler handler) {
-      handler.onHalt(this);
-    }
-  }
+  record Halt(String reason) implements Effect {}
 }

@@ -1,10 +1,8 @@
 package io.cairn.replication.core.replica;
 
 import io.cairn.replication.core.log.ReplicaLog.EpochStart;
-import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.record.LogRecord;
 import java.util.List;
-import java.util.function.Consumer;
 
 /**
  * A message between two replicas of a shard; see docs/internals/cluster-protocol.md. Messages may
@@ -15,45 +13,14 @@ public sealed interface PeerMessage {
   /** The newest epoch that the sender knows. An answer repeats the epoch of its question. */
   long epoch();
 
-  /** Calls the visitor's method for this kind of message. */
-  <R> R accept(Visitor<R> visitor);
-
-  /**
-   * Returns a result for each kind of message. An implementation does not compile until it handles
-   * every kind.
-   */
-  interface Visitor<R> {
-    R join(Join join);
-
-    R joinAnswer(JoinAnswer answer);
-
-    R append(Append append);
-
-    R ack(Ack ack);
-
-    R offer(Offer offer);
-
-    R offerAnswer(OfferAnswer answer);
-
-    R slice(Slice slice);
-
-    R sliceAck(SliceAck ack);
-
-    R staleEpoch(StaleEpoch stale);
-  }
-
   /**
    * A message to a leader, from a follower or, during a merge, from the leader of an adjacent
    * shard.
    */
-  sealed interface ToLeader extends PeerMessage {
-    void arrive(ProcessId from, Leader leader, Consumer<Effect> effects);
-  }
+  sealed interface ToLeader extends PeerMessage {}
 
   /** A message from the leader to a follower. */
-  sealed interface ToFollower extends PeerMessage {
-    void arrive(ProcessId from, Follower follower, Consumer<Effect> effects);
-  }
+  sealed interface ToFollower extends PeerMessage {}
 
   /**
    * A follower asks up to where its log is the same as the leader's.
@@ -90,16 +57,6 @@ public sealed interface PeerMessage {
     int reopened() {
       return (int) (number >>> NUMBER_BITS);
     }
-
-    @Override
-    public void arrive(ProcessId from, Leader leader, Consumer<Effect> effects) {
-      leader.onJoin(from, this, effects);
-    }
-
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.join(this);
-    }
   }
 
   /**
@@ -111,17 +68,7 @@ public sealed interface PeerMessage {
    *     needs
    */
   record JoinAnswer(long epoch, long number, long commonEndOffset, boolean snapshotNeeded)
-      implements ToFollower {
-    @Override
-    public void arrive(ProcessId from, Follower follower, Consumer<Effect> effects) {
-      follower.onJoinAnswer(from, this, effects);
-    }
-
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.joinAnswer(this);
-    }
-  }
+      implements ToFollower {}
 
   /**
    * Consecutive records of the leader's log. A heartbeat has none.
@@ -143,17 +90,7 @@ public sealed interface PeerMessage {
       long clockMillis,
       long freshNanos,
       int restTicks)
-      implements ToFollower {
-    @Override
-    public void arrive(ProcessId from, Follower follower, Consumer<Effect> effects) {
-      follower.onAppend(from, this, effects);
-    }
-
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.append(this);
-    }
-  }
+      implements ToFollower {}
 
   /**
    * A promise: the sender has everything below the durable end on its disk, and will not cut it off
@@ -173,17 +110,7 @@ public sealed interface PeerMessage {
       long round,
       long tickNanos,
       int reopened)
-      implements ToLeader {
-    @Override
-    public void arrive(ProcessId from, Leader leader, Consumer<Effect> effects) {
-      leader.onAck(from, this, effects);
-    }
-
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.ack(this);
-    }
-  }
+      implements ToLeader {}
 
   /**
    * A follower that has joined asks the leader to redo the writes that were cut off from the
@@ -198,16 +125,6 @@ public sealed interface PeerMessage {
       implements ToLeader {
     public Offer {
       writes = List.copyOf(writes);
-    }
-
-    @Override
-    public void arrive(ProcessId from, Leader leader, Consumer<Effect> effects) {
-      leader.onOffer(from, this, effects);
-    }
-
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.offer(this);
     }
   }
 
@@ -226,16 +143,6 @@ public sealed interface PeerMessage {
     public OfferAnswer {
       placedOffsets = List.copyOf(placedOffsets);
     }
-
-    @Override
-    public void arrive(ProcessId from, Follower follower, Consumer<Effect> effects) {
-      follower.onOfferAnswer(from, this, effects);
-    }
-
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.offerAnswer(this);
-    }
   }
 
   /**
@@ -253,16 +160,6 @@ public sealed interface PeerMessage {
     public Slice {
       operations = List.copyOf(operations);
     }
-
-    @Override
-    public void arrive(ProcessId from, Leader leader, Consumer<Effect> effects) {
-      leader.onSlice(from, this);
-    }
-
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.slice(this);
-    }
   }
 
   /**
@@ -272,23 +169,8 @@ public sealed interface PeerMessage {
    * @param shard the receiving shard
    * @param shardEpoch its epoch
    */
-  record SliceAck(long epoch, int shard, long shardEpoch, long number) implements ToLeader {
-    @Override
-    public void arrive(ProcessId from, Leader leader, Consumer<Effect> effects) {
-      leader.onSliceAck(this, effects);
-    }
-
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.sliceAck(this);
-    }
-  }
+  record SliceAck(long epoch, int shard, long shardEpoch, long number) implements ToLeader {}
 
   /** The answer to a message from an older epoch. It only carries the newer epoch. */
-  record StaleEpoch(long epoch) implements PeerMessage {
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.staleEpoch(this);
-    }
-  }
+  record StaleEpoch(long epoch) implements PeerMessage {}
 }

@@ -143,72 +143,78 @@ public final class Replica {
   public void step(Input input, Consumer<Effect> effects) {
     if (status.role().isOver()) {
       onInputWhenOver(input, effects);
-    } else if (input instanceof Input.Propose propose) {
-      clock.onInput(propose.nowNanos());
-      onPropose(propose, effects);
-    } else if (input instanceof Input.Read read) {
-      onRead(read.barriers(), effects);
-    } else if (input instanceof Input.LogDurable durable) {
-      onLogDurable(durable, effects);
-    } else if (input instanceof Input.Applied applied) {
-      onApplied(applied.appliedOffset(), effects);
-    } else if (input instanceof Input.Received received) {
-      clock.onInput(received.nowNanos());
-      onReceived(received.from(), received.message(), effects);
-      makeRoomFor(0);
-    } else if (input instanceof Input.Tick tick) {
-      onTick(tick.nowNanos(), effects);
-    } else if (input instanceof Input.Flushed flushed) {
-      log.onFlushed(flushed.flushedOffset());
-      maybeTrim(effects);
-    } else if (input instanceof Input.Recovered recovered) {
-      onRecovered(recovered.record(), effects);
-    } else if (input instanceof Input.MetadataChanged changed) {
-      onMetadata(changed, effects);
-    } else if (input instanceof Input.LogRead read) {
-      if (leader != null) {
-        leader.onLogRead(read, effects);
-      }
-    } else if (input instanceof Input.KeysRead keys) {
-      if (leader != null) {
-        leader.onKeysRead(keys, effects);
-      }
-    } else if (input instanceof Input.PeerConnected connected) {
-      if (follower != null) {
-        follower.onConnected(connected.peer(), effects);
-      }
-    } else if (input instanceof Input.PeerDisconnected disconnected) {
-      if (leader != null) {
-        leader.onConnectionLost(disconnected.peer(), effects);
-      } else if (follower != null) {
-        follower.onDisconnected(disconnected.peer());
-      }
-    } else if (input instanceof Input.Committed committed) {
-      if (committed.endOffset() > status.highWatermark()) {
-        log.raiseHighWatermark(committed.endOffset(), effects);
-      }
-    } else if (input instanceof Input.Inherited inherited) {
-      Invariant.check(status.role() == Role.RECOVERING, "a replica inherits before it takes part");
-      log.maybeTake(inherited.window());
-      clock.continueFrom(inherited.clock());
-    } else if (input instanceof Input.LogSpaceChanged changed) {
-      log.onSpace(changed.space());
-      status.isLogFull = changed.space() == LogSpace.EXHAUSTED;
-    } else if (input instanceof Input.Moving moving) {
-      if (leader != null && status.epoch() == moving.epoch()) {
-        leader.onMoving(effects);
-      }
-    } else if (input instanceof Input.Withdraw) {
-      withdraw(Role.WITHDRAWN, effects);
-    } else if (input instanceof Input.Damaged) {
-      onDamaged(effects);
-    } else if (input instanceof Input.DiskFailed failed) {
-      onDiskFailed(failed.reason(), effects);
     } else {
-      throw new IllegalArgumentException("no rule for " + input);
+      onInput(input, effects);
     }
     account.use(leader == null ? log.pendingTail.heapBytes() : leader.heapBytes());
     account.useForCutOff(cutOff.heapBytes());
+  }
+
+  /** A type switch tests its cases in order, so the most frequent inputs come first. */
+  private void onInput(Input input, Consumer<Effect> effects) {
+    switch (input) {
+      case Input.Propose propose -> onPropose(propose, effects);
+      case Input.Read(List<ReadBarrier> barriers) -> onRead(barriers, effects);
+      case Input.LogDurable durable -> onLogDurable(durable, effects);
+      case Input.Applied(long appliedOffset) -> onApplied(appliedOffset, effects);
+      case Input.Received(ProcessId from, PeerMessage message, long nowNanos) -> {
+        clock.onInput(nowNanos);
+        onReceived(from, message, effects);
+        makeRoomFor(0);
+      }
+      case Input.Tick(long nowNanos) -> onTick(nowNanos, effects);
+      case Input.Flushed(long flushedOffset) -> {
+        log.onFlushed(flushedOffset);
+        maybeTrim(effects);
+      }
+      case Input.Recovered(LogRecord record) -> onRecovered(record, effects);
+      case Input.MetadataChanged changed -> onMetadata(changed, effects);
+      case Input.LogRead read -> {
+        if (leader != null) {
+          leader.onLogRead(read, effects);
+        }
+      }
+      case Input.KeysRead keys -> {
+        if (leader != null) {
+          leader.onKeysRead(keys, effects);
+        }
+      }
+      case Input.PeerConnected(ProcessId peer) -> {
+        if (follower != null) {
+          follower.onConnected(peer, effects);
+        }
+      }
+      case Input.PeerDisconnected(ProcessId peer) -> {
+        if (leader != null) {
+          leader.onConnectionLost(peer, effects);
+        } else if (follower != null) {
+          follower.onDisconnected(peer);
+        }
+      }
+      case Input.Committed(long endOffset) -> {
+        if (endOffset > status.highWatermark()) {
+          log.raiseHighWatermark(endOffset, effects);
+        }
+      }
+      case Input.Inherited inherited -> {
+        Invariant.check(
+            status.role() == Role.RECOVERING, "a replica inherits before it takes part");
+        log.maybeTake(inherited.window());
+        clock.continueFrom(inherited.clock());
+      }
+      case Input.LogSpaceChanged(LogSpace space) -> {
+        log.onSpace(space);
+        status.isLogFull = space == LogSpace.EXHAUSTED;
+      }
+      case Input.Moving(long epoch) -> {
+        if (leader != null && status.epoch() == epoch) {
+          leader.onMoving(effects);
+        }
+      }
+      case Input.Withdraw _ -> withdraw(Role.WITHDRAWN, effects);
+      case Input.Damaged _ -> onDamaged(effects);
+      case Input.DiskFailed(String reason) -> onDiskFailed(reason, effects);
+    }
   }
 
   /**
@@ -216,14 +222,17 @@ public final class Replica {
    * everything else.
    */
   private void onInputWhenOver(Input input, Consumer<Effect> effects) {
-    if (input instanceof Input.Propose propose) {
-      refuse(propose, effects);
-    } else if (input instanceof Input.Read read) {
-      refuse(read.barriers(), effects);
-    } else if (input instanceof Input.MetadataChanged changed && status.role() == Role.DAMAGED) {
-      ShardMetadata agreed = changed.metadata().shards().get(shard); // for clients that ask here
-      status.leader =
-          agreed == null || agreed.leader() == self.nodeId() ? NodeMetadata.NONE : agreed.leader();
+    switch (input) {
+      case Input.Propose propose -> refuse(propose, effects);
+      case Input.Read(List<ReadBarrier> barriers) -> refuse(barriers, effects);
+      case Input.MetadataChanged changed when status.role() == Role.DAMAGED -> {
+        ShardMetadata agreed = changed.metadata().shards().get(shard); // for clients that ask here
+        status.leader =
+            agreed == null || agreed.leader() == self.nodeId()
+                ? NodeMetadata.NONE
+                : agreed.leader();
+      }
+      default -> {}
     }
   }
 
@@ -383,10 +392,38 @@ public final class Replica {
     Invariant.check(
         leader == null || !isAppend, "I3: an epoch has one leader; another is", from, self);
     // A message for a role that this replica does not have is dropped.
-    if (leader != null && message instanceof PeerMessage.ToLeader toLeader) {
-      toLeader.arrive(from, leader, effects);
-    } else if (follower != null && message instanceof PeerMessage.ToFollower toFollower) {
-      toFollower.arrive(from, follower, effects);
+    switch (message) {
+      case PeerMessage.ToLeader toLeader -> {
+        if (leader != null) {
+          deliver(from, toLeader, leader, effects);
+        }
+      }
+      case PeerMessage.ToFollower toFollower -> {
+        if (follower != null) {
+          deliver(from, toFollower, follower, effects);
+        }
+      }
+      case PeerMessage.StaleEpoch _ -> {} // it only carries the epoch
+    }
+  }
+
+  private static void deliver(
+      ProcessId from, PeerMessage.ToLeader message, Leader leader, Consumer<Effect> effects) {
+    switch (message) {
+      case PeerMessage.Ack ack -> leader.onAck(from, ack, effects);
+      case PeerMessage.Join join -> leader.onJoin(from, join, effects);
+      case PeerMessage.Offer offer -> leader.onOffer(from, offer, effects);
+      case PeerMessage.Slice slice -> leader.onSlice(from, slice);
+      case PeerMessage.SliceAck ack -> leader.onSliceAck(ack, effects);
+    }
+  }
+
+  private static void deliver(
+      ProcessId from, PeerMessage.ToFollower message, Follower follower, Consumer<Effect> effects) {
+    switch (message) {
+      case PeerMessage.Append append -> follower.onAppend(from, append, effects);
+      case PeerMessage.JoinAnswer answer -> follower.onJoinAnswer(from, answer, effects);
+      case PeerMessage.OfferAnswer answer -> follower.onOfferAnswer(from, answer, effects);
     }
   }
 
@@ -430,6 +467,7 @@ public final class Replica {
   // Writes and reads
 
   private void onPropose(Input.Propose propose, Consumer<Effect> effects) {
+    clock.onInput(propose.nowNanos());
     if (leader != null) {
       makeRoomFor(propose.proposals().size());
       leader.onPropose(propose, log.space(), effects);

@@ -3,53 +3,19 @@ package io.cairn.replication.core.replica;
 /** The result of a proposal. */
 public sealed interface WriteResult {
 
-  /** Calls the handler's method for this kind of result. */
-  void handTo(Handler handler);
-
-  /** Handles a result. An implementation does not compile until it handles every kind. */
-  interface Handler {
-    void onConfirmed(Confirmed confirmed);
-
-    void onRefused(Refused refused);
-
-    void onBelowLevel(BelowLevel below);
-
-    void onUnknown(Unknown unknown);
-
-    /** Only for a write with a {@link Guard}. */
-    default void onNotMet(NotMet notMet) {
-      throw new IllegalStateException("a write without a condition has the result " + notMet);
-    }
-
-    /** Only for a write with a {@link Guard}. */
-    default void onLookAgain(LookAgain again) {
-      throw new IllegalStateException("a write without a condition has the result " + again);
-    }
-  }
-
   /**
    * The write is as safe as its consistency level promises.
    *
    * @param offset the offset of its operation, which is the version of the key
    * @param duplicate true if an earlier attempt had already written it
    */
-  record Confirmed(long offset, boolean duplicate) implements WriteResult {
-    @Override
-    public void handTo(Handler handler) {
-      handler.onConfirmed(this);
-    }
-  }
+  record Confirmed(long offset, boolean duplicate) implements WriteResult {}
 
   /**
    * The write was not applied, and this attempt never will be. An earlier attempt that got no
    * answer may still be applied.
    */
-  record Refused(Refusal reason) implements WriteResult {
-    @Override
-    public void handTo(Handler handler) {
-      handler.onRefused(this);
-    }
-  }
+  record Refused(Refusal reason) implements WriteResult {}
 
   /**
    * A STRONG write is on the disk of every in-sync replica and will stay. But by then fewer
@@ -57,20 +23,10 @@ public sealed interface WriteResult {
    *
    * @param duplicate see {@link Confirmed}
    */
-  record BelowLevel(long offset, boolean duplicate) implements WriteResult {
-    @Override
-    public void handTo(Handler handler) {
-      handler.onBelowLevel(this);
-    }
-  }
+  record BelowLevel(long offset, boolean duplicate) implements WriteResult {}
 
   /** The outcome is unknown: the write may have been applied, or may still be applied. */
-  record Unknown(UnknownReason reason) implements WriteResult {
-    @Override
-    public void handTo(Handler handler) {
-      handler.onUnknown(this);
-    }
-  }
+  record Unknown(UnknownReason reason) implements WriteResult {}
 
   /**
    * The write's {@link Guard} has decided to write nothing. The caller must not report that before
@@ -80,23 +36,13 @@ public sealed interface WriteResult {
    * @param offset the offset of the newest operation that the decision depends on, or {@link
    *     ReadBarrier#NOTHING_PENDING}
    */
-  record NotMet(long epoch, long offset) implements WriteResult {
-    @Override
-    public void handTo(Handler handler) {
-      handler.onNotMet(this);
-    }
-  }
+  record NotMet(long epoch, long offset) implements WriteResult {}
 
   /**
    * Nothing was decided, because the key may have changed since the {@link Look} without a trace in
    * the pending tail: look again, and propose again.
    */
-  record LookAgain() implements WriteResult {
-    @Override
-    public void handTo(Handler handler) {
-      handler.onLookAgain(this);
-    }
-  }
+  record LookAgain() implements WriteResult {}
 
   /** The reason why a write or read was not accepted. */
   enum Refusal {

@@ -232,7 +232,7 @@ final class ClusterScenario {
   }
 
   /** A replica with its log. Its disk and its store are as fast as its messages. */
-  private final class Node implements Effect.Handler, Effect.LogHandler {
+  private final class Node {
     private final ProcessId process;
     private final Replica replica;
     private final List<LogRecord> log = new ArrayList<>();
@@ -247,7 +247,44 @@ final class ClusterScenario {
     }
 
     void hear(Input input) {
-      events.add(() -> replica.step(input, effect -> effect.handTo(this)));
+      events.add(() -> replica.step(input, this::carryOut));
+    }
+
+    private void carryOut(Effect effect) {
+      switch (effect) {
+        case Effect.Append append -> onAppend(append);
+        case Effect.CutLog cut -> onCutLog(cut);
+        case Effect.TrimLog trim -> tell("no longer needs its log below " + trim.beforeOffset());
+        case Effect.InDoubt _ -> {}
+        case Effect.OfferSettled settled ->
+            tell(
+                "hears about its lost writes: placed "
+                    + settled.placed()
+                    + ", superseded "
+                    + settled.superseded());
+        case Effect.ReadLog read -> onReadLog(read);
+        case Effect.Apply apply -> hear(new Input.Applied(apply.record().endOffset()));
+        case Effect.Send send -> onSend(send);
+        case Effect.ProposeIsr propose -> onProposeIsr(propose);
+        case Effect.ReadKeys _ ->
+            throw new AssertionError("a story has no neighbour to copy keys to");
+        case Effect.SendToShard _ -> throw new AssertionError("a story has no other shard");
+        case Effect.ProposeKeys propose -> onProposeKeys(propose);
+        case Effect.Resign _ -> tell("gives the leadership back");
+        case Effect.Rebuild rebuild -> tell("needs a snapshot: " + rebuild.reason());
+        case Effect.Withdrawn withdrawn ->
+            tell("no longer holds the shard, and keeps " + withdrawn.lost().size() + " records");
+        case Effect.CompleteWrite complete ->
+            tell(
+                "answers "
+                    + complete.proposal().context()
+                    + ": "
+                    + Scenario.text(complete.result()));
+        case Effect.CompleteRead complete -> tell("answers " + complete.barrier().context());
+        case Effect.Paused _ -> throw new AssertionError("no story takes a cut");
+        case Effect.FailRead fail -> tell("refuses " + fail.barrier().context());
+        case Effect.Halt halt -> tell("halts: " + halt.reason());
+      }
     }
 
     private void tell(String text) {
@@ -270,46 +307,21 @@ final class ClusterScenario {
       }
     }
 
-    @Override
-    public void onForLog(Effect.ForLog effect) {
-      effect.handTo((Effect.LogHandler) this);
-    }
-
-    @Override
-    public void onAppend(Effect.Append append) {
+    private void onAppend(Effect.Append append) {
       LogRecord record = LogRecord.parse(append.record().bytes());
       log.add(record);
       tell("appends " + Scenario.text(record));
       hear(new Input.LogDurable(cuts, record.endOffset(), 0));
     }
 
-    @Override
-    public void onCutLog(Effect.CutLog cut) {
+    private void onCutLog(Effect.CutLog cut) {
       cuts++;
       log.removeIf(record -> record.endOffset() > cut.endOffset());
       tell("cuts off its log at " + cut.endOffset());
       hear(new Input.LogDurable(cuts, cut.endOffset(), 0));
     }
 
-    @Override
-    public void onTrimLog(Effect.TrimLog trim) {
-      tell("no longer needs its log below " + trim.beforeOffset());
-    }
-
-    @Override
-    public void onInDoubt(Effect.InDoubt doubt) {}
-
-    @Override
-    public void onOfferSettled(Effect.OfferSettled settled) {
-      tell(
-          "hears about its lost writes: placed "
-              + settled.placed()
-              + ", superseded "
-              + settled.superseded());
-    }
-
-    @Override
-    public void onReadLog(Effect.ReadLog read) {
+    private void onReadLog(Effect.ReadLog read) {
       List<LogRecord> records = new ArrayList<>();
       long bytes = 0;
       for (LogRecord record : log) {
@@ -321,18 +333,12 @@ final class ClusterScenario {
       hear(new Input.LogRead(read.to(), read.fromOffset(), records));
     }
 
-    @Override
-    public void onApply(Effect.Apply apply) {
-      hear(new Input.Applied(apply.record().endOffset()));
-    }
-
-    @Override
-    public void onSend(Effect.Send send) {
+    private void onSend(Effect.Send send) {
       Node to = node(send.to().nodeId());
       if (isolated || to.isolated) {
         return;
       }
-      String text = send.message().accept(new MessageText());
+      String text = text(send.message());
       if (!text.isEmpty()) {
         tell("to " + to.process.nodeId() + ": " + text);
       }
@@ -350,8 +356,7 @@ final class ClusterScenario {
       }
     }
 
-    @Override
-    public void onProposeIsr(Effect.ProposeIsr propose) {
+    private void onProposeIsr(Effect.ProposeIsr propose) {
       if (!isolated) {
         tell(
             "proposes the in-sync replicas "
@@ -360,122 +365,44 @@ final class ClusterScenario {
       }
     }
 
-    @Override
-    public void onReadKeys(Effect.ReadKeys read) {
-      throw new AssertionError("a story has no neighbour to copy keys to");
-    }
-
-    @Override
-    public void onSendToShard(Effect.SendToShard send) {
-      throw new AssertionError("a story has no other shard");
-    }
-
-    @Override
-    public void onProposeKeys(Effect.ProposeKeys propose) {
+    private void onProposeKeys(Effect.ProposeKeys propose) {
       tell("proposes to divide the shard, whose log ends at " + replica.status().logEndOffset());
       events.add(() -> agree(propose.change()));
     }
 
-    @Override
-    public void onResign(Effect.Resign resign) {
-      tell("gives the leadership back");
-    }
-
-    @Override
-    public void onRebuild(Effect.Rebuild rebuild) {
-      tell("needs a snapshot: " + rebuild.reason());
-    }
-
-    @Override
-    public void onWithdrawn(Effect.Withdrawn withdrawn) {
-      tell("no longer holds the shard, and keeps " + withdrawn.lost().size() + " records");
-    }
-
-    @Override
-    public void onCompleteWrite(Effect.CompleteWrite complete) {
-      tell("answers " + complete.proposal().context() + ": " + Scenario.text(complete.result()));
-    }
-
-    @Override
-    public void onCompleteRead(Effect.CompleteRead complete) {
-      tell("answers " + complete.barrier().context());
-    }
-
-    @Override
-    public void onPaused(Effect.Paused paused) {
-      throw new AssertionError("no story takes a cut");
-    }
-
-    @Override
-    public void onFailRead(Effect.FailRead fail) {
-      tell("refuses " + fail.barrier().context());
-    }
-
-    @Override
-    public void onHalt(Effect.Halt halt) {
-      tell("halts: " + halt.reason());
-    }
-
     /** Describes messages. An empty text stands for a heartbeat or its answer. */
-    private final class MessageText implements PeerMessage.Visitor<String> {
-      @Override
-      public String slice(PeerMessage.Slice slice) {
-        return "slice " + slice.number();
-      }
-
-      @Override
-      public String sliceAck(PeerMessage.SliceAck ack) {
-        return "has slice " + ack.number();
-      }
-
-      @Override
-      public String join(PeerMessage.Join join) {
-        return "join, my log ends at " + join.logEndOffset();
-      }
-
-      @Override
-      public String joinAnswer(PeerMessage.JoinAnswer answer) {
-        return answer.snapshotNeeded()
-            ? "take a snapshot"
-            : "our logs are the same up to " + answer.commonEndOffset();
-      }
-
-      @Override
-      public String append(PeerMessage.Append append) {
-        List<LogRecord> records = append.records();
-        return records.isEmpty()
-            ? ""
-            : String.format(
-                Locale.ROOT,
-                "append [%d, %d), committed up to %d",
-                records.get(0).baseOffset(),
-                records.get(records.size() - 1).endOffset(),
-                append.highWatermark());
-      }
-
-      @Override
-      public String ack(PeerMessage.Ack ack) {
-        if (ack.durableEndOffset() == toldDurable) {
-          return "";
+    private String text(PeerMessage message) {
+      return switch (message) {
+        case PeerMessage.Append append -> {
+          List<LogRecord> records = append.records();
+          yield records.isEmpty()
+              ? ""
+              : String.format(
+                  Locale.ROOT,
+                  "append [%d, %d), committed up to %d",
+                  records.get(0).baseOffset(),
+                  records.get(records.size() - 1).endOffset(),
+                  append.highWatermark());
         }
-        toldDurable = ack.durableEndOffset();
-        return "on my disk up to " + toldDurable;
-      }
-
-      @Override
-      public String offer(PeerMessage.Offer offer) {
-        return "offer " + offer.writes();
-      }
-
-      @Override
-      public String offerAnswer(PeerMessage.OfferAnswer answer) {
-        return "placed, of your offer, what had the offsets " + answer.placedOffsets();
-      }
-
-      @Override
-      public String staleEpoch(PeerMessage.StaleEpoch stale) {
-        return "the epoch is " + stale.epoch() + " now";
-      }
+        case PeerMessage.Ack ack -> {
+          if (ack.durableEndOffset() == toldDurable) {
+            yield "";
+          }
+          toldDurable = ack.durableEndOffset();
+          yield "on my disk up to " + toldDurable;
+        }
+        case PeerMessage.Join join -> "join, my log ends at " + join.logEndOffset();
+        case PeerMessage.JoinAnswer answer ->
+            answer.snapshotNeeded()
+                ? "take a snapshot"
+                : "our logs are the same up to " + answer.commonEndOffset();
+        case PeerMessage.Offer offer -> "offer " + offer.writes();
+        case PeerMessage.OfferAnswer answer ->
+            "placed, of your offer, what had the offsets " + answer.placedOffsets();
+        case PeerMessage.Slice slice -> "slice " + slice.number();
+        case PeerMessage.SliceAck ack -> "has slice " + ack.number();
+        case PeerMessage.StaleEpoch stale -> "the epoch is " + stale.epoch() + " now";
+      };
     }
   }
 }

@@ -20,7 +20,7 @@ import java.util.List;
  * Writes the log of a replica, and reads it for followers that are behind. Writing and reading run
  * independently, so a read may overtake a cut that was requested earlier.
  */
-final class LogThread implements Effect.LogHandler {
+final class LogThread {
   private final SimulatedProcess process;
   private final RunningReplica replica;
   private final World world;
@@ -76,7 +76,7 @@ final class LogThread implements Effect.LogHandler {
     try {
       mustForce = false;
       for (Effect.ForLog effect = queue.poll(); effect != null; effect = queue.poll()) {
-        effect.handTo(this);
+        carryOut(effect);
       }
       if (mustForce) {
         int force = chance.between(100, 1_000);
@@ -89,39 +89,36 @@ final class LogThread implements Effect.LogHandler {
     }
   }
 
-  @Override
-  public void onAppend(Effect.Append append) {
+  private void carryOut(Effect.ForLog effect) {
+    switch (effect) {
+      case Effect.Append append -> onAppend(append);
+      case Effect.CutLog cut -> onCutLog(cut);
+      case Effect.TrimLog trim -> onTrimLog(trim);
+      // A real node reports these to its operator. The simulator's checks have already seen them.
+      case Effect.InDoubt _, Effect.OfferSettled _ -> {}
+    }
+  }
+
+  private void onAppend(Effect.Append append) {
     log.append(append.record());
     truth.onLogAppended(append.record());
     mustForce = true;
   }
 
-  @Override
-  public void onCutLog(Effect.CutLog cut) {
+  private void onCutLog(Effect.CutLog cut) {
     log.truncate(cut.endOffset());
     truth.onLogCut(cut.endOffset());
     cuts++;
     reportDurable();
   }
 
-  @Override
-  public void onTrimLog(Effect.TrimLog trim) {
+  private void onTrimLog(Effect.TrimLog trim) {
     if (world.shape.has(Trait.BIT_ROT)) {
       replica.held.folder.epochs = replica.held.history();
     }
     log.trim(trim.beforeOffset(log.isShortOfSpace()));
     reportDurable();
   }
-
-  /**
-   * Does nothing. A real node reports the outcome of the offer to its operator; the simulator's
-   * checks have already seen it.
-   */
-  @Override
-  public void onInDoubt(Effect.InDoubt doubt) {}
-
-  @Override
-  public void onOfferSettled(Effect.OfferSettled settled) {}
 
   private void force() {
     maybeFail();

@@ -32,7 +32,7 @@ import java.util.function.Supplier;
  * Runs a replica, until it is rebuilt or its process ends. Gives it inputs, calls the checks, and
  * passes its effects to the simulated threads.
  */
-public final class RunningReplica implements Effect.Handler {
+public final class RunningReplica {
   private static final int RECORDS_READ_AT_ONCE = 20;
 
   final HeldShard held;
@@ -246,43 +246,37 @@ public final class RunningReplica implements Effect.Handler {
   private void carryOut(Effect effect) {
     log(() -> "    " + Descriptions.effect(effect));
     checks.onEffect(effect);
-    effect.handTo(this);
+    switch (effect) {
+      case Effect.ForLog forLog -> logThread.add(forLog);
+      case Effect.Send send -> process.wiring().send(send.to(), held.number, send.message());
+      case Effect.Apply apply -> applier.add(apply.record());
+      case Effect.CompleteWrite complete ->
+          ((Waiter) complete.proposal().context()).answer().accept(complete.result());
+      case Effect.CompleteRead complete ->
+          ((PendingRead) complete.barrier().context()).onReadable().run();
+      case Effect.FailRead fail -> onFailRead(fail);
+      case Effect.Paused paused ->
+          ((CutStream.Pause) paused.barrier().context()).onPaused().accept(paused.bound());
+      case Effect.ReadLog read -> logThread.read(read);
+      case Effect.ReadKeys read -> onReadKeys(read);
+      case Effect.SendToShard send ->
+          process.wiring().send(send.to(), send.shard(), send.message());
+      case Effect.ProposeIsr propose -> onProposeIsr(propose);
+      case Effect.ProposeKeys propose -> process.wiring().propose(propose.change());
+      case Effect.Resign resign -> process.wiring().propose(resign.change());
+      case Effect.Rebuild rebuild -> onRebuild(rebuild);
+      case Effect.Withdrawn withdrawn -> onWithdrawn(withdrawn);
+      case Effect.Halt halt -> onHalt(halt);
+    }
   }
 
-  @Override
-  public void onForLog(Effect.ForLog effect) {
-    logThread.add(effect);
-  }
-
-  @Override
-  public void onReadLog(Effect.ReadLog read) {
-    logThread.read(read);
-  }
-
-  @Override
-  public void onApply(Effect.Apply apply) {
-    applier.add(apply.record());
-  }
-
-  @Override
-  public void onSend(Effect.Send send) {
-    process.wiring().send(send.to(), held.number, send.message());
-  }
-
-  @Override
-  public void onProposeIsr(Effect.ProposeIsr propose) {
+  private void onProposeIsr(Effect.ProposeIsr propose) {
     AlterIsr excused = process.agent().excuseOrNull(propose.change(), status());
     process.wiring().proposeIsr(held.number, excused);
   }
 
-  @Override
-  public void onProposeKeys(Effect.ProposeKeys propose) {
-    process.wiring().propose(propose.change());
-  }
-
   /** Reads one or two keys, so that copying a shard for a merge takes many slices. */
-  @Override
-  public void onReadKeys(Effect.ReadKeys read) {
+  private void onReadKeys(Effect.ReadKeys read) {
     later(() -> {
       List<byte[]> operations =
           SimulatedStore.keysOf(store.entries()).entrySet().stream()
@@ -300,26 +294,14 @@ public final class RunningReplica implements Effect.Handler {
     return cluster.parts.imported(key, entry, ttlMillis);
   }
 
-  @Override
-  public void onSendToShard(Effect.SendToShard send) {
-    process.wiring().send(send.to(), send.shard(), send.message());
-  }
-
-  @Override
-  public void onResign(Effect.Resign resign) {
-    process.wiring().propose(resign.change());
-  }
-
   /** The replica has stopped working for its shard. From now on it only refuses requests. */
-  @Override
-  public void onRebuild(Effect.Rebuild rebuild) {
+  private void onRebuild(Effect.Rebuild rebuild) {
     stop("to be rebuilt:");
     world.count(Event.REBUILDS);
     process.schedule(1, new SnapshotTransfer(process, held)::ask);
   }
 
-  @Override
-  public void onWithdrawn(Effect.Withdrawn withdrawn) {
+  private void onWithdrawn(Effect.Withdrawn withdrawn) {
     this.withdrawn = withdrawn.lost();
     stop("withdrawn:");
   }
@@ -336,23 +318,7 @@ public final class RunningReplica implements Effect.Handler {
     checks.onOver(why);
   }
 
-  @Override
-  public void onCompleteWrite(Effect.CompleteWrite complete) {
-    ((Waiter) complete.proposal().context()).answer().accept(complete.result());
-  }
-
-  @Override
-  public void onCompleteRead(Effect.CompleteRead complete) {
-    ((PendingRead) complete.barrier().context()).onReadable().run();
-  }
-
-  @Override
-  public void onPaused(Effect.Paused paused) {
-    ((CutStream.Pause) paused.barrier().context()).onPaused().accept(paused.bound());
-  }
-
-  @Override
-  public void onFailRead(Effect.FailRead fail) {
+  private void onFailRead(Effect.FailRead fail) {
     if (fail.barrier().context() instanceof CutStream.Pause pause) {
       pause.onRefused().run();
       return;
@@ -360,8 +326,7 @@ public final class RunningReplica implements Effect.Handler {
     ((PendingRead) fail.barrier().context()).onRefused().accept(fail.reason());
   }
 
-  @Override
-  public void onHalt(Effect.Halt halt) {
+  private void onHalt(Effect.Halt halt) {
     checks.onOver("halted:");
     process.schedule(chance.between(500, 100_000), process::crash);
   }

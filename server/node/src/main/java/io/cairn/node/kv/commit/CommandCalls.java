@@ -174,7 +174,7 @@ public final class CommandCalls {
     if (logged.isEmpty()) {
       call.fail(forgotten("its result has left the log: read the key."));
     } else if (sum == null) {
-      call.onProblem(Reply.Problem.ID_IS_TAKEN);
+      call.onReply(Reply.Problem.ID_IS_TAKEN);
     } else {
       call.answer(
           IncrementResponse.newBuilder()
@@ -260,7 +260,7 @@ public final class CommandCalls {
   }
 
   /** One call. It holds its share of the node's memory budget until its answer needs none. */
-  private final class Call<R> extends ShardHost implements WriteResult.Handler, Reply.Handler {
+  private final class Call<R> extends ShardHost {
     private final Command command;
     private final Share share;
     private final Caller<R> caller;
@@ -306,47 +306,22 @@ public final class CommandCalls {
     }
 
     void onReply(Reply reply) {
-      reply.handTo(this);
+      switch (reply) {
+        case Answer answer -> respond.accept(this, answer);
+        case Reply.Problem problem -> fail(CommandCodec.toWire(problem));
+        case Reply.Unconfirmed(WriteResult result) -> fail(failureOf(result));
+        case Reply.Broken broken -> fail(around.answers().ofUnread(broken.cause()));
+      }
     }
 
-    @Override
-    public void onAnswer(Answer answer) {
-      respond.accept(this, answer);
-    }
-
-    @Override
-    public void onProblem(Reply.Problem problem) {
-      fail(CommandCodec.toWire(problem));
-    }
-
-    @Override
-    public void onUnconfirmed(Reply.Unconfirmed unconfirmed) {
-      unconfirmed.result().handTo(this);
-    }
-
-    @Override
-    public void onBroken(Reply.Broken broken) {
-      fail(around.answers().ofUnread(broken.cause()));
-    }
-
-    @Override
-    public void onConfirmed(WriteResult.Confirmed confirmed) {
-      throw new IllegalArgumentException("a confirmed command has an answer");
-    }
-
-    @Override
-    public void onRefused(WriteResult.Refused refused) {
-      fail(around.answers().of(refused.reason(), shard));
-    }
-
-    @Override
-    public void onBelowLevel(WriteResult.BelowLevel below) {
-      fail(Answers.belowLevel(shard, below.offset()));
-    }
-
-    @Override
-    public void onUnknown(WriteResult.Unknown unknown) {
-      fail(Answers.of(unknown.reason()));
+    private FailureStatus failureOf(WriteResult result) {
+      return switch (result) {
+        case WriteResult.Refused refused -> around.answers().of(refused.reason(), shard);
+        case WriteResult.BelowLevel below -> Answers.belowLevel(shard, below.offset());
+        case WriteResult.Unknown unknown -> Answers.of(unknown.reason());
+        case WriteResult.Confirmed _, WriteResult.NotMet _, WriteResult.LookAgain _ ->
+            throw new IllegalArgumentException("an unconfirmed command has the result " + result);
+      };
     }
 
     ResponseHeader header() {

@@ -108,7 +108,7 @@ public final class ClearCall {
   }
 
   /** The range delete on one shard. */
-  private final class Part extends PendingWrite implements WriteResult.Handler {
+  private final class Part extends PendingWrite {
     private final ShardTable.Part part;
 
     Part(ReplyLane lane, ShardTable.Part part) {
@@ -118,36 +118,26 @@ public final class ClearCall {
 
     @Override
     protected void onWriteResult(WriteResult result) {
-      result.handTo(this);
-    }
-
-    @Override
-    public void onConfirmed(WriteResult.Confirmed confirmed) {
-      mayHaveChanged = true;
-      onResult();
-    }
-
-    @Override
-    public void onRefused(WriteResult.Refused refused) {
-      failure = around.answers().of(refused.reason(), part.shard());
-      mayFinish &= forwarder.mayOvercome(failure);
-      refusedParts.add(part);
-      onResult();
-    }
-
-    @Override
-    public void onBelowLevel(WriteResult.BelowLevel below) {
-      mayHaveChanged = true;
-      mayFinish = false;
-      failure = Answers.belowLevel(part.shard(), below.offset());
-      onResult();
-    }
-
-    @Override
-    public void onUnknown(WriteResult.Unknown unknown) {
-      mayHaveChanged = true;
-      mayFinish = false;
-      failure = Answers.of(unknown.reason());
+      switch (result) {
+        case WriteResult.Confirmed _ -> mayHaveChanged = true;
+        case WriteResult.Refused refused -> {
+          failure = around.answers().of(refused.reason(), part.shard());
+          mayFinish &= forwarder.mayOvercome(failure);
+          refusedParts.add(part);
+        }
+        case WriteResult.BelowLevel below -> {
+          mayHaveChanged = true;
+          mayFinish = false;
+          failure = Answers.belowLevel(part.shard(), below.offset());
+        }
+        case WriteResult.Unknown unknown -> {
+          mayHaveChanged = true;
+          mayFinish = false;
+          failure = Answers.of(unknown.reason());
+        }
+        case WriteResult.NotMet _, WriteResult.LookAgain _ ->
+            throw new IllegalStateException("a write without a condition has the result " + result);
+      }
       onResult();
     }
 

@@ -29,7 +29,7 @@ import java.util.concurrent.RejectedExecutionException;
  * A put or delete of one key. The thread that read the request from the network also encodes it and
  * sends the answer. The call holds its share of the node's memory budget until it is answered.
  */
-public abstract class WriteCall<R> extends PendingWrite implements WriteResult.Handler {
+public abstract class WriteCall<R> extends PendingWrite {
   private static final WriteId NO_ID = WriteId.getDefaultInstance();
   private static final byte[] NOT_PROPOSED = new byte[0];
 
@@ -143,11 +143,17 @@ public abstract class WriteCall<R> extends PendingWrite implements WriteResult.H
 
   @Override
   protected final void onWriteResult(WriteResult result) {
-    result.handTo(this);
+    switch (result) {
+      case WriteResult.Confirmed confirmed -> onConfirmed(confirmed);
+      case WriteResult.Refused refused -> fail(around.answers().of(refused.reason(), shard));
+      case WriteResult.BelowLevel below -> fail(Answers.belowLevel(shard, below.offset()));
+      case WriteResult.Unknown unknown -> fail(Answers.of(unknown.reason()));
+      case WriteResult.NotMet _, WriteResult.LookAgain _ ->
+          throw new IllegalStateException("a write without a condition has the result " + result);
+    }
   }
 
-  @Override
-  public void onConfirmed(WriteResult.Confirmed confirmed) {
+  private void onConfirmed(WriteResult.Confirmed confirmed) {
     if (!confirmed.duplicate()) {
       succeed(confirmed.offset());
       return;
@@ -198,21 +204,6 @@ public abstract class WriteCall<R> extends PendingWrite implements WriteResult.H
     } finally {
       around.admission().leave(bytes);
     }
-  }
-
-  @Override
-  public void onRefused(WriteResult.Refused refused) {
-    fail(around.answers().of(refused.reason(), shard));
-  }
-
-  @Override
-  public void onBelowLevel(WriteResult.BelowLevel below) {
-    fail(Answers.belowLevel(shard, below.offset()));
-  }
-
-  @Override
-  public void onUnknown(WriteResult.Unknown unknown) {
-    fail(Answers.of(unknown.reason()));
   }
 
   private void fail(FailureStatus status) {
