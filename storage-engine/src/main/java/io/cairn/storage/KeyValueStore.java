@@ -1,7 +1,6 @@
 package io.cairn.storage;
 
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -34,19 +33,6 @@ public interface KeyValueStore extends AutoCloseable {
    *     it is: after many misses in a row, some calls do not check the cache
    */
   @Nullable StoredRecord getCached(byte[] key);
-
-  /**
-   * Reads the keys in the given order from one snapshot. Holds one record at a time, so that the
-   * visitor can stop before the result grows too large.
-   */
-  void multiGet(List<byte[]> keys, MultiGetVisitor visitor);
-
-  /** Reads all keys at once, with null for each absent key. For few keys only. */
-  default List<@Nullable StoredRecord> multiGet(List<byte[]> keys) {
-    List<@Nullable StoredRecord> records = new ArrayList<>(keys.size());
-    multiGet(keys, (index, record) -> records.add(record));
-    return records;
-  }
 
   /** Opens a cursor on a snapshot of the store. Close it: an open cursor keeps old data on disk. */
   StoreCursor scan(ScanRange range);
@@ -173,7 +159,7 @@ public interface KeyValueStore extends AutoCloseable {
   StoreStatistics statistics();
 
   /**
-   * Returns the time that all threads have spent in {@link #get} and {@link #multiGet} so far,
+   * Returns the time that all threads have spent in {@link #get} and {@link #prefetch} so far,
    * without that for cached rows.
    */
   default long readNanos() {
@@ -200,8 +186,16 @@ public interface KeyValueStore extends AutoCloseable {
    */
   default void limitOpenFiles(int tableFiles) {}
 
-  /** Reads a key into the store's cache, without copying its value to the heap. */
-  default void prefetch(byte[] key) {}
+  /**
+   * Announces that these keys are about to be read, so that the disk can read their blocks at once.
+   * It never changes a result, and reports no damage. It may wait for the disk, but not for the
+   * blocks of the keys.
+   *
+   * @return true if the reads of this store need the disk at present, and are being prefetched
+   */
+  default boolean prefetch(List<byte[]> keys) {
+    return false;
+  }
 
   /** Estimates the number of keys. Reads samples of the data, so it may wait for the disk. */
   long estimateKeys();

@@ -8,6 +8,7 @@
  *   <li>{@code engine} opens stores, and connects their parts
  *   <li>{@code compaction} compacts, and reclaims disk space
  *   <li>{@code read} serves gets and scans
+ *   <li>{@code hint} has the kernel read the blocks of many gets at once
  *   <li>{@code table} inspects, verifies and copies table files
  *   <li>{@code cache} is the row cache
  *   <li>{@code db} holds the open RocksDB database

@@ -65,7 +65,16 @@ class LibraryWallsTest {
   @Test
   void eachLayerOfTheStoreUsesOnlyThoseBelowIt() {
     List<String> layers =
-        Stream.of("", ".format", ".db", ".cache", ".table", ".read", ".compaction", ".engine")
+        Stream.of(
+                "",
+                ".format",
+                ".db",
+                ".cache",
+                ".table",
+                ".hint",
+                ".read",
+                ".compaction",
+                ".engine")
             .map("io.cairn.storage"::concat)
             .toList();
     assertThat(PRODUCT.that(resideInAPackage("io.cairn.storage..")))

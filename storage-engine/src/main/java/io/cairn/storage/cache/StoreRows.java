@@ -45,6 +45,16 @@ public final class StoreRows {
     }
   }
 
+  /** Returns true if {@link #get} would probably know the key. */
+  public boolean has(byte[] key) {
+    long current = generation;
+    int hash = RowCache.hash(current, key, 0, key.length);
+    RowRing ring = cache.ring(hash);
+    synchronized (ring) {
+      return ring.find(hash, current, key, 0, key.length) != RowRing.NO_SLOT;
+    }
+  }
+
   /**
    * Returns the mark of the batch under way. Marks repeat, so a batch may hide an older row too,
    * which only costs a miss. A reader asks under the ring's lock.
@@ -65,7 +75,7 @@ public final class StoreRows {
   /**
    * Offers the stored value that RocksDB has returned.
    *
-   * @param earlierStamp taken before the read, or before its snapshot
+   * @param earlierStamp taken before the read
    * @param length 0 if the key is absent
    */
   public void onRead(long earlierStamp, byte[] key, byte[] value, int length) {

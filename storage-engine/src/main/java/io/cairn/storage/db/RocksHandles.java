@@ -40,6 +40,7 @@ public final class RocksHandles {
   public final ColumnFamilyHandle meta;
   public final WriteOptions writeOptions;
   public final ReadOptions readOptions;
+  public final ReadOptions uncachedReadOptions;
   public final ReadOptions cachedReadOptions;
   public final ReadOptions persistedReadOptions;
   final FlushOptions flushOptions;
@@ -81,6 +82,7 @@ public final class RocksHandles {
 
     writeOptions = closer.own(new WriteOptions().setDisableWAL(true).setNoSlowdown(true));
     readOptions = closer.own(new ReadOptions());
+    uncachedReadOptions = closer.own(new ReadOptions().setFillCache(false));
     cachedReadOptions = closer.own(new ReadOptions().setReadTier(ReadTier.BLOCK_CACHE_TIER));
     persistedReadOptions = closer.own(new ReadOptions().setReadTier(ReadTier.PERSISTED_TIER));
     flushOptions = closer.own(new FlushOptions().setWaitForFlush(true));

@@ -121,6 +121,7 @@ public final class RocksOptions {
             .setSuperBlockAlignmentSize(PAGE_BYTES)
             .setSuperBlockAlignmentSpaceOverheadRatio(PADDING_PARTS)
             .setIndexBlockRestartInterval(INDEX_RESTART_ENTRIES)
+            .setEnableIndexCompression(false) // read hints search an index in place
             .setFormatVersion(TABLE_FORMAT)
             .setChecksumType(ChecksumType.kXXH3)
             .setCacheIndexAndFilterBlocks(true)

@@ -3,7 +3,6 @@ package io.cairn.storage.engine;
 import io.cairn.storage.ClockMark;
 import io.cairn.storage.Deadline;
 import io.cairn.storage.KeyValueStore;
-import io.cairn.storage.MultiGetVisitor;
 import io.cairn.storage.OpenCursor;
 import io.cairn.storage.ScanRange;
 import io.cairn.storage.StoreBatch;
@@ -143,13 +142,8 @@ public final class RocksDbStore implements KeyValueStore {
   }
 
   @Override
-  public void prefetch(byte[] key) {
-    reader.prefetch(key);
-  }
-
-  @Override
-  public void multiGet(List<byte[]> keys, MultiGetVisitor visitor) {
-    reader.multiGet(keys, visitor);
+  public boolean prefetch(List<byte[]> keys) {
+    return parts.reader.prefetch(keys);
   }
 
   @Override
@@ -406,6 +400,7 @@ public final class RocksDbStore implements KeyValueStore {
     handles.run(
         "adapting the compactions",
         () -> {
+          parts.hints.refresh();
           parts.indexes.adapt(handles);
           // The filters and indexes of level 0 never leave the cache.
           parts.shape.adapt(handles, roomBytes, hasSpareDisk && !parts.indexes.areKnownToCrowd());

@@ -13,6 +13,7 @@ import io.cairn.storage.db.Closer;
 import io.cairn.storage.db.RocksHandles;
 import io.cairn.storage.db.RocksOptions;
 import io.cairn.storage.format.RocksDbBatch;
+import io.cairn.storage.hint.ReadHints;
 import io.cairn.storage.read.KeyReader;
 import io.cairn.storage.read.OpenCursors;
 import io.cairn.storage.read.ReadCost;
@@ -40,6 +41,7 @@ final class StoreParts {
   final RocksHandles handles;
   final TableIndexes indexes;
   final StoreRows rows;
+  final ReadHints hints;
   final KeyReader reader;
   final OpenCursors cursors;
   final Level0Policy shape;
@@ -98,7 +100,8 @@ final class StoreParts {
 
     handles = new RocksHandles(path, dbOptions, dataOptions, metaOptions, tableFiles, closer);
     rows = new StoreRows(resources.rows);
-    reader = new KeyReader(handles, rows, readCost);
+    hints = closer.own(new ReadHints(handles.db, handles.data, resources.hintMemory));
+    reader = new KeyReader(handles, rows, hints, readCost);
     gaps = new TombstoneGaps(handles, resources::gapsBytesOfAStore);
     cursors = new OpenCursors(handles, gaps, readCost);
     reclaimer = closer.own(new SpaceReclaimer(handles, limiter));

@@ -5,6 +5,7 @@ import io.cairn.storage.RowCacheStatistics;
 import io.cairn.storage.StoreOptions;
 import io.cairn.storage.cache.RowCache;
 import io.cairn.storage.db.NativeLibrary;
+import io.cairn.storage.hint.HintMemory;
 import io.cairn.storage.table.TableIndexes;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.rocksdb.Cache;
@@ -13,9 +14,9 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.WriteBufferManager;
 
 /**
- * Memory shared by all stores of a node: one row cache, one block cache and one limit for write
- * buffers. Together they take {@link StoreOptions#blockCacheBytes} and {@link
- * StoreOptions#writeBuffersBytes}.
+ * Memory shared by all stores of a node: one row cache, one block cache, the memory of the read
+ * hints, and one limit for write buffers. Together they take {@link StoreOptions#blockCacheBytes}
+ * and {@link StoreOptions#writeBuffersBytes}.
  *
  * <p>Thread-safe. May be closed before the stores: they then work without the row cache, and the
  * rest is freed when the last store is closed.
@@ -32,6 +33,9 @@ public final class StoreResources implements AutoCloseable {
   /** The row cache gets one part in this many of the memory for cached data. */
   private static final int ROW_CACHE_PARTS = 4;
 
+  /** The same for the read hints. */
+  private static final int HINT_PARTS = 8;
+
   /** Each GiB of rows takes 2 MiB of the heap. */
   private static final long MOST_ROW_CACHE_BYTES = 4L << 30;
 
@@ -39,6 +43,7 @@ public final class StoreResources implements AutoCloseable {
   private static final long MOST_GAPS_BYTES = 2 << 20;
 
   final RowCache rows;
+  final HintMemory hintMemory;
   final AtomicInteger openStores = new AtomicInteger();
 
   final TableIndexes.Totals indexTotals = new TableIndexes.Totals();
@@ -50,9 +55,14 @@ public final class StoreResources implements AutoCloseable {
   private boolean closed;
 
   private StoreResources(
-      RowCache rows, Cache cache, WriteBufferManager writeBuffers, long gapsBytes) {
+      RowCache rows,
+      HintMemory hintMemory,
+      Cache cache,
+      WriteBufferManager writeBuffers,
+      long gapsBytes) {
     this.gapsBytes = gapsBytes;
     this.rows = rows;
+    this.hintMemory = hintMemory;
     this.cache = cache;
     this.writeBuffers = writeBuffers;
   }
@@ -74,14 +84,16 @@ public final class StoreResources implements AutoCloseable {
   public static StoreResources open(StoreOptions options, long gapsBytes) {
     NativeLibrary.load();
     long rowBytes = Math.min(options.blockCacheBytes() / ROW_CACHE_PARTS, MOST_ROW_CACHE_BYTES);
+    long hintBytes = options.blockCacheBytes() / HINT_PARTS;
     // Write buffers count towards the cache, so one number limits both. They never stall writers:
     // each store's own limit answers BUSY instead.
-    long bytes = options.blockCacheBytes() - rowBytes + options.writeBuffersBytes();
+    long bytes = options.blockCacheBytes() - rowBytes - hintBytes + options.writeBuffersBytes();
     long parts = Long.highestOneBit(Math.max(1, Math.min(MOST_PARTS, bytes / LEAST_PART_BYTES)));
     Cache cache =
         new LRUCache(bytes, Long.numberOfTrailingZeros(parts), false, HIGH_PRIORITY_SHARE);
     return new StoreResources(
         new RowCache(rowBytes),
+        new HintMemory(hintBytes),
         cache,
         new WriteBufferManager(options.writeBuffersBytes(), cache, false),
         gapsBytes);

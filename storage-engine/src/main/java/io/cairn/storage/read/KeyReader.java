@@ -1,13 +1,12 @@
 package io.cairn.storage.read;
 
 import io.cairn.storage.KeyValueStore;
-import io.cairn.storage.MultiGetVisitor;
 import io.cairn.storage.StoredRecord;
 import io.cairn.storage.cache.StoreRows;
 import io.cairn.storage.db.RocksHandles;
 import io.cairn.storage.db.StoreErrors;
-import io.cairn.storage.format.StoreFormat;
 import io.cairn.storage.format.StoredValue;
+import io.cairn.storage.hint.ReadHints;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
@@ -15,59 +14,54 @@ import org.rocksdb.KeyMayExist;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
-import org.rocksdb.Snapshot;
 
-/**
- * Reads single keys of a store, from the row cache if it can. Keeps misses of the block cache
- * cheap. Any thread.
- */
+/** Reads single keys of a store, from the row cache if it can. Any thread. */
 public final class KeyReader {
-  /**
-   * After a cache miss, this many reads first check whether their block is cached. RocksDB
-   * otherwise reports a miss by an exception, which costs at least three times as much. The check
-   * pays off if more than one in eight reads misses.
-   */
-  private static final int CAREFUL_READS = 8;
+  /** What a miss adds to {@link #missScore}. Eight hits take it away again. */
+  private static final int MISS = 16;
 
-  /**
-   * After n recent misses, the next {@code n / MISSES_PER_ASSUMED} reads (up to a limit) are
-   * reported as misses without checking the cache. The check costs a fifth of a read from the
-   * system's file cache.
-   */
-  private static final int MISSES_PER_ASSUMED = 4;
+  /** For each of these in the score, one read after a miss is taken for a miss too. */
+  private static final int SCORE_PER_ASSUMED = 4 * MISS;
 
-  private static final int MAX_ASSUMED_MISSES = 15;
+  private static final int MAX_SCORE = 15 * SCORE_PER_ASSUMED;
 
   private final RocksHandles handles;
   private final StoreRows rows;
   private final ReadCost cost;
+  private final Prefetcher prefetcher;
   private final LongAdder readNanos = new LongAdder();
 
   /**
-   * Number of {@link #getCached} calls that will first check whether their block is in the cache,
-   * because of a recent miss. Threads may overwrite each other's counts, which affects only speed.
+   * Rises with each miss of {@link #getCached} in the block cache, and falls with each hit. Threads
+   * may overwrite each other's counts, which affects only speed.
    */
-  private int carefulReads;
-
-  /** Counts the misses of {@link #getCached}. Each hit halves it. */
-  private int recentMisses;
+  private int missScore;
 
   /**
-   * Number of {@link #getCached} calls that will be reported as misses without checking the cache.
+   * The calls of {@link #getCached} that will not ask RocksDB. Asking costs a fifth of a read from
+   * the file cache, and is wasted if most reads miss.
    */
   private int assumedMisses;
 
-  public KeyReader(RocksHandles handles, StoreRows rows, ReadCost cost) {
+  public KeyReader(RocksHandles handles, StoreRows rows, ReadHints hints, ReadCost cost) {
     this.handles = handles;
     this.rows = rows;
     this.cost = cost;
+    prefetcher = new Prefetcher(handles.db, hints::willRead, rows);
   }
 
   public @Nullable StoredRecord get(byte[] key) {
     handles.enter();
     try {
       StoredRecord row = row(key);
-      return isKnown(row) ? row : readTimed(handles.readOptions, key, rows.stamp());
+      if (isKnown(row)) {
+        return row;
+      }
+      long began = System.nanoTime();
+      StoredRecord found =
+          read(prefetcher.bypassesCache() ? handles.uncachedReadOptions : handles.readOptions, key);
+      readNanos.add(System.nanoTime() - began);
+      return found;
     } catch (RocksDBException e) {
       throw handles.errors.of("get", e);
     } finally {
@@ -75,9 +69,11 @@ public final class KeyReader {
     }
   }
 
-  public void prefetch(byte[] key) {
-    handles.run(
-        "get", () -> handles.db.get(handles.readOptions, StoreFormat.lowerBound(key), new byte[1]));
+  public boolean prefetch(List<byte[]> keys) {
+    long began = System.nanoTime();
+    boolean readsDisk = handles.call("prefetch", () -> prefetcher.prefetch(keys));
+    readNanos.add(System.nanoTime() - began);
+    return readsDisk;
   }
 
   public @Nullable StoredRecord getCached(byte[] key) {
@@ -91,14 +87,11 @@ public final class KeyReader {
         assumedMisses--;
         return StoredRecord.notCached();
       }
-      if (carefulReads > 0) {
-        carefulReads--;
-        if (isOnDiskOnly(key)) {
-          return missed();
-        }
+      if (missScore > 0 && isOnDiskOnly(key)) {
+        return missed();
       }
-      StoredRecord found = read(handles.cachedReadOptions, key, rows.stamp());
-      recentMisses /= 2;
+      StoredRecord found = read(handles.cachedReadOptions, key);
+      missScore = missScore * 3 / 4;
       return found;
     } catch (RocksDBException e) {
       if (StoreErrors.isIncomplete(e)) {
@@ -120,9 +113,8 @@ public final class KeyReader {
   }
 
   private StoredRecord missed() {
-    carefulReads = CAREFUL_READS;
-    recentMisses = Math.min(recentMisses + 1, MAX_ASSUMED_MISSES * MISSES_PER_ASSUMED);
-    assumedMisses = recentMisses / MISSES_PER_ASSUMED;
+    missScore = Math.min(missScore + MISS, MAX_SCORE);
+    assumedMisses = missScore / SCORE_PER_ASSUMED;
     return StoredRecord.notCached();
   }
 
@@ -144,56 +136,15 @@ public final class KeyReader {
     };
   }
 
-  public void multiGet(List<byte[]> keys, MultiGetVisitor visitor) {
-    handles.enter();
-    try {
-      long stamp = rows.stamp();
-      Snapshot snapshot = handles.db.getSnapshot();
-      try (ReadOptions atSnapshot = new ReadOptions().setSnapshot(snapshot)) {
-        boolean goOn = true;
-        for (int i = 0; goOn && i < keys.size(); i++) {
-          goOn = visitor.visit(i, readAt(atSnapshot, keys.get(i), stamp));
-        }
-      } finally {
-        handles.db.releaseSnapshot(snapshot);
-        snapshot.close();
-      }
-    } catch (RocksDBException e) {
-      throw handles.errors.of("get", e);
-    } finally {
-      handles.exit();
-    }
-  }
-
-  /** The rows equal a snapshot until the next batch begins. */
-  private @Nullable StoredRecord readAt(ReadOptions atSnapshot, byte[] key, long stamp)
-      throws RocksDBException {
-    if (rows.isUnchangedSince(stamp)) {
-      StoredRecord row = row(key);
-      if (isKnown(row) && rows.isUnchangedSince(stamp)) {
-        return row;
-      }
-    }
-    return readTimed(atSnapshot, key, stamp);
-  }
-
-  private @Nullable StoredRecord readTimed(ReadOptions readOptions, byte[] key, long stamp)
-      throws RocksDBException {
-    long began = System.nanoTime();
-    StoredRecord record = read(readOptions, key, stamp);
-    readNanos.add(System.nanoTime() - began);
-    return record;
-  }
-
   /** See {@link KeyValueStore#readNanos}. */
   public long readNanos() {
     return readNanos.sum();
   }
 
   /** Reads a key's record into this thread's buffer, and copies it from there into the result. */
-  private @Nullable StoredRecord read(ReadOptions readOptions, byte[] key, long stamp)
-      throws RocksDBException {
+  private @Nullable StoredRecord read(ReadOptions readOptions, byte[] key) throws RocksDBException {
     cost.onGet();
+    long stamp = rows.stamp();
     ReadBuffers scratch = ReadBuffers.ofThread();
     byte[] storedKey = scratch.storedKey(key);
     int keyLength = key.length + 1;

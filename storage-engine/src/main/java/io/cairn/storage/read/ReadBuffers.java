@@ -23,6 +23,10 @@ final class ReadBuffers {
 
   final byte[] value = new byte[VALUE_BYTES];
   final ByteBuffer firstByte = ByteBuffer.allocateDirect(1);
+
+  /** RocksDB's count for this thread, when {@link Prefetcher} last looked at it. */
+  long indexAndFilterReads;
+
   private byte[] storedKey = new byte[256];
   private ByteBuffer directKey = ByteBuffer.allocateDirect(256);
 

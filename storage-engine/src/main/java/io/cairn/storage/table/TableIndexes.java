@@ -44,8 +44,8 @@ public final class TableIndexes implements AutoCloseable {
    */
   public TableIndexes(StoreOptions options, Totals totals, long storeBytes) {
     this.totals = totals;
-    // The rest of the cache is for rows, and for the file that is flushed next.
-    limitBytes = options.blockCacheBytes() / 3 * 2 - options.writeBufferBytes() / ASSUMED_PARTS;
+    // The rest of the cache is for rows, for read hints, and for the file that is flushed next.
+    limitBytes = options.blockCacheBytes() / 9 * 5 - options.writeBufferBytes() / ASSUMED_PARTS;
     bytes = storeBytes / ASSUMED_PARTS;
     isPartitioned = totals.bytes.addAndGet(bytes) > limitBytes;
   }

@@ -17,7 +17,6 @@ import io.cairn.storage.format.StoredValue;
 import java.lang.management.BufferPoolMXBean;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -45,7 +44,7 @@ class RowCacheTest {
   void aRowFollowsItsWritesWithoutAnotherMiss() {
     StoreTesting.apply(store, "key", "new", 2);
     assertVersion(2);
-    assertThat(store.multiGet(List.of(KEY))).doesNotContainNull();
+    assertThat(store.getCached(KEY)).extracting(StoredRecord::version).isEqualTo(2L);
     assertThat(StoreTesting.scan(store, ScanRange.all())).containsExactly("key=new");
     assertThat(resources.rowCacheStatistics().hits()).isEqualTo(2);
     assertThat(resources.rowCacheStatistics().misses()).isEqualTo(1);
@@ -86,16 +85,11 @@ class RowCacheTest {
   }
 
   @Test
-  void aReadThatAWriteOvertookKeepsItsSnapshotAndLeavesNoRow() {
-    store.multiGet(
-        List.of(KEY, KEY),
-        (index, record) -> {
-          assertThat(record).extracting(StoredRecord::version).isEqualTo(1L);
-          if (index == 0) {
-            StoreTesting.apply(store, "key", "new", 2);
-          }
-          return true;
-        });
+  void aReadThatAWriteOvertookLeavesNoRow() {
+    StoreRows rows = StoreInternals.rows(store);
+    long stamp = rows.stamp();
+    StoreTesting.apply(store, "key", "new", 2);
+    rows.onRead(stamp, KEY, new byte[0], 0);
     assertVersion(2);
   }
 

@@ -21,7 +21,6 @@ import io.cairn.storage.StoredRecord;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
@@ -83,9 +82,6 @@ abstract class KeyValueStoreContract {
       store.apply(batch, 3);
     }
 
-    for (StoredRecord record : store.multiGet(List.of(zeros, ones, longKey))) {
-      assertThat(record).isNotNull();
-    }
     assertThat(store.get(zeros)).extracting(StoredRecord::value).isEqualTo(new byte[0]);
     assertThat(store.get(ones)).extracting(StoredRecord::value).isEqualTo(large);
     assertThat(store.get(longKey)).extracting(StoredRecord::value).isEqualTo(bytes("long"));
@@ -356,31 +352,16 @@ abstract class KeyValueStoreContract {
   }
 
   @Test
-  void multiGetKeepsTheOrder() {
+  void aPrefetchChangesNoResult() {
     fill("a", "c");
+    store.flush();
 
-    List<StoredRecord> found =
-        store.multiGet(List.of(bytes("c"), bytes("b"), bytes("a"), bytes("c")));
+    store.prefetch(List.of(bytes("c"), bytes("b"), bytes("a"), bytes("c"), new byte[64 << 10]));
+    store.prefetch(List.of());
 
-    assertThat(found).hasSize(4);
-    assertThat(found.get(1)).isNull();
-    assertThat(found.get(0)).extracting(StoredRecord::version).isEqualTo(1L);
-    assertThat(found.get(2)).extracting(StoredRecord::version).isEqualTo(0L);
-    assertThat(found.get(3)).extracting(StoredRecord::version).isEqualTo(1L);
-    assertThat(store.multiGet(List.of())).isEmpty();
-  }
-
-  @Test
-  void multiGetReadsNoFurtherThanItsVisitorWants() {
-    fill("a");
-    List<Integer> visited = new ArrayList<>();
-    store.multiGet(
-        List.of(bytes("a"), bytes("b"), bytes("a")),
-        (index, record) -> {
-          visited.add(index);
-          return record != null;
-        });
-    assertThat(visited).containsExactly(0, 1);
+    assertThat(store.get(bytes("a"))).extracting(StoredRecord::version).isEqualTo(0L);
+    assertThat(store.get(bytes("b"))).isNull();
+    assertThat(store.get(bytes("c"))).extracting(StoredRecord::version).isEqualTo(1L);
   }
 
   @Test
@@ -437,7 +418,7 @@ abstract class KeyValueStoreContract {
         List.of(
             () -> store.get(bytes("a")),
             () -> store.getCached(bytes("a")),
-            () -> store.multiGet(List.of(bytes("a"))),
+            () -> store.prefetch(List.of(bytes("a"))),
             () -> store.scan(ScanRange.all()),
             () -> store.apply(batch, 2),
             () -> store.appliedOffset(),

@@ -186,10 +186,7 @@ class StoreCachesModelTest {
       try {
         switch (random.nextInt(8)) {
           case 0 -> scan(key, key + random.nextInt(KEYS - key + 1), random.nextBoolean(), found);
-          case 1 ->
-              store.multiGet(
-                  List.of(key(0), key(1), key(2), key(3)),
-                  (index, record) -> found.put(index, version(record)) == null);
+          case 1 -> store.prefetch(List.of(key(0), key(1), key(key)));
           case 2, 3 -> found.put(key, version(store.get(key(key))));
           default -> {
             StoredRecord record = store.getCached(key(key));

@@ -47,7 +47,7 @@ class StoreConcurrencyTest {
       List<Runnable> calls =
           List.of(
               () -> store.get(bytes("a")),
-              () -> store.multiGet(List.of(bytes("a"), bytes("b"))),
+              () -> store.prefetch(List.of(bytes("a"), bytes("b"))),
               () -> StoreTesting.scan(store, ScanRange.all()),
               () -> StoreTesting.apply(store, "a", "2", store.appliedOffset()),
               store::statistics,
@@ -102,7 +102,6 @@ class StoreConcurrencyTest {
           CompletableFuture.runAsync(() -> {
             while (!stop.get()) {
               List<String> found = StoreTesting.scan(store, ScanRange.all());
-              List<StoredRecord> gotten = store.multiGet(List.of(bytes("a"), bytes("b")));
               try (StoreCursor cursor = store.scan(ScanRange.all())) {
                 if (cursor.next() && cursor.record().version() != cursor.appliedOffset() - 1) {
                   torn.add(cursor.record().version() + " at " + cursor.appliedOffset());
@@ -112,12 +111,7 @@ class StoreConcurrencyTest {
                   && !found.get(0).substring(2).equals(found.get(1).substring(2))) {
                 torn.add("scan " + found);
               }
-              StoredRecord a = gotten.get(0);
-              StoredRecord b = gotten.get(1);
-              seen.addAndGet(a == null ? 0 : 1);
-              if (a != null && (b == null || a.version() != b.version())) {
-                torn.add("get " + gotten);
-              }
+              seen.addAndGet(found.isEmpty() ? 0 : 1);
             }
           });
       for (int i = 0; i < 3000 || (seen.get() == 0 && !reading.isDone()); i++) {

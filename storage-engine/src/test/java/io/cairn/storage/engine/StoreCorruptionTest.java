@@ -161,8 +161,8 @@ class StoreCorruptionTest {
       }
       for (int i = 0; i < KEYS; i += 7) {
         int index = i;
+        store.prefetch(List.of(key(index)));
         reported |= reported(() -> assertRight(index, store.get(key(index))));
-        reported |= reported(() -> assertRight(index, store.multiGet(List.of(key(index))).get(0)));
         reported |=
             reported(() -> {
               StoredRecord cached = store.getCached(key(index));

@@ -173,9 +173,8 @@ class StoreModelProperties {
       assertThat(store.appliedOffset()).isEqualTo(offset);
       assertThat(store.flushedOffset()).isEqualTo(flushedOffset);
       List<byte[]> keys = List.of(key(), key(), key());
-      List<StoredRecord> found = store.multiGet(keys);
+      store.prefetch(keys);
       for (int i = 0; i < keys.size(); i++) {
-        assertSame(found.get(i), model.get(keys.get(i)));
         assertSame(store.get(keys.get(i)), model.get(keys.get(i)));
         StoredRecord cached = store.getCached(keys.get(i));
         if (cached == null || !cached.isNotCached()) {

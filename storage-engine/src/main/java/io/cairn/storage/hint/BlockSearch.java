@@ -1,0 +1,93 @@
+package io.cairn.storage.hint;
+
+import io.cairn.storage.hint.HintMemory.Need;
+import io.cairn.storage.hint.KeyFilter.Answer;
+import io.cairn.storage.hint.LiveTables.SortedRun;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiConsumer;
+
+/**
+ * The search for the blocks of one batch of keys. As in RocksDB, a key's block is in the newest
+ * table file whose range and filter admit the key. One thread.
+ */
+final class BlockSearch {
+  /** Loading a table takes several reads, for which the whole batch waits. */
+  private static final int MAX_LOADS = 2;
+
+  private final List<SortedRun> runs;
+  private final HintMemory memory;
+  private final TableReader reader;
+  private final BiConsumer<Table, Extent> onFound;
+  private int loads;
+
+  /**
+   * @param onFound is given each block, while the reader has its table selected
+   */
+  BlockSearch(
+      List<SortedRun> runs,
+      HintMemory memory,
+      TableReader reader,
+      BiConsumer<Table, Extent> onFound) {
+    this.runs = runs;
+    this.memory = memory;
+    this.reader = reader;
+    this.onFound = onFound;
+  }
+
+  /**
+   * Finds the blocks of stored keys. Keys whose filter or index is not in memory come last, so that
+   * the disk reads those parts for all of them at once.
+   */
+  void findAll(List<byte[]> keys) {
+    List<byte[]> later = new ArrayList<>();
+    for (byte[] key : keys) {
+      if (!tryFind(key, false)) {
+        later.add(key);
+      }
+    }
+    later.forEach(key -> tryFind(key, true));
+  }
+
+  /** Returns false if the search would have to wait for the disk, and must not. */
+  private boolean tryFind(byte[] key, boolean waits) {
+    try {
+      return find(key, waits);
+    } catch (RuntimeException damagedOrGone) {
+      return true; // the get will tell which
+    }
+  }
+
+  private boolean find(byte[] key, boolean waits) {
+    long hash = NativeCalls.hash(key);
+    for (int i = 0; i < runs.size(); i++) {
+      Table table = runs.get(i).tableOrNull(key);
+      if (table == null) {
+        continue;
+      }
+      Need filterNeed = i == runs.size() - 1 ? Need.SOMETIMES : Need.OFTEN;
+      if (table.loadedOrNull() == null
+          && loads < MAX_LOADS
+          && table.load(reader, memory, filterNeed)) {
+        loads++;
+      }
+      Table.Loaded loaded = table.loadedOrNull();
+      if (loaded == null) {
+        return true;
+      }
+      reader.select(table.nativePath);
+      KeyFilter filter = loaded.filter();
+      Answer answer = filter == null ? Answer.MAYBE_PRESENT : filter.ask(key, hash, reader, waits);
+      if (answer == Answer.ABSENT) {
+        continue;
+      }
+      Extent block = loaded.index().blockOrNull(key, reader, waits);
+      if (block == null || answer == Answer.NOT_READ_YET) {
+        return false;
+      }
+      onFound.accept(table, block);
+      break;
+    }
+    return true;
+  }
+}

@@ -1,0 +1,102 @@
+package io.cairn.storage.hint;
+
+import io.cairn.storage.hint.HintMemory.Allocation;
+import io.cairn.storage.hint.HintMemory.Need;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.nio.file.Path;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.SstFileMetaData;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A live table file. Its filter and index are loaded when a hint first needs them. Any thread. */
+final class Table {
+  private static final Logger LOG = LoggerFactory.getLogger(Table.class);
+
+  /** What a lookup needs. Without a filter, any key may be present. */
+  record Loaded(@Nullable KeyFilter filter, BlockIndex index, Allocation memory) {}
+
+  final Path path;
+  final byte[] firstKey;
+  final byte[] lastKey;
+
+  /** The path for the C library. */
+  final MemorySegment nativePath;
+
+  private final long bytes;
+
+  /** Set by the thread that loads the table, and still set if that has failed. */
+  private final AtomicBoolean isTried = new AtomicBoolean();
+
+  private volatile @Nullable Loaded loaded;
+  private boolean hasFailed; // guarded by this
+  private boolean isClosed; // guarded by this
+
+  Table(SstFileMetaData file) {
+    path = Path.of(file.path(), file.fileName());
+    nativePath = Arena.ofAuto().allocateFrom(path.toString());
+    firstKey = file.smallestKey();
+    lastKey = file.largestKey();
+    bytes = file.size();
+  }
+
+  @Nullable Loaded loadedOrNull() {
+    return loaded;
+  }
+
+  /**
+   * Loads the filter and the index, which may wait for the disk.
+   *
+   * @param filterNeed how often the filter will be asked
+   * @return false if this has been tried before
+   */
+  boolean load(TableReader reader, HintMemory hintMemory, Need filterNeed) {
+    if (isTried.getAndSet(true)) {
+      return false;
+    }
+    Allocation memory = hintMemory.new Allocation();
+    try {
+      reader.select(nativePath);
+      TableLayout layout = TableLayout.read(reader, bytes);
+      BlockIndex index = new BlockIndex(layout, reader, memory);
+      Extent place = layout.filter();
+      KeyFilter filter =
+          place == null ? null : new KeyFilter(place, layout, reader, memory, filterNeed);
+      publish(new Loaded(filter, index, memory));
+    } catch (RuntimeException failed) {
+      memory.close();
+      LOG.debug("No read hints for {}: {}", path, failed.toString());
+      synchronized (this) {
+        hasFailed = true;
+      }
+    }
+    return true;
+  }
+
+  private synchronized void publish(Loaded parts) {
+    if (isClosed) {
+      parts.memory.close();
+    } else {
+      loaded = parts;
+    }
+  }
+
+  /** Lets a load that has failed be tried again, because memory or the disk may be back. */
+  synchronized void allowRetry() {
+    if (hasFailed) {
+      hasFailed = false;
+      isTried.set(false);
+    }
+  }
+
+  synchronized void close() {
+    isClosed = true;
+    Loaded parts = loaded;
+    loaded = null;
+    if (parts != null) {
+      parts.memory.close();
+    }
+  }
+}

@@ -1,0 +1,107 @@
+package io.cairn.storage.hint;
+
+import static io.cairn.storage.hint.NoHintException.require;
+import static java.lang.foreign.ValueLayout.JAVA_BYTE;
+
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads parts of one table file after the other, with reusable buffers. One thread at a time.
+ *
+ * <p>A file is open only from its first read or hint until the next {@link #select}. Hints
+ * therefore need no budget of descriptors, and never keep the space of a deleted file.
+ */
+final class TableReader {
+  /** Holds a partition of an index, which has about 4 KiB. */
+  private static final int BUFFER_BYTES = 8 << 10;
+
+  private static final int NOT_OPEN = -1;
+
+  /** The cursor for lookups. */
+  final BlockEntries entries = new BlockEntries();
+
+  private final Arena arena = Arena.ofAuto();
+  private final MemorySegment struct = arena.allocate(NativeCalls.STRUCT_BYTES, Long.BYTES);
+  private final MemorySegment nativeBuffer = arena.allocate(BUFFER_BYTES);
+  private final byte[] buffer = new byte[BUFFER_BYTES];
+
+  private MemorySegment path = MemorySegment.NULL;
+  private int file = NOT_OPEN;
+
+  /** Makes the following calls use a file. */
+  void select(MemorySegment newPath) {
+    close();
+    path = newPath;
+  }
+
+  void close() {
+    if (file != NOT_OPEN) {
+      NativeCalls.close(file);
+      file = NOT_OPEN;
+    }
+  }
+
+  private int file() {
+    if (file == NOT_OPEN) {
+      file = NativeCalls.open(path);
+      require(file != NOT_OPEN, "it cannot be opened");
+    }
+    return file;
+  }
+
+  void willNeed(Extent extent) {
+    NativeCalls.willNeed(file(), extent.offset(), extent.length());
+  }
+
+  /** Returns the number of sectors that the calling thread has asked the disks for. */
+  long sectorsRead() {
+    return NativeCalls.sectorsRead(struct);
+  }
+
+  /** Reads bytes into a new array. May wait for the disk. */
+  byte[] readAll(Extent extent) {
+    try (Arena temporary = Arena.ofConfined()) {
+      MemorySegment bytes = temporary.allocate(BlockEntries.length(extent.length()));
+      readInto(bytes, extent);
+      return bytes.toArray(JAVA_BYTE);
+    }
+  }
+
+  /** Reads bytes into native memory. May wait for the disk. */
+  void readInto(MemorySegment target, Extent extent) {
+    NativeCalls.readsRandomly(file());
+    require(
+        NativeCalls.read(file(), extent.offset(), target, extent.length(), true, struct),
+        "it cannot be read");
+  }
+
+  /** Returns a new cursor over a block. May wait for the disk. */
+  BlockEntries entries(Extent block) {
+    byte[] bytes = readAll(block);
+    return new BlockEntries().ofBlock(bytes, bytes.length);
+  }
+
+  /**
+   * Reads bytes into the start of an array that is valid until the next call.
+   *
+   * @param waits false to return null unless they are in the file cache, and start reading them
+   */
+  byte @Nullable [] readOrNull(Extent extent, boolean waits) {
+    int length = BlockEntries.length(extent.length());
+    if (length <= BUFFER_BYTES
+        && NativeCalls.read(file(), extent.offset(), nativeBuffer, length, false, struct)) {
+      return copy(nativeBuffer, 0, length);
+    }
+    willNeed(extent);
+    return waits ? readAll(extent) : null;
+  }
+
+  /** Copies bytes into the start of an array that is valid until the next call. */
+  byte[] copy(MemorySegment source, long offset, int length) {
+    byte[] target = length <= BUFFER_BYTES ? buffer : new byte[length];
+    MemorySegment.copy(source, JAVA_BYTE, offset, target, 0, length);
+    return target;
+  }
+}
