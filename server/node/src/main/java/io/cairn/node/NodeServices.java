@@ -79,6 +79,7 @@ final class NodeServices {
     ReadPool pool = new ReadPool(config, failStop);
     parts.add(pool::close);
     upkeep.disk().watch(pool.diskReads()::waitMillis);
+    upkeep.watchReaders(pool::busyNanos);
     Surroundings around =
         new Surroundings(
             shards,

@@ -24,6 +24,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -196,6 +197,11 @@ public final class Upkeep {
   /** Runs the task each time that the {@link #usage} was measured, every 1 to 3 s. */
   public void onMeasured(Runnable task) {
     meter.onMeasured(task);
+  }
+
+  /** Sets the source of the time for which reads have occupied the reader threads so far. */
+  public void watchReaders(LongSupplier busyNanos) {
+    meter.watchReaders(busyNanos);
   }
 
   /** Returns the last estimate of the number of keys in a shard's store. Reads no data. */

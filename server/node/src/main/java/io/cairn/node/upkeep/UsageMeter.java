@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.DoubleSupplier;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -56,6 +57,7 @@ final class UsageMeter {
 
   private final Engines engines;
   private final int readThreads;
+  private volatile LongSupplier readerNanos = () -> 0;
   private final DoubleSupplier machineLoad;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private volatile Usage usage = Usage.UNKNOWN;
@@ -64,6 +66,9 @@ final class UsageMeter {
 
   private Map<Integer, Load> loads = Map.of();
   private Map<Integer, Look> looks = Map.of();
+
+  /** The time for which reads occupy the reader threads, in nanoseconds. */
+  private Rate readers = Rate.NONE;
 
   /** The CPU time of this process in nanoseconds, summed over all processors. */
   private Rate processors = Rate.NONE;
@@ -150,6 +155,11 @@ final class UsageMeter {
     return usage;
   }
 
+  /** Sets the source of the time for which reads have occupied the reader threads so far. */
+  void watchReaders(LongSupplier busyNanos) {
+    readerNanos = busyNanos;
+  }
+
   /** Runs the task after each {@link #measure}. */
   void onMeasured(Runnable task) {
     listeners.add(task);
@@ -165,8 +175,8 @@ final class UsageMeter {
     machineSamples = Math.min(Rate.SECONDS, machineSamples + 1);
     machineShare += (machineLoad.getAsDouble() - machineShare) / machineSamples;
     loads = loadsOf(held, now);
-    double readers = loads.values().stream().mapToDouble(load -> load.read.perSecond()).sum() / 1e9;
-    boolean waitsForDisk = readers > BUSY * readThreads;
+    readers = readers.next(readerNanos.getAsLong(), now);
+    boolean waitsForDisk = readers.perSecond() / 1e9 > BUSY * readThreads;
     boolean isSaturated = ownShare > BUSY || waitsForDisk;
     Map<Integer, ShardUsage> shards = new HashMap<>();
     Map<Integer, Look> newerLooks = new HashMap<>();

@@ -8,6 +8,7 @@ import io.cairn.replication.core.replica.PendingTail;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.ShardClock;
 import io.cairn.replication.core.replica.WriteResult;
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -39,8 +40,12 @@ public interface CommandHost {
   /** Like {@link #storedOrNull}, but returns {@link #NOT_CACHED} instead of waiting. */
   PendingTail.@Nullable Entry cachedOrNull(Key key);
 
-  /** Runs a task where it may wait for the disk. Returns false if too many tasks wait already. */
-  boolean readLater(Runnable task);
+  /**
+   * Runs a task where it may wait for the disk. Returns false if too many tasks wait already.
+   *
+   * @param keys those that the task may read from the store, so that they can be prefetched
+   */
+  boolean readLater(List<Key> keys, Runnable task);
 
   /** Proposes {@link WriteId#proposal}. */
   void propose(Guard guard, WriteId id, Consumer<WriteResult> result);

@@ -87,12 +87,12 @@ public final class CommandRun {
     if (isQuick) {
       attempt.lookUp(true);
     } else {
-      readLater(() -> attempt.lookUp(false));
+      attempt.lookUpLater();
     }
   }
 
-  private void readLater(Runnable task) {
-    if (!host.readLater(task)) {
+  private void readLater(List<Key> keys, Runnable task) {
+    if (!host.readLater(keys, task)) {
       refuse(Refusal.OVERLOADED);
     }
   }
@@ -143,6 +143,15 @@ public final class CommandRun {
       look = Look.at(status, host.pendingTail(), command.lookedUp().toArray(Key[]::new));
     }
 
+    void lookUpLater() {
+      List<Key> unread =
+          IntStream.range(lookedUp, look.count())
+              .filter(i -> look.found(i) == null)
+              .mapToObj(look::key)
+              .toList();
+      readLater(unread, () -> lookUp(false));
+    }
+
     /** Reads the keys that the pending tail lacks from the store, and proposes. */
     @SuppressWarnings("ReferenceEquality") // NOT_CACHED is a marker
     void lookUp(boolean onlyCached) {
@@ -166,7 +175,7 @@ public final class CommandRun {
         return;
       }
       if (lookedUp < look.count()) {
-        readLater(() -> lookUp(false));
+        lookUpLater();
       } else {
         propose();
       }
@@ -293,7 +302,7 @@ public final class CommandRun {
         Span seen = seen(look.epoch(), offset + operations.size());
         reply(answer(true, 0, stage instanceof Stage.Prepare ? List.of() : List.of(written), seen));
       } else {
-        readLater(() -> reply(recall(offset, isPlain() ? written : Written.UNKNOWN)));
+        readLater(List.of(), () -> reply(recall(offset, isPlain() ? written : Written.UNKNOWN)));
       }
     }
 

@@ -318,7 +318,7 @@ final class MemoryNode {
     }
 
     @Override
-    public boolean readLater(Runnable task) {
+    public boolean readLater(List<Key> keys, Runnable task) {
       return tasks.add(task);
     }
 

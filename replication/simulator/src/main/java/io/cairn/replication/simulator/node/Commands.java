@@ -313,7 +313,7 @@ final class Commands implements CommitNode {
     }
 
     @Override
-    public boolean readLater(Runnable task) {
+    public boolean readLater(List<Key> keys, Runnable task) {
       requests.later(task);
       return true;
     }

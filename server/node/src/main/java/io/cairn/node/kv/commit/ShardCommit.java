@@ -13,6 +13,7 @@ import io.cairn.replication.core.commit.Participant;
 import io.cairn.replication.core.transaction.OpenTransactions;
 import io.cairn.replication.core.transaction.TransactionId;
 import java.security.SecureRandom;
+import java.util.List;
 import java.util.function.Consumer;
 
 /**
@@ -49,14 +50,16 @@ final class ShardCommit extends ShardHost implements CommitNode {
 
   @Override
   public void recall(long offset, Consumer<Written> answer) {
-    readLater(() -> {
-      try {
-        Written written = Written.recall(this, offset);
-        commits.run(() -> answer.accept(written));
-      } catch (RuntimeException unreadable) { // the part has ended all the same
-        commits.run(() -> answer.accept(Written.UNKNOWN));
-      }
-    });
+    readLater(
+        List.of(),
+        () -> {
+          try {
+            Written written = Written.recall(this, offset);
+            commits.run(() -> answer.accept(written));
+          } catch (RuntimeException unreadable) { // the part has ended all the same
+            commits.run(() -> answer.accept(Written.UNKNOWN));
+          }
+        });
   }
 
   @Override

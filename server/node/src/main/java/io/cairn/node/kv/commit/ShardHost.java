@@ -2,6 +2,7 @@ package io.cairn.node.kv.commit;
 
 import io.cairn.node.flow.Limit;
 import io.cairn.node.kv.read.DiskReads;
+import io.cairn.node.kv.read.HintBatch;
 import io.cairn.node.kv.read.Lookup;
 import io.cairn.node.shard.OwnWrite;
 import io.cairn.node.shard.PendingRead;
@@ -20,6 +21,7 @@ import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.ShardClock;
 import io.cairn.replication.core.replica.WriteResult;
 import io.cairn.storage.StoredRecord;
+import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -103,13 +105,23 @@ class ShardHost implements CommandHost {
   }
 
   @Override
-  public boolean readLater(Runnable task) {
+  public boolean readLater(List<Key> keys, Runnable task) {
     try {
       diskReads.add(
           new DiskReads.DiskRead() {
             @Override
             public void read() {
               task.run();
+            }
+
+            @Override
+            public int keyCount() {
+              return keys.size();
+            }
+
+            @Override
+            public void announce(HintBatch batch) {
+              keys.forEach(key -> batch.add(shard, key.toByteArray()));
             }
 
             @Override

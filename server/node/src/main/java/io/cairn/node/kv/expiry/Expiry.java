@@ -26,7 +26,6 @@ public final class Expiry implements AutoCloseable {
 
   private final NodeThread thread;
   private final Rest nodeRest;
-  private final Prefetch prefetch;
   private final Set<ShardExpiry> hurried = new HashSet<>(); // used by the thread alone
 
   /** By shard. Used by the thread alone. */
@@ -36,14 +35,12 @@ public final class Expiry implements AutoCloseable {
   public Expiry(Shards shards, NodeMetrics metrics) {
     thread = new NodeThread("cairn-expiry", shards.failStop());
     nodeRest = shards.rest();
-    prefetch = new Prefetch(shards.failStop());
     // Each deletion goes to its replica at once. At the end of a batch, its look would be outdated.
     ReplyLane lane = new ReplyLane(thread);
     shards.whenHeld(shard ->
         thread.execute(() ->
             sweeps.computeIfAbsent(
-                shard.number(),
-                _ -> new ShardExpiry(shard, lane, metrics, prefetch, this::hurry))));
+                shard.number(), _ -> new ShardExpiry(shard, lane, metrics, this::hurry))));
     nodeRest.every(thread, PERIOD_MILLIS, PERIODS_AT_REST, periods -> turn());
   }
 
@@ -88,6 +85,5 @@ public final class Expiry implements AutoCloseable {
   @Override
   public void close() {
     thread.close();
-    prefetch.close();
   }
 }

@@ -31,9 +31,6 @@ final class ShardExpiry implements ExpirySweep.Node {
 
   private static final long MARK_MILLIS = TimeUnit.MINUTES.toMillis(1);
 
-  /** A look that takes this long has waited for the disk. */
-  private static final long SLOW_LOOK_NANOS = 100_000;
-
   /** Most turns look only this far ahead, because many deadlines beyond may have been deleted. */
   private static final long NEAR_MILLIS = 10_000;
 
@@ -43,7 +40,6 @@ final class ShardExpiry implements ExpirySweep.Node {
   private static final long HURRY_MILLIS = 400;
 
   private final Shard shard;
-  private final Prefetch prefetch;
   private final SweepRate rate = new SweepRate();
   private final ReplyLane lane;
   private final NodeMetrics metrics;
@@ -57,22 +53,12 @@ final class ShardExpiry implements ExpirySweep.Node {
   private long beganNanos;
   private int nearLooksLeft;
 
-  /** The keys of the next looks, unless they were prefetched. */
-  private List<ExpirySweep.Deadline> announced = List.of();
-
-  private int slowLooks;
   private final Consumer<ShardExpiry> onLate;
 
   /**
    * @param onLate asks for another turn, because more keys are due than the last batch could take
    */
-  ShardExpiry(
-      Shard shard,
-      ReplyLane lane,
-      NodeMetrics metrics,
-      Prefetch prefetch,
-      Consumer<ShardExpiry> onLate) {
-    this.prefetch = prefetch;
+  ShardExpiry(Shard shard, ReplyLane lane, NodeMetrics metrics, Consumer<ShardExpiry> onLate) {
     this.onLate = onLate;
     this.shard = shard;
     this.lane = lane;
@@ -134,20 +120,14 @@ final class ShardExpiry implements ExpirySweep.Node {
 
   @Override
   public void prefetch(List<ExpirySweep.Deadline> next) {
-    announced = next;
-    slowLooks = 0;
+    if (next.size() > 1) {
+      shard.store().prefetch(next.stream().map(due -> due.key().toByteArray()).toList());
+    }
   }
 
   @Override
   public Look look(Key key) {
-    if (slowLooks >= 2 && !announced.isEmpty()) { // one may be the scheduler's doing
-      prefetch.read(shard.store(), announced.stream().map(ExpirySweep.Deadline::key).toList());
-      announced = List.of();
-    }
-    long began = System.nanoTime();
-    Look look = Lookup.withoutValues(shard, key);
-    slowLooks += System.nanoTime() - began > SLOW_LOOK_NANOS ? 1 : 0;
-    return look;
+    return Lookup.withoutValues(shard, key);
   }
 
   @Override
@@ -157,7 +137,6 @@ final class ShardExpiry implements ExpirySweep.Node {
 
   @Override
   public void onBatch(int expired, int deadlines) {
-    announced = List.of();
     if (sweep.hasMore() || sweep.lateMillis() > SweepRate.LATE_MILLIS) {
       onLate.accept(this);
     }

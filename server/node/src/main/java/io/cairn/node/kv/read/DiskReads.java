@@ -11,13 +11,20 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Reads that may wait for the disk. A reader thread performs reads until none is left.
+ *
+ * <p>A reader first announces the keys of the next few dozen reads to their stores, so that the
+ * disk reads their blocks at once ({@link HintBatch}). Such reads hardly sleep, and one thread does
+ * them faster than many. A further thread therefore starts only if the queue is long, or if a read
+ * may sleep: it has no hint, or the disk is slow in spite of the hints.
  *
  * <p>While reads are waiting, the threads gather those that are done into one group. The group
  * shares a message to the client, which costs more than a read. A read is held for only a fraction
@@ -31,6 +38,14 @@ public final class DiskReads implements Executor {
   /** A read, done on a reader thread. No method throws. */
   public interface DiskRead {
     void read();
+
+    /** Returns the number of keys that {@link #announce} adds. */
+    default int keyCount() {
+      return 0;
+    }
+
+    /** Adds the keys that {@link #read} will get. Another thread may be reading them already. */
+    default void announce(HintBatch batch) {}
 
     /** Sends the answer, or passes the call on. Runs in a {@link Round}, on any reader thread. */
     default void finish() {}
@@ -56,11 +71,16 @@ public final class DiskReads implements Executor {
   private static final class Waiting extends Span {
     final DiskRead read;
     final long ticket;
+    final int keys;
+
+    /** Guarded by the queue. */
+    boolean isHinted;
 
     Waiting(DiskRead read, long sinceNanos, long ticket) {
       super(Stage.DISK_READ, sinceNanos);
       this.read = read;
       this.ticket = ticket;
+      keys = read.keyCount();
     }
 
     boolean isLate(long nowNanos) {
@@ -74,34 +94,68 @@ public final class DiskReads implements Executor {
   /** A read that is done waits for its group for one part in this many of its time in the queue. */
   private static final int HELD_PARTS = 2;
 
+  /** The keys that are announced ahead of their reads. More follow when half of them are read. */
+  private static final int HINTED_KEYS = 64;
+
+  /** The waiting reads that one thread keeps up with, if they do not sleep. */
+  private static final int READS_PER_READER = 128;
+
+  /** A read that takes this long for each key shows that the disk is behind the hints. */
+  private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+
   /** A shorter queue is not searched for abandoned reads. */
   private static final int FIRST_SWEEP = 1_024;
 
   private final Executor readers;
   private final int maxReaders;
   private final LongSupplier nanoTime;
+  private final Predicate<HintBatch> prefetch;
 
   /** For each reader thread, when its current read began; 0 if the slot is free. */
   private final AtomicLongArray began;
 
-  // Guarded by this
-  private final Queue<Waiting> waiting = new ArrayDeque<>();
+  private final Runnable startReaderIfNeeded = this::startReaderIfNeeded;
+
+  /** True if the last batch of hints has started reads of the disk. */
+  private volatile boolean hintsWork;
+
+  // Guarded by this. The queue is the announced reads, followed by the others.
+  private final Queue<Waiting> announced = new ArrayDeque<>();
+  private final Queue<Waiting> unannounced = new ArrayDeque<>();
+  private int announcedKeys;
   private final WorkQueue rule = new WorkQueue(Limit.READ_QUEUE);
   private int nextSweep = FIRST_SWEEP;
   private final List<DiskRead> held = new ArrayList<>();
   private long dueNanos;
+  private boolean isClosed;
 
   /** The number of reader threads that are running or scheduled. Guarded by this. */
   private int atWork;
+
+  /** True if the read that began last may sleep. Guarded by this. */
+  private boolean maySleep = true;
+
+  /** Counts the reads that wait or are under way. Guarded by this. */
+  private final Occupancy occupancy;
 
   /**
    * @param readers has a thread for each of {@code maxReaders} tasks
    */
   DiskReads(Executor readers, int maxReaders, LongSupplier nanoTime) {
+    this(readers, maxReaders, nanoTime, HintBatch::prefetch);
+  }
+
+  /**
+   * @param prefetch does what {@link HintBatch#prefetch} does
+   */
+  DiskReads(
+      Executor readers, int maxReaders, LongSupplier nanoTime, Predicate<HintBatch> prefetch) {
+    this.prefetch = prefetch;
     this.nanoTime = nanoTime;
     this.readers = readers;
     this.maxReaders = maxReaders;
     began = new AtomicLongArray(maxReaders);
+    occupancy = new Occupancy(maxReaders);
   }
 
   /** Returns the age of the oldest read under way. Any thread. */
@@ -116,7 +170,17 @@ public final class DiskReads implements Executor {
 
   /** True if a further read would not queue, and none under way has taken a millisecond. */
   synchronized boolean isQuick() {
-    return atWork < maxReaders && waitMillis() == 0;
+    return !occupancy.isFull() && waitMillis() == 0;
+  }
+
+  /** See {@link Occupancy#busyNanos}. Any thread. */
+  synchronized long busyNanos() {
+    return occupancy.busyNanos(nanoTime.getAsLong());
+  }
+
+  /** Refuses further reads. */
+  synchronized void close() {
+    isClosed = true;
   }
 
   @Override
@@ -127,35 +191,59 @@ public final class DiskReads implements Executor {
   /**
    * Adds a read, or sheds it. Any thread.
    *
-   * @throws java.util.concurrent.RejectedExecutionException if the readers have been shut down
+   * @throws RejectedExecutionException after {@link #close}
    */
   public void add(DiskRead read) {
     long nowNanos = nanoTime.getAsLong();
     Limit refusal;
-    boolean needsReader = false;
     synchronized (this) {
+      if (isClosed) {
+        throw new RejectedExecutionException("the node is stopping");
+      }
       refusal = rule.refusalOrNull(1, read.deadlineNanos(), nowNanos);
       if (refusal == null) {
-        maybeSweep();
-        waiting.add(read.trace().add(new Waiting(read, nowNanos, rule.enter(1))));
-        needsReader = atWork < maxReaders;
-        atWork += needsReader ? 1 : 0;
+        maybeSweep(nowNanos);
+        unannounced.add(read.trace().add(new Waiting(read, nowNanos, rule.enter(1))));
+        occupancy.add(1, nowNanos);
       }
     }
     if (refusal != null) {
       read.shed(refusal);
-    } else if (needsReader) {
-      readers.execute(this::readAll);
+    } else {
+      Round.atEnd(startReaderIfNeeded); // it then finds all reads of this round
     }
   }
 
   /** Abandoned reads are charged to nobody, and would pile up behind a disk that hangs. */
-  private void maybeSweep() {
-    int length = waiting.size();
+  private void maybeSweep(long nowNanos) {
+    int length = unannounced.size();
     if (length >= nextSweep) {
-      waiting.removeIf(each -> each.read.isAbandoned());
-      rule.onDropped(length - waiting.size());
-      nextSweep = Math.max(FIRST_SWEEP, 2 * waiting.size());
+      unannounced.removeIf(each -> each.read.isAbandoned());
+      rule.onDropped(length - unannounced.size());
+      occupancy.add(unannounced.size() - length, nowNanos);
+      nextSweep = Math.max(FIRST_SWEEP, 2 * unannounced.size());
+    }
+  }
+
+  private void startReaderIfNeeded() {
+    if (addsReader(waitMillis() > 0)) {
+      startReader();
+    }
+  }
+
+  /** Returns true if the caller must start a reader, which counts from now on. */
+  private synchronized boolean addsReader(boolean isStalled) {
+    int readsInHand = maySleep || isStalled ? 0 : atWork * READS_PER_READER;
+    boolean isNeeded = atWork < maxReaders && announced.size() + unannounced.size() > readsInHand;
+    atWork += isNeeded ? 1 : 0;
+    return isNeeded;
+  }
+
+  private void startReader() {
+    try {
+      readers.execute(this::readAll);
+    } catch (RejectedExecutionException stopping) {
+      readAll(); // the reads were added just before close, and must still end
     }
   }
 
@@ -166,17 +254,29 @@ public final class DiskReads implements Executor {
       while (!began.compareAndSet(slot, 0, nowNanos | 1)) {
         slot = (slot + 1) % maxReaders;
       }
-      for (Waiting next = nextOrNull(nowNanos); next != null; next = nextOrNull(nowNanos)) {
+      boolean wasSlow = false;
+      while (true) {
         began.lazySet(slot, nowNanos | 1);
-        long patienceNanos = (nowNanos - next.beganNanos()) / HELD_PARTS;
+        if (announce(nowNanos)) {
+          nowNanos = nanoTime.getAsLong();
+        }
+        Waiting next = nextOrNull(nowNanos, wasSlow);
+        if (next == null) {
+          break;
+        }
+        if (addsReader(false)) {
+          startReader();
+        }
+        long readNanos = nowNanos;
         if (next.isLate(nowNanos)) {
           next.read.shed(Limit.DEADLINE);
         } else {
           next.read.read();
         }
         nowNanos = nanoTime.getAsLong();
+        wasSlow = nowNanos - readNanos >= SLOW_NANOS * Math.max(1, next.keys);
         next.end(nowNanos);
-        if (hold(next.read, nowNanos, patienceNanos)) {
+        if (hold(next.read, nowNanos, (readNanos - next.beganNanos()) / HELD_PARTS)) {
           finishHeld();
           nowNanos = nanoTime.getAsLong();
         }
@@ -186,12 +286,48 @@ public final class DiskReads implements Executor {
     } while (!mayRest());
   }
 
+  /** Gives the stores the keys of further reads, if few are announced. Returns true if it has. */
+  private boolean announce(long nowNanos) {
+    List<Waiting> reads = takeForHints();
+    if (reads.isEmpty()) {
+      return false;
+    }
+    HintBatch batch = new HintBatch();
+    for (Waiting each : reads) {
+      if (!each.isLate(nowNanos) && !each.read.isAbandoned()) {
+        each.read.announce(batch);
+      }
+    }
+    hintsWork = prefetch.test(batch);
+    return true;
+  }
+
+  private synchronized List<Waiting> takeForHints() {
+    Waiting first = unannounced.peek();
+    if (first == null || Math.max(announcedKeys, announced.size()) > HINTED_KEYS / 2) {
+      return List.of();
+    }
+    if (announced.isEmpty() && unannounced.size() == 1 && first.keys <= 1) {
+      return List.of(); // a lone get would only be delayed
+    }
+    List<Waiting> reads = new ArrayList<>();
+    while (!unannounced.isEmpty() && Math.max(announcedKeys, announced.size()) < HINTED_KEYS) {
+      Waiting next = unannounced.remove();
+      next.isHinted = next.keys > 0;
+      announcedKeys += next.keys;
+      announced.add(next);
+      reads.add(next);
+    }
+    return List.copyOf(reads);
+  }
+
   /** Adds a read to the group. Returns true if the group is due. */
   private synchronized boolean hold(DiskRead read, long nowNanos, long patienceNanos) {
     if (held.isEmpty() || nowNanos + patienceNanos - dueNanos < 0) {
       dueNanos = nowNanos + patienceNanos;
     }
     held.add(read);
+    occupancy.add(-1, nowNanos);
     return held.size() >= GROUP || nowNanos - dueNanos >= 0;
   }
 
@@ -207,11 +343,13 @@ public final class DiskReads implements Executor {
     Round.run(() -> group.forEach(DiskRead::finish));
   }
 
-  private synchronized @Nullable Waiting nextOrNull(long nowNanos) {
-    Waiting next = waiting.poll();
+  private synchronized @Nullable Waiting nextOrNull(long nowNanos, boolean wasSlow) {
+    Waiting next = announced.isEmpty() ? unannounced.poll() : announced.remove();
     if (next == null) {
       return null;
     }
+    announcedKeys -= next.isHinted ? next.keys : 0;
+    maySleep = wasSlow || !next.isHinted || !hintsWork;
     if (next.isLate(nowNanos) || next.read.isAbandoned()) {
       rule.onDropped(1);
     } else {
@@ -222,7 +360,7 @@ public final class DiskReads implements Executor {
 
   /** Ends the work of a reader thread, unless a read has arrived with its last answers. */
   private synchronized boolean mayRest() {
-    if (!waiting.isEmpty()) {
+    if (!announced.isEmpty() || !unannounced.isEmpty()) {
       return false;
     }
     atWork--;

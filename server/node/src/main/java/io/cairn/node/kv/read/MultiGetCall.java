@@ -24,6 +24,7 @@ import io.cairn.replication.core.replica.ReadRule;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.SessionRead;
 import io.cairn.replication.core.replica.WriteResult;
+import io.cairn.storage.StoredRecord;
 import io.cairn.v1.MultiGetRequest;
 import io.cairn.v1.MultiGetResponse;
 import io.cairn.v1.OptionalValue;
@@ -102,6 +103,7 @@ public final class MultiGetCall {
    */
   private final AtomicInteger locked = new AtomicInteger(1);
 
+  private final byte[][] keys;
   private final @Nullable Value[] values;
   private long valueBytes;
 
@@ -118,12 +120,13 @@ public final class MultiGetCall {
     this.answers = around.answers();
     this.maxAnswerBytes = maxAnswerBytes;
     level = Checks.level(request.getConsistency());
-    values = new Value[request.getKeysCount()];
+    keys = new byte[request.getKeysCount()][];
+    values = new Value[keys.length];
     shards = around.shards();
     ShardTable table = shards.table();
     for (int i = 0; i < values.length; i++) {
-      byte[] key = request.getKeys(i).toByteArray();
-      parts.computeIfAbsent(table.of(key), Part::new).add(i, Key.of(key));
+      keys[i] = request.getKeys(i).toByteArray();
+      parts.computeIfAbsent(table.of(keys[i]), Part::new).add(i, Key.of(keys[i]));
     }
     caller.whenEnded(share::end);
   }
@@ -138,7 +141,7 @@ public final class MultiGetCall {
 
   private byte[] anyKey(Part part) {
     int place = part.places.get(ThreadLocalRandom.current().nextInt(part.places.size()));
-    return request.getKeys(place).toByteArray();
+    return keys[place];
   }
 
   /** Waits for transactions over several shards that may write a key, as {@link ReadCall} does. */
@@ -147,16 +150,15 @@ public final class MultiGetCall {
     if (shard.transactions().lockNothing()) {
       return;
     }
-    List<KeySelection.Range> keys = new ArrayList<>();
+    List<KeySelection.Range> written = new ArrayList<>();
     for (int place : part.places) {
-      byte[] key = request.getKeys(place).toByteArray();
-      if (shard.transactions().mayWrite(Key.of(key))) {
-        keys.addAll(Lookup.only(key).ranges());
+      if (shard.transactions().mayWrite(Key.of(keys[place]))) {
+        written.addAll(Lookup.only(keys[place]).ranges());
       }
     }
-    if (!keys.isEmpty()) {
+    if (!written.isEmpty()) {
       locked.incrementAndGet();
-      shard.whenApplied(KeySelection.of(keys), barrier(shard, () -> mayRead(readers)));
+      shard.whenApplied(KeySelection.of(written), barrier(shard, () -> mayRead(readers)));
     }
   }
 
@@ -182,6 +184,18 @@ public final class MultiGetCall {
     @Override
     public void read() {
       MultiGetCall.this.read(readers);
+    }
+
+    @Override
+    public int keyCount() {
+      return keys.length;
+    }
+
+    @Override
+    public void announce(HintBatch batch) {
+      for (Part part : parts.values()) {
+        part.places.forEach(place -> batch.add(part.shard, keys[place]));
+      }
     }
 
     @Override
@@ -217,9 +231,7 @@ public final class MultiGetCall {
     }
     try {
       if (noteWhoLeads()) {
-        for (Part part : parts.values()) {
-          readFromStore(part, lookInTail(part));
-        }
+        parts.values().forEach(this::readKeys);
         refuseIfMoved();
       }
     } catch (RuntimeException failed) {
@@ -276,7 +288,7 @@ public final class MultiGetCall {
     ShardTable now = shards.table();
     for (Part part : parts.values()) {
       for (int place : part.places) {
-        if (!now.of(request.getKeys(place).toByteArray()).equals(part.shard)) {
+        if (!now.of(keys[place]).equals(part.shard)) {
           refuse(answers.of(WriteResult.Refusal.MOVED, part.shard));
           return;
         }
@@ -284,38 +296,28 @@ public final class MultiGetCall {
     }
   }
 
-  /** Reads the keys that are in the pending tail. Returns the positions of the other keys. */
-  private List<Integer> lookInTail(Part part) {
-    List<Integer> toStore = new ArrayList<>();
-    for (int place : part.places) {
-      Key key = Key.of(request.getKeys(place).toByteArray());
-      PendingTail.Entry entry = part.shard.pendingTail().newestOrNull(key);
-      if (entry == null) {
-        toStore.add(place);
-      } else {
-        part.newestSeen = Math.max(part.newestSeen, entry.offset());
-        if (!isOverdue(part, key, entry.expiryMillis())
-            && !keep(place, Lookup.valueOrNull(entry, part.shard.clock()))) {
-          break;
-        }
-      }
+  /** Reads the keys of a shard, unless the call is refused before. */
+  private void readKeys(Part part) {
+    for (int i = 0; i < part.places.size() && !answered.get(); i++) {
+      int place = part.places.get(i);
+      keep(place, valueOrNull(part, keys[place]));
     }
-    return toStore;
   }
 
-  private void readFromStore(Part part, List<Integer> indexes) {
-    if (indexes.isEmpty() || answered.get()) {
-      return;
+  private static @Nullable Value valueOrNull(Part part, byte[] bytes) {
+    Key key = Key.of(bytes);
+    Shard shard = part.shard;
+    PendingTail.Entry entry = shard.pendingTail().newestOrNull(key);
+    if (entry != null) {
+      part.newestSeen = Math.max(part.newestSeen, entry.offset());
+      return isOverdue(part, key, entry.expiryMillis())
+          ? null
+          : Lookup.valueOrNull(entry, shard.clock());
     }
-    List<byte[]> keys = indexes.stream().map(i -> request.getKeys(i).toByteArray()).toList();
-    part.shard
-        .store()
-        .multiGet(
-            keys,
-            (i, record) ->
-                record == null
-                    || isOverdue(part, Key.of(keys.get(i)), record.expiryMillis())
-                    || keep(indexes.get(i), Lookup.valueOrNull(record, part.shard.clock())));
+    StoredRecord record = shard.store().get(bytes);
+    return record == null || isOverdue(part, key, record.expiryMillis())
+        ? null
+        : Lookup.valueOrNull(record, shard.clock());
   }
 
   /** Also notes the key if it is. */
@@ -325,9 +327,9 @@ public final class MultiGetCall {
 
   /**
    * Keeps a value for the answer. If the values exceed the answer's size limit or the node's memory
-   * budget, refuses the call and returns false. The remaining keys then need not be read.
+   * budget, refuses the call.
    */
-  private boolean keep(int index, @Nullable Value value) {
+  private void keep(int index, @Nullable Value value) {
     if (value != null) {
       values[index] = value;
       valueBytes += value.getSerializedSize();
@@ -337,7 +339,6 @@ public final class MultiGetCall {
         refuse(answers.notAdmitted(Failure.OVERLOADED));
       }
     }
-    return !answered.get();
   }
 
   private void awaitCommitted(DiskReads readers) {

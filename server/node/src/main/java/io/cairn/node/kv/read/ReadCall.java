@@ -282,6 +282,16 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
         && shard.transactions().mayWrite(Key.of(key));
   }
 
+  @Override
+  public int keyCount() {
+    return 1;
+  }
+
+  @Override
+  public void announce(HintBatch batch) {
+    batch.add(shard, key);
+  }
+
   /** Reads from the disk. Runs on a reader thread. */
   @Override
   public void read() {

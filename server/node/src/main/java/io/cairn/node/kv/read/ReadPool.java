@@ -49,6 +49,11 @@ public final class ReadPool implements AutoCloseable {
     return multiReads;
   }
 
+  /** Returns the {@link Occupancy#busyNanos} of the gets and the multi-gets. */
+  public long busyNanos() {
+    return diskReads.busyNanos() + multiReads.busyNanos();
+  }
+
   HeldCursors heldCursors() {
     return heldCursors;
   }
@@ -60,6 +65,8 @@ public final class ReadPool implements AutoCloseable {
   /** Waits until all reads have ended. Afterwards, no reader uses a store. */
   @Override
   public void close() {
+    diskReads.close();
+    multiReads.close();
     List.of(readers, multiReaders, scanners).forEach(pool -> NodeThread.end(pool, 60));
   }
 }

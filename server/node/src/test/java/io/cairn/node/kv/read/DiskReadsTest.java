@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class DiskReadsTest {
@@ -179,6 +180,103 @@ class DiskReadsTest {
     }
     readers.remove().run();
     assertThat(done).contains("read a").filteredOn("read gone"::equals).hasSizeLessThan(1_024);
+  }
+
+  @Test
+  void oneReaderAnnouncesABurstAndThenReadsIt() {
+    DiskReads reads = withHints(true);
+    addGets(reads, 3, () -> {});
+    assertThat(readers).hasSize(1);
+
+    readers.remove().run();
+
+    assertThat(done).startsWith("announce 0", "announce 1", "announce 2", "prefetch", "read 0");
+    assertThat(readers).isEmpty();
+  }
+
+  @Test
+  void aLoneGetIsNotAnnounced() {
+    addGets(withHints(true), 1, () -> {});
+    readers.remove().run();
+    assertThat(done).containsExactly("read 0", "finish 0");
+  }
+
+  @Test
+  void hintsStayAheadOfALongQueueButNotFarAhead() {
+    addGets(withHints(true), 1_000, () -> {});
+    readers.remove().run();
+    assertThat(done).containsSubsequence("announce 520", "read 500", "announce 700");
+    assertThat(done).filteredOn("prefetch"::equals).hasSizeLessThan(40);
+    assertThat(readers).as("further readers for a long queue").isNotEmpty();
+  }
+
+  @Test
+  void readsThatHintsDoNotHelpGetAllReaders() {
+    addGets(withHints(false), 20, () -> {});
+    readers.remove().run();
+    assertThat(readers).hasSize(7);
+  }
+
+  @Test
+  void aDiskThatIsSlowInSpiteOfHintsGetsAllReaders() {
+    addGets(withHints(true), 20, () -> nowNanos += 8 * MILLISECOND);
+    readers.remove().run();
+    assertThat(readers).hasSize(7);
+  }
+
+  @Test
+  void aHintedReadThatHangsDoesNotHoldUpLaterOnes() {
+    DiskReads reads = withHints(true);
+    List<Integer> started = new ArrayList<>();
+    Runnable arrival =
+        () -> {
+          if (started.isEmpty()) {
+            addGets(reads, 1, () -> {});
+            started.add(readers.size());
+            nowNanos += 2 * MILLISECOND;
+            addGets(reads, 1, () -> {});
+            started.add(readers.size());
+          }
+        };
+    addGets(reads, 2, arrival);
+    readers.remove().run();
+    assertThat(started).containsExactly(0, 1);
+  }
+
+  @Test
+  void readsOccupyAsManyReadersAsTheyWouldWithoutHints() {
+    DiskReads reads = withHints(true);
+    addGets(reads, 2, () -> nowNanos += 100);
+    readers.remove().run();
+    assertThat(reads.busyNanos()).isEqualTo(2 * 100 + 100);
+
+    nowNanos += MILLISECOND;
+    addGets(reads, 100, () -> {});
+    nowNanos += MILLISECOND;
+    assertThat(reads.busyNanos()).isEqualTo(300 + 8 * MILLISECOND);
+  }
+
+  private DiskReads withHints(boolean work) {
+    return new DiskReads(readers::add, 8, () -> nowNanos, _ -> done.add("prefetch") && work);
+  }
+
+  /** Adds gets as an event loop does with those of one message. */
+  private void addGets(DiskReads reads, int count, Runnable meanwhile) {
+    Round.run(() -> IntStream.range(0, count).forEach(i -> reads.add(get("" + i, meanwhile))));
+  }
+
+  private Read get(String name, Runnable meanwhile) {
+    return new Read(name, meanwhile) {
+      @Override
+      public int keyCount() {
+        return 1;
+      }
+
+      @Override
+      public void announce(HintBatch batch) {
+        done.add("announce " + name);
+      }
+    };
   }
 
   private Read within(String name, long nanos) {
