@@ -1,5 +1,6 @@
 package io.cairn.compare;
 
+import io.cairn.compare.client.Dataset;
 import io.cairn.compare.client.Measured;
 import io.cairn.compare.client.Operation;
 import io.cairn.compare.process.Activity;
@@ -23,14 +24,21 @@ final class LargeData {
   private static final long AGEING_STEP_MILLIS = 10_000;
 
   private final Options.Large large;
-  private final int keyCount;
+  private final Dataset dataset;
   private final Path directory;
   private final Map<Side, KeptData> kept = new LinkedHashMap<>();
 
   LargeData(Options options, Options.Large large, List<Side> sides) {
     this.large = large;
-    this.keyCount = options.keyCount();
-    this.directory = options.directory().resolve(keyCount + "x" + large.valueBytes());
+    this.dataset = options.dataset(large.valueBytes());
+    this.directory =
+        options
+            .directory()
+            .resolve(
+                dataset.size()
+                    + "x"
+                    + dataset.valueBytes()
+                    + (dataset.hasLongKeys() ? "-long-keys" : ""));
     if (sides.stream().map(Side::folder).distinct().count() < sides.size()) {
       throw new IllegalArgumentException(
           "two sides would use the same data; give one its own with SIDE@FOLDER");
@@ -39,7 +47,7 @@ final class LargeData {
 
   /** Starts a side within its limits, and returns when its data is loaded, aged and compacted. */
   Session start(Children children, Side side) throws IOException, InterruptedException {
-    KeptData data = new KeptData(directory.resolve(side.folder()), keyCount);
+    KeptData data = new KeptData(directory.resolve(side.folder()), dataset.size());
     kept.put(side, data);
     data.dropFromCache();
     Session session = new Session(children, side.store(), data.folder(), NODES, large.limits());
@@ -56,13 +64,13 @@ final class LargeData {
     return new KeptData.Writes() {
       @Override
       public void load(int from, int to) throws IOException, InterruptedException {
-        session.load(keyCount, large.valueBytes(), from, to);
+        session.load(dataset, from, to);
       }
 
       @Override
       public long overwrite() throws IOException, InterruptedException {
         Work work = new Work(AGEING_IN_FLIGHT, large.valueBytes());
-        Measured puts = session.run("", Operation.STRONG_PUT, work, keyCount, AGEING_STEP_MILLIS);
+        Measured puts = session.run("", Operation.STRONG_PUT, work, dataset, AGEING_STEP_MILLIS);
         if (puts.operations() == 0) {
           throw session.client("").child().failure("could not overwrite any key");
         }

@@ -91,7 +91,7 @@ public final class Main {
                 ? Workload.preset(options, nodes).stream()
                     .filter(load -> sides.stream().anyMatch(load::suits))
                     .toList()
-                : namedLoads(options, nodes);
+                : options.workloads(options.loads(), nodes);
         if (!loads.isEmpty() || command == Command.LARGE) {
           new SideBySide(options, nodes, sides, loads, forces, report).run(children, directory);
         }
@@ -110,16 +110,6 @@ public final class Main {
     Files.createDirectories(options.output());
     Files.write(options.output().resolve(arguments.get(0) + ".md"), report);
     report.forEach(System.out::println);
-  }
-
-  private static List<Workload> namedLoads(Options options, int nodes) {
-    Options.Large large = options.large();
-    return options.loads().stream()
-        .filter(text -> large == null || !text.equals("none"))
-        .distinct()
-        .map(text -> Workload.parse(text, nodes))
-        .map(load -> large == null ? load : load.onLargeData(large.valueBytes()))
-        .toList();
   }
 
   private static List<Store> stores(Installation installation, Options options) {

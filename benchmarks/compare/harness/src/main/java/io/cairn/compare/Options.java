@@ -57,8 +57,10 @@ record Options(
    * The options for data that is larger than memory, and stays between runs.
    *
    * @param age see {@link KeptData#prepare}
+   * @param hasLongKeys see {@link Dataset}
+   * @param stays true if the nodes keep running after the rounds, for the loads on standard input
    */
-  record Large(int valueBytes, Limits limits, double age) {}
+  record Large(int valueBytes, Limits limits, double age, boolean hasLongKeys, boolean stays) {}
 
   static final List<String> STORES =
       List.of(
@@ -75,6 +77,9 @@ record Options(
 
   static final int SMALL_BYTES = 128;
   static final int LARGE_BYTES = 1024;
+
+  /** A comma outside the brackets that quote a setting's value. */
+  private static final Pattern BETWEEN_SIDES = Pattern.compile(",(?![^\\[]*])");
 
   /** The defaults of the options, except those of the folders. */
   private static final Map<String, String> DEFAULTS =
@@ -103,8 +108,8 @@ record Options(
           "--age", "1",
           "--sides", "cairn,kvrocks,kvrocks-blob",
           "--loads",
-              "strong-put,strong-get,eventual-get,ycsb-a,ycsb-b,ycsb-c,ycsb-e,transact-two,"
-                  + "transact-two:hot,strong-put:2000/s,strong-get:2000/s");
+              "strong-put,strong-get,eventual-get,multi-get:16,ycsb-a,ycsb-b,ycsb-c,ycsb-e,"
+                  + "transact-two,transact-two:hot,strong-put:2000/s,strong-get:2000/s");
 
   private static final Map<String, String> QUICK_DEFAULTS =
       Map.of(
@@ -137,7 +142,7 @@ record Options(
     if (arguments.contains("--quick")) {
       defaults.putAll(QUICK_DEFAULTS);
     }
-    CommandSpec given = read(arguments, defaults);
+    CommandSpec given = read(arguments, defaults, command);
     for (String name :
         inTurns
             ? List.of("--stores", "--only", "--in-flight", "--in-flight-1k")
@@ -169,7 +174,7 @@ record Options(
         Math.round(seconds(given, "--warm-up") * 1_000) * (inTurns ? 1 : stores.size()),
         numbers(given, "--keys").get(0),
         works,
-        inTurns ? List.of(text(given, "--sides").split(",", -1)) : List.copyOf(stores),
+        inTurns ? List.of(BETWEEN_SIDES.split(text(given, "--sides"), -1)) : List.copyOf(stores),
         List.of(text(given, "--loads").split(",", -1)),
         Path.of(text(given, "--dir")).toAbsolutePath(),
         Path.of(text(given, "--output")).toAbsolutePath(),
@@ -186,11 +191,20 @@ record Options(
     return new Large(
         numbers(given, "--value-bytes").get(0),
         new Limits(numbers(given, "--memory").get(0), numbers(given, "--disk").get(0)),
-        Double.parseDouble(text(given, "--age")));
+        Double.parseDouble(text(given, "--age")),
+        given.findOption("--long-keys").getValue(),
+        given.findOption("--stay").getValue());
   }
 
-  private static CommandSpec read(List<String> arguments, Map<String, String> defaults) {
-    CommandSpec spec = CommandSpec.create().addOption(OptionSpec.builder("--quick").build());
+  private static CommandSpec read(
+      List<String> arguments, Map<String, String> defaults, Command command) {
+    CommandSpec spec = CommandSpec.create();
+    for (String flag :
+        command == Command.LARGE
+            ? List.of("--quick", "--long-keys", "--stay")
+            : List.of("--quick")) {
+      spec.addOption(OptionSpec.builder(flag).type(boolean.class).initialValue(false).build());
+    }
     defaults.forEach((name, value) ->
         spec.addOption(OptionSpec.builder(name).type(String.class).initialValue(value).build()));
     try {
@@ -257,11 +271,23 @@ record Options(
 
   /** Returns the keys that divide the small values evenly among so many shards. */
   List<String> splitKeys(int shards) {
+    Dataset data = dataset(large == null ? SMALL_BYTES : large.valueBytes());
     return IntStream.range(1, shards)
-        .mapToObj(shard ->
-            Dataset.name(
-                large == null ? SMALL_BYTES : large.valueBytes(),
-                (int) ((long) shard * keyCount / shards)))
+        .mapToObj(shard -> data.name((int) ((long) shard * keyCount / shards)))
+        .toList();
+  }
+
+  Dataset dataset(int valueBytes) {
+    return new Dataset(keyCount, valueBytes, large != null && large.hasLongKeys());
+  }
+
+  /** Parses the names of loads. On large data, "none" stands for no load. */
+  List<Workload> workloads(List<String> names, int nodeCount) {
+    return names.stream()
+        .filter(name -> large == null || !name.equals("none"))
+        .distinct()
+        .map(name -> Workload.parse(name, nodeCount))
+        .map(load -> large == null ? load : load.onLargeData(large.valueBytes()))
         .toList();
   }
 }

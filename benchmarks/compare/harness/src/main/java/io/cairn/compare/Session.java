@@ -1,5 +1,6 @@
 package io.cairn.compare;
 
+import io.cairn.compare.client.Dataset;
 import io.cairn.compare.client.Measured;
 import io.cairn.compare.client.Operation;
 import io.cairn.compare.process.Activity;
@@ -119,9 +120,8 @@ final class Session implements AutoCloseable {
   }
 
   /** Puts a part of a large data set, in key order. */
-  void load(int keyCount, int valueBytes, int from, int to)
-      throws IOException, InterruptedException {
-    ask(client(""), "load " + keyCount + " " + valueBytes + " " + from + " " + to);
+  void load(Dataset data, int from, int to) throws IOException, InterruptedException {
+    ask(client(""), "load " + data.toWord() + " " + from + " " + to);
   }
 
   /** Puts all keys of one data set. */
@@ -130,7 +130,7 @@ final class Session implements AutoCloseable {
   }
 
   /** Puts the store under load, and measures until the last operation has ended. */
-  Measured run(String variant, Operation operation, Work work, int keyCount, long windowMillis)
+  Measured run(String variant, Operation operation, Work work, Dataset data, long windowMillis)
       throws IOException, InterruptedException {
     ClientProcess client = client(variant);
 
@@ -140,8 +140,7 @@ final class Session implements AutoCloseable {
             "run",
             operation.name(),
             Integer.toString(work.inFlight()),
-            Integer.toString(keyCount),
-            Integer.toString(work.valueBytes()),
+            data.toWord(),
             Integer.toString(work.perSecond()),
             Integer.toString(work.hotKeys()),
             Long.toString(windowMillis));

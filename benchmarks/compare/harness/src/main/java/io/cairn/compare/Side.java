@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
  * A cluster that takes turns with others.
@@ -37,15 +36,18 @@ record Side(String name, String label, Store store, String folder) {
           "Valkey",
           "echo",
           "gRPC echo, stores nothing");
+  private static final Pattern SETTING = Pattern.compile(":[^:=]+=(?:\\[[^]]*]|[^:]*)");
+  private static final String SETTINGS = "((?:" + SETTING.pattern() + ")*)";
   private static final Pattern BUILD =
-      Pattern.compile("(cairn|[^:]*/[^:]*)(?::([1-9]\\d{0,2}))?((?::[^:=]+=[^:]*)*)");
-  private static final Pattern KVROCKS = Pattern.compile("kvrocks(-blob)?((?::[^:=]+=[^:]*)*)");
+      Pattern.compile("(cairn|[^:]*/[^:]*)(?::([1-9]\\d{0,2}))?" + SETTINGS);
+  private static final Pattern KVROCKS = Pattern.compile("kvrocks(-blob)?" + SETTINGS);
   private static final Pattern FOLDER = Pattern.compile("(.+)@(\\w[\\w.-]*)");
 
   /**
    * Parses the name of a store, or {@code BUILD[:SHARDS][:SETTING=VALUE]...}. BUILD is "cairn" or
-   * the path of another built checkout. Kvrocks takes settings too. Each form may end in {@code
-   * "@FOLDER"}; without that, sides that differ only in their settings have the same folder.
+   * the path of another built checkout. Kvrocks takes settings too. A value with colons or commas
+   * stands in square brackets. Each form may end in {@code "@FOLDER"}; without that, sides that
+   * differ only in their settings have the same folder.
    */
   static Side parse(String text, List<Store> stores, Options options) {
     Matcher named = FOLDER.matcher(text);
@@ -54,7 +56,7 @@ record Side(String name, String label, Store store, String folder) {
       return new Side(text, side.label + ", data " + named.group(2), side.store, named.group(2));
     }
     String folder =
-        text.replaceAll(":[^:=]+=[^:]*", "").replaceAll("\\W+", "-").replaceAll("^-", "");
+        SETTING.matcher(text).replaceAll("").replaceAll("\\W+", "-").replaceAll("^-", "");
     Matcher kvrocks = KVROCKS.matcher(text);
     if (kvrocks.matches()) {
       boolean blobs = kvrocks.group(1) != null;
@@ -96,7 +98,11 @@ record Side(String name, String label, Store store, String folder) {
   }
 
   private static List<String> settings(String text) {
-    return Stream.of(text.split(":", -1)).skip(1).toList();
+    return SETTING
+        .matcher(text)
+        .results()
+        .map(one -> one.group().substring(1).replaceFirst("^([^=]+)=\\[(.*)]$", "$1=$2"))
+        .toList();
   }
 
   boolean isThisBuild() {

@@ -34,6 +34,13 @@ final class SideBySide {
   private static final int MOST_TURNS_IN_A_ROW = 8;
 
   private static final long UNMEASURED_MILLIS = 1_000;
+
+  /** On large data, fewer calls arrive in a second, and the compilers pause between their jobs. */
+  private static final long UNMEASURED_LARGE_MILLIS = 5_000;
+
+  /** Each node may compact once for the reads, and then once more in the next level. */
+  private static final int MOST_REPEATED_TURNS = 6;
+
   private static final long SLOW_DISK_MICROS = 1_000;
 
   private final Options options;
@@ -68,6 +75,10 @@ final class SideBySide {
     this.loads = loads;
     this.forces = forces;
     this.nodes = nodes;
+    requireSides(loads);
+  }
+
+  private void requireSides(List<Workload> loads) {
     for (Workload load : loads) {
       if (sidesOf(load).isEmpty()) {
         throw new IllegalArgumentException("no side can run " + load.name());
@@ -98,19 +109,10 @@ final class SideBySide {
     if (large != null) {
       report.put("data at the start", large.describe());
     }
-    warmUp();
-    Map<Workload, Turns> all = new LinkedHashMap<>();
-    for (Workload load : loads) {
-      Turns turns = new Turns();
-      sidesOf(load).forEach(side -> turns.add(side.name(), () -> turn(side, load)));
-      all.put(load, turns);
+    measure(loads);
+    if (options.large() != null && options.large().stays()) {
+      measureInput();
     }
-    for (round = 1; round <= options.rounds(); round++) {
-      for (Map.Entry<Workload, Turns> each : all.entrySet()) {
-        report.put(each.getKey().name(), table(each.getKey(), each.getValue().run(1)));
-      }
-    }
-    round = 0;
     if (large == null) {
       report.put(nodes == 1 ? "counts of one node" : "counts", count());
     } else {
@@ -121,10 +123,43 @@ final class SideBySide {
     sessions.values().forEach(Session::close);
   }
 
+  /** Measures the loads in each line of the standard input, until that ends. */
+  private void measureInput() throws IOException, InterruptedException {
+    String prompt = "waiting for loads\n";
+    for (String line = IO.readln(prompt); line != null; line = IO.readln(prompt)) {
+      try {
+        List<Workload> more = options.workloads(List.of(line.strip().split(",", -1)), nodes);
+        requireSides(more);
+        measure(more);
+      } catch (IllegalArgumentException wrong) {
+        System.err.println(wrong.getMessage());
+      }
+    }
+  }
+
+  private void measure(List<Workload> loads) throws IOException, InterruptedException {
+    warmUp(loads);
+    Map<Workload, Turns> all = new LinkedHashMap<>();
+    for (Workload load : loads) {
+      Turns turns = new Turns();
+      for (Side side : sidesOf(load)) {
+        report.forget(load.section(), load.label(side), load.work());
+        turns.add(side.name(), () -> turn(side, load));
+      }
+      all.put(load, turns);
+    }
+    for (round = 1; round <= options.rounds(); round++) {
+      for (Map.Entry<Workload, Turns> each : all.entrySet()) {
+        report.put(each.getKey().name(), table(each.getKey(), each.getValue().run(1)));
+      }
+    }
+    round = 0;
+  }
+
   /**
    * Gives each side all its loads, until its compilers stay quiet through them or the time ends.
    */
-  private void warmUp() throws IOException, InterruptedException {
+  private void warmUp(List<Workload> loads) throws IOException, InterruptedException {
     long began = System.nanoTime();
     Map<Side, Double> cold = new LinkedHashMap<>();
     long endNanos = began + options.warmUpMillis() * 1_000_000;
@@ -143,13 +178,16 @@ final class SideBySide {
       cold.values().removeIf(compilers -> compilers < QUIET_COMPILERS);
       millis = (System.nanoTime() - began) / 1_000_000;
     }
-    System.err.println("warmed up for " + millis / 1_000 + " s");
+    List<String> lines = new ArrayList<>(List.of("warmed up for " + millis / 1_000 + " s"));
     cold.forEach((side, compilers) ->
-        System.err.printf(
-            Locale.ROOT,
-            "%s is not warm: its compilers use %.2f processors%n",
-            side.name(),
-            compilers));
+        lines.add(
+            String.format(
+                Locale.ROOT,
+                "%s is not warm: its compilers use %.2f processors",
+                side.name(),
+                compilers)));
+    lines.forEach(System.err::println);
+    report.put("warm-up", String.join("\n", lines));
   }
 
   /**
@@ -186,6 +224,15 @@ final class SideBySide {
   }
 
   private Turn turn(Side side, Workload load) throws IOException, InterruptedException {
+    return turn(side, load, 0);
+  }
+
+  /**
+   * Repeats a turn of reads in which a node has compacted. Reads start such a compaction once for
+   * each node, so it is no cost of theirs.
+   */
+  private Turn turn(Side side, Workload load, int repeats)
+      throws IOException, InterruptedException {
     boolean isCharged = large != null && round > 0;
     activate(side);
     if (isCharged) {
@@ -198,6 +245,16 @@ final class SideBySide {
     ProcessorTime.Used client = ofClient.usedSince();
     long debtNanos = isCharged ? Activity.awaitRest(servers(side)) : 0;
     Activity.Used used = ofNodes.usedSince();
+    if (isCharged && load.operation().writtenKeys() == 0 && used.hasCompacted()) {
+      String event =
+          "%s wrote %d MiB during %s"
+              .formatted(side.name(), used.writtenBytes() >> 20, load.name());
+      if (repeats == MOST_REPEATED_TURNS) {
+        throw new IOException(event + ", and has not stopped compacting in " + repeats + " turns");
+      }
+      System.err.println(event + "; repeating the turn");
+      return turn(side, load, repeats + 1);
+    }
     if (round > 0) {
       double seconds = (used.processor().workNanos() + client.workNanos()) / 1e9;
       Sample.Costs costs = costsOrNull(side, used, debtNanos);
@@ -232,10 +289,11 @@ final class SideBySide {
   private Measured runLoad(Side side, Workload load) throws IOException, InterruptedException {
     forces.delayEach(load.hasSlowDisk() ? SLOW_DISK_MICROS : 0);
     Work work = round > 0 ? load.work() : load.work().forWarmUp();
-    long millis =
-        round > 0 ? options.windowMillis() : Math.min(UNMEASURED_MILLIS, options.windowMillis());
+    long unmeasured = large == null ? UNMEASURED_MILLIS : UNMEASURED_LARGE_MILLIS;
+    long millis = round > 0 ? options.windowMillis() : Math.min(unmeasured, options.windowMillis());
     return session(side)
-        .run(load.variant(side), load.operation(), work, options.keyCount(), millis);
+        .run(
+            load.variant(side), load.operation(), work, options.dataset(work.valueBytes()), millis);
   }
 
   /** Relates each side of this build to the earlier ones, and to all other builds and stores. */

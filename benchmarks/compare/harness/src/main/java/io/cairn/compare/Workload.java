@@ -3,6 +3,7 @@ package io.cairn.compare;
 import static io.cairn.compare.client.Operation.CONDITIONAL_PUT;
 import static io.cairn.compare.client.Operation.EVENTUAL_PUT;
 import static io.cairn.compare.client.Operation.INCREMENT;
+import static io.cairn.compare.client.Operation.MULTI_GET;
 import static io.cairn.compare.client.Operation.PUT_ALL;
 import static io.cairn.compare.client.Operation.PUT_TWO;
 import static io.cairn.compare.client.Operation.TRANSACT;
@@ -129,13 +130,14 @@ record Workload(
     return switch (side.store().name()) {
       case "etcd" -> // Go does not force through the C library
           !hasSlowDisk
-              && isNoneOf(EVENTUAL_PUT, INCREMENT)
+              && isNoneOf(EVENTUAL_PUT, INCREMENT, MULTI_GET)
               && (isNoneOf(PUT_ALL) || work.inFlight() <= IN_FLIGHT); // a Txn has at most 128 puts
       case "redis", "valkey" ->
           !isUnary
               && (isAlone
                   || isNoneOf(
                       Operation.STRONG_GET,
+                      MULTI_GET,
                       TRANSACT,
                       TRANSFER,
                       TRANSACT_TWO,

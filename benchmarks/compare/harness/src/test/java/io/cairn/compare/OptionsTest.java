@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.compare.Options.Command;
 import io.cairn.compare.process.Limits;
+import io.cairn.compare.servers.CairnStore;
 import io.cairn.compare.servers.EtcdStore;
 import io.cairn.compare.servers.Installation;
 import io.cairn.compare.servers.Store;
@@ -108,13 +109,35 @@ class OptionsTest {
             .toList();
     Options.Large large = Objects.requireNonNull(options.large());
 
-    assertThat(large).isEqualTo(new Options.Large(128, new Limits(1024, 20), 1));
+    assertThat(large).isEqualTo(new Options.Large(128, new Limits(1024, 20), 1, false, false));
     assertThat(sides)
         .extracting(Side::folder)
         .containsExactly("cairn", "cairn", "cairn-3", "other", "kvrocks-blob");
     assertThatIllegalArgumentException()
         .isThrownBy(() -> new LargeData(options, large, sides))
         .withMessageContaining("the same data");
+  }
+
+  @Test
+  void bracketsQuoteTheValueOfASetting() {
+    Path home = Path.of("/home");
+    String flags = "cairn:CAIRN_JAVA_OPTS=[-XX:+UseG1GC -Da=b,/c]:d=e";
+    Options options = Options.parse(List.of("--sides", flags + ",cairn"), home, Command.TURNS);
+    Side side =
+        Side.parse(flags, List.of(new EtcdStore(new Installation(home, home, home))), options);
+
+    assertThat(options.sides()).containsExactly(flags, "cairn");
+    assertThat(side.folder()).isEqualTo("cairn");
+    assertThat(((CairnStore) side.store()).settings())
+        .containsExactly("CAIRN_JAVA_OPTS=-XX:+UseG1GC -Da=b,/c", "d=e");
+  }
+
+  @Test
+  void onlyLargeDataHasLongKeys() {
+    Options options = Options.parse(List.of("--long-keys"), Path.of("/home"), Command.LARGE);
+
+    assertThat(options.splitKeys(2)).singleElement().asString().hasSize(80);
+    wrong("there is no option --long-keys", "--long-keys");
   }
 
   @Test

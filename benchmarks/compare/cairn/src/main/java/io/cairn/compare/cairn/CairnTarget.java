@@ -24,6 +24,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -83,7 +84,7 @@ public final class CairnTarget implements Target {
       }
       case STRONG_GET -> get(async, ConsistencyLevel.STRONG);
       case EVENTUAL_GET -> get(async, ConsistencyLevel.EVENTUAL);
-      case TRANSACT_TWO, PUT_TWO, PUT_ALL, YCSB_A, YCSB_B, YCSB_C, YCSB_E ->
+      case TRANSACT_TWO, PUT_TWO, PUT_ALL, MULTI_GET, YCSB_A, YCSB_B, YCSB_C, YCSB_E ->
           throw new IllegalArgumentException(operation + " has several keys");
     };
   }
@@ -106,6 +107,12 @@ public final class CairnTarget implements Target {
                       entries.stream()
                           .map(entry -> Map.entry(entry.key(), entry.value()))
                           .toList()));
+      case MULTI_GET ->
+          (entries, answer) ->
+              answer.from(
+                  async.multiGet(
+                      entries.stream().map(Entry::key).toList(), ConsistencyLevel.STRONG),
+                  found -> found != null && hasValues(entries, found));
       case YCSB_E ->
           (entries, answer) -> {
             List<Entry> found = new ArrayList<>();
@@ -118,6 +125,14 @@ public final class CairnTarget implements Target {
           };
       default -> throw new IllegalArgumentException(operation + " has one key");
     };
+  }
+
+  private static boolean hasValues(List<Entry> expected, List<@Nullable VersionedValue> found) {
+    return IntStream.range(0, expected.size())
+        .allMatch(i -> {
+          VersionedValue one = found.get(i);
+          return one != null && Arrays.equals(one.value(), expected.get(i).value());
+        });
   }
 
   private static Call put(AsyncCairnClient async, ConsistencyLevel level) {

@@ -99,7 +99,7 @@ public final class EtcdTarget implements Target {
           (key, value, answer) -> answer.from(transact(kv, Entry.withCounterpart(key, value)));
       case STRONG_GET -> get(kv, GetOption.DEFAULT);
       case EVENTUAL_GET -> get(kv, serializable);
-      case TRANSACT_TWO, PUT_TWO, PUT_ALL, YCSB_A, YCSB_B, YCSB_C, YCSB_E ->
+      case TRANSACT_TWO, PUT_TWO, PUT_ALL, MULTI_GET, YCSB_A, YCSB_B, YCSB_C, YCSB_E ->
           throw new IllegalArgumentException(operation + " has several keys");
       case INCREMENT -> throw new IllegalArgumentException("etcd has no increment");
       case EVENTUAL_PUT -> throw new IllegalArgumentException("etcd has no weaker put");

@@ -66,18 +66,18 @@ public final class Client {
       case "load" ->
           Load.fill(
               target.groupCall(Operation.PUT_TWO),
-              data(words[1], words[2]),
-              Integer.parseInt(words[3]),
-              Integer.parseInt(words[4]));
+              Dataset.parse(words[1]),
+              Integer.parseInt(words[2]),
+              Integer.parseInt(words[3]));
       case "run" -> {
         Operation operation = Operation.valueOf(words[1]);
-        Dataset data = data(words[3], words[4]);
+        Dataset data = Dataset.parse(words[3]);
         Work work =
             new Work(
                 Integer.parseInt(words[2]),
                 data.valueBytes(),
-                Integer.parseInt(words[5]),
-                Integer.parseInt(words[6]));
+                Integer.parseInt(words[4]),
+                Integer.parseInt(words[5]));
         int count = work.keysOf(data.size());
         int step = data.size() / count;
         IntSupplier drawn =
@@ -88,7 +88,7 @@ public final class Client {
                 data,
                 () -> drawn.getAsInt() * step,
                 work,
-                Long.parseLong(words[7]))
+                Long.parseLong(words[6]))
             .toLine();
       }
       case "failover" -> {

@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 public record Entry(byte[] key, byte[] value) {
   /** True if a scan has found the expected entries. The counters between them are ignored. */
   public static boolean match(List<Entry> expected, List<Entry> scanned) {
-    List<Entry> found =
-        scanned.stream().filter(row -> row.key.length == Dataset.KEY_BYTES).toList();
+    int keyBytes = expected.getFirst().key.length;
+    List<Entry> found = scanned.stream().filter(row -> row.key.length == keyBytes).toList();
     boolean same = found.size() == expected.size();
     for (int i = 0; same && i < found.size(); i++) {
       same =

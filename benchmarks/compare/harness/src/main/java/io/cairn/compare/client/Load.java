@@ -20,6 +20,8 @@ final class Load {
   /** The most keys in a group. etcd accepts no more in a transaction. */
   private static final int GROUP_KEYS = 128;
 
+  private static final int MULTI_GET_KEYS = 100;
+
   private Load() {}
 
   /**
@@ -74,6 +76,14 @@ final class Load {
   static Measured measure(
       Target target, Operation operation, Dataset data, IntSupplier keys, Work work, long millis)
       throws Exception {
+    if (operation == Operation.MULTI_GET) {
+      int size = Math.min(MULTI_GET_KEYS, work.keysOf(data.size()));
+      return measure(
+          groups(target.groupCall(operation), data, keys, size),
+          work.inFlight(),
+          work.perSecond(),
+          millis);
+    }
     if (operation != Operation.PUT_ALL) {
       return measure(
           operations(target, operation, data, keys), work.inFlight(), work.perSecond(), millis);

@@ -43,6 +43,8 @@ public enum Operation {
   STRONG_GET,
   /** A read of one node's data, which may be out of date. */
   EVENTUAL_GET,
+  /** A STRONG_GET of 100 random keys in one call, which counts as one operation. */
+  MULTI_GET,
   /** The mix of YCSB's workload A: half STRONG_GET, half STRONG_PUT. See {@link Ycsb}. */
   YCSB_A,
   /** The same with 95 % gets. */
@@ -58,7 +60,7 @@ public enum Operation {
   /** Returns how many keys one operation writes, on average. */
   public double writtenKeys() {
     return switch (this) {
-      case STRONG_GET, EVENTUAL_GET, YCSB_C -> 0;
+      case STRONG_GET, EVENTUAL_GET, MULTI_GET, YCSB_C -> 0;
       case YCSB_B, YCSB_E -> 0.05;
       case YCSB_A -> 0.5;
       case TRANSFER, TRANSACT_TWO, PUT_TWO -> 2;

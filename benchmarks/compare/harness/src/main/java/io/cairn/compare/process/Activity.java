@@ -17,8 +17,16 @@ public final class Activity {
   private static final double QUIET_WRITTEN_BYTES_A_SECOND = 2 << 20;
   private static final int MOST_STEPS = 2_400;
 
+  private static final long SMALLEST_COMPACTION_BYTES = 16 << 20;
+  private static final double LOGGED_BYTES_A_SECOND = 256 << 10;
+
   /** CPU time and disk I/O between two readings. Reads from the page cache do not count. */
   public record Used(long nanos, ProcessorTime.Used processor, long writtenBytes, long readBytes) {
+    /** True if more was written than logs and heartbeats explain. */
+    public boolean hasCompacted() {
+      return writtenBytes > SMALLEST_COMPACTION_BYTES + LOGGED_BYTES_A_SECOND * nanos / 1e9;
+    }
+
     boolean isBusy() {
       return processor.workNanos() > QUIET_PROCESSORS * nanos
           || writtenBytes > QUIET_WRITTEN_BYTES_A_SECOND * nanos / 1e9;

@@ -36,6 +36,11 @@ public final class Report {
     all.add(sample);
   }
 
+  /** Drops the samples of a contender's load, before that is measured again. */
+  public void forget(String section, String contender, Work work) {
+    all.removeAll(samples(section, contender, work));
+  }
+
   /**
    * Adds or replaces a table, and writes both files, so that an interrupted run leaves its results.
    */

@@ -17,7 +17,8 @@ import java.util.stream.Collectors;
  * @param readLeaseMillis time in which a leader answers STRONG reads without asking the followers;
  *     0, the default, disables this
  * @param splitKeys where the first shards begin, but for the first one
- * @param settings further settings of each node, as NAME=VALUE
+ * @param settings further settings of each node, as NAME=VALUE. A name in capitals is an
+ *     environment variable, such as CAIRN_JAVA_OPTS.
  */
 public record CairnStore(
     Installation installation,
@@ -77,7 +78,15 @@ public record CairnStore(
       lines.add("node-id: " + (i + 1));
       lines.add("listen: " + endpoint);
       lines.add("metrics-listen: " + metrics);
-      settings.forEach(setting -> lines.add(setting.replaceFirst("=", ": ")));
+      List<String> command = new ArrayList<>(List.of("env"));
+      for (String setting : settings) {
+        if (setting.matches("[A-Z_]+=.*")) {
+          command.add(setting);
+        } else {
+          lines.add(setting.replaceFirst("=", ": "));
+        }
+      }
+      command.addAll(List.of(launcher(), "start", "--config", config.toString()));
       if (!splitKeys.isEmpty()) {
         lines.add("split-keys: \"" + String.join(",", splitKeys) + "\"");
       }
@@ -88,10 +97,7 @@ public record CairnStore(
       Files.write(config, lines);
       servers.add(
           new Server(
-              hosts.start(
-                  "cairn " + (i + 1),
-                  List.of(launcher(), "start", "--config", config.toString()),
-                  directory.resolve("node-" + (i + 1))),
+              hosts.start("cairn " + (i + 1), command, directory.resolve("node-" + (i + 1))),
               endpoint,
               metrics));
     }

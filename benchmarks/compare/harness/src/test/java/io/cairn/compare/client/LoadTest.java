@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import java.io.ByteArrayOutputStream;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -15,6 +16,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 import java.util.zip.DeflaterOutputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -145,6 +147,16 @@ class LoadTest {
     Dataset data = new Dataset(10, 128);
     assertThat(data.key(3)).hasSize(16).isNotEqualTo(new Dataset(10, 1024).key(3));
     assertThat(data.value(3)).hasSize(128).isEqualTo(new Dataset(10, 128).value(3));
+  }
+
+  @Test
+  void longKeysAreInOrderAndShareExactlyFiftyBytes() {
+    Dataset data = Dataset.parse(new Dataset(3_000, 128, true).toWord());
+    List<String> keys = IntStream.range(0, data.size()).mapToObj(data::name).toList();
+
+    assertThat(keys).isSorted().doesNotHaveDuplicates().allMatch(key -> key.length() == 80);
+    assertThat(Arrays.mismatch(data.key(0), data.key(2_999))).isEqualTo(50);
+    assertThat(Entry.match(data.range(2, 4), data.range(2, 4))).isTrue();
   }
 
   @Test

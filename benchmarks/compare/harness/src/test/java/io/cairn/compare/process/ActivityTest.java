@@ -29,6 +29,14 @@ class ActivityTest {
   }
 
   @Test
+  void aCompactionIsToldFromLogging() {
+    ProcessorTime.Used idle = new ProcessorTime.Used(0, 0);
+
+    assertThat(new Activity.Used(60_000_000_000L, idle, 20 << 20, 0).hasCompacted()).isFalse();
+    assertThat(new Activity.Used(60_000_000_000L, idle, 64 << 20, 0).hasCompacted()).isTrue();
+  }
+
+  @Test
   void nodesThatNeverRestEndTheRun() {
     assertThatIOException().isThrownBy(() -> Activity.awaitRest(() -> WRITING));
   }

@@ -68,6 +68,7 @@ public final class KvrocksTarget implements Target {
   public GroupCall groupCall(Operation operation) throws Exception {
     return switch (operation) {
       case PUT_TWO, PUT_ALL -> puts;
+      case MULTI_GET -> gets;
       case TRANSACT_TWO -> transactions();
       case YCSB_E -> new Batches(readers, 1, (connection, batch) -> scan(connection, batch.get(0)));
       default -> throw new IllegalArgumentException("there is no call for " + operation);

@@ -95,6 +95,9 @@ final class Master implements AutoCloseable {
   }
 
   private static CompletionStage<Boolean> await(Connection connection, int replicas) {
+    if (replicas == 0) { // Kvrocks refuses WAIT 0
+      return connection.commands().ping().thenApply(_ -> true);
+    }
     return connection
         .commands()
         .waitForReplication(replicas, FOR_EVER)
