@@ -2,14 +2,11 @@ package io.cairn.node.kv.read;
 
 import io.cairn.node.flow.Limit;
 import io.cairn.node.flow.WorkQueue;
+import io.cairn.node.kv.read.WaitingReads.Waiting;
 import io.cairn.node.thread.Round;
-import io.cairn.node.trace.Span;
-import io.cairn.node.trace.Stage;
 import io.cairn.node.trace.Trace;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Queue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -68,34 +65,11 @@ public final class DiskReads implements Executor {
     }
   }
 
-  private static final class Waiting extends Span {
-    final DiskRead read;
-    final long ticket;
-    final int keys;
-
-    /** Guarded by the queue. */
-    boolean isHinted;
-
-    Waiting(DiskRead read, long sinceNanos, long ticket) {
-      super(Stage.DISK_READ, sinceNanos);
-      this.read = read;
-      this.ticket = ticket;
-      keys = read.keyCount();
-    }
-
-    boolean isLate(long nowNanos) {
-      return read.deadlineNanos() != Long.MAX_VALUE && read.deadlineNanos() - nowNanos <= 0;
-    }
-  }
-
   /** The most answers that leave together. */
   private static final int GROUP = 64;
 
   /** A read that is done waits for its group for one part in this many of its time in the queue. */
   private static final int HELD_PARTS = 2;
-
-  /** The keys that are announced ahead of their reads. More follow when half of them are read. */
-  private static final int HINTED_KEYS = 64;
 
   /** The waiting reads that one thread keeps up with, if they do not sleep. */
   private static final int READS_PER_READER = 128;
@@ -119,10 +93,8 @@ public final class DiskReads implements Executor {
   /** True if the last batch of hints has started reads of the disk. */
   private volatile boolean hintsWork;
 
-  // Guarded by this. The queue is the announced reads, followed by the others.
-  private final Queue<Waiting> announced = new ArrayDeque<>();
-  private final Queue<Waiting> unannounced = new ArrayDeque<>();
-  private int announcedKeys;
+  // Guarded by this
+  private final WaitingReads waiting = new WaitingReads();
   private final WorkQueue rule = new WorkQueue(Limit.READ_QUEUE);
   private int nextSweep = FIRST_SWEEP;
   private final List<DiskRead> held = new ArrayList<>();
@@ -203,7 +175,7 @@ public final class DiskReads implements Executor {
       refusal = rule.refusalOrNull(1, read.deadlineNanos(), nowNanos);
       if (refusal == null) {
         maybeSweep(nowNanos);
-        unannounced.add(read.trace().add(new Waiting(read, nowNanos, rule.enter(1))));
+        waiting.add(read.trace().add(new Waiting(read, nowNanos, rule.enter(1))));
         occupancy.add(1, nowNanos);
       }
     }
@@ -216,12 +188,11 @@ public final class DiskReads implements Executor {
 
   /** Abandoned reads are charged to nobody, and would pile up behind a disk that hangs. */
   private void maybeSweep(long nowNanos) {
-    int length = unannounced.size();
-    if (length >= nextSweep) {
-      unannounced.removeIf(each -> each.read.isAbandoned());
-      rule.onDropped(length - unannounced.size());
-      occupancy.add(unannounced.size() - length, nowNanos);
-      nextSweep = Math.max(FIRST_SWEEP, 2 * unannounced.size());
+    if (waiting.size() >= nextSweep) {
+      int removed = waiting.removeAbandoned();
+      rule.onDropped(removed);
+      occupancy.add(-removed, nowNanos);
+      nextSweep = Math.max(FIRST_SWEEP, 2 * waiting.size());
     }
   }
 
@@ -234,7 +205,7 @@ public final class DiskReads implements Executor {
   /** Returns true if the caller must start a reader, which counts from now on. */
   private synchronized boolean addsReader(boolean isStalled) {
     int readsInHand = maySleep || isStalled ? 0 : atWork * READS_PER_READER;
-    boolean isNeeded = atWork < maxReaders && announced.size() + unannounced.size() > readsInHand;
+    boolean isNeeded = atWork < maxReaders && waiting.size() > readsInHand;
     atWork += isNeeded ? 1 : 0;
     return isNeeded;
   }
@@ -288,37 +259,21 @@ public final class DiskReads implements Executor {
 
   /** Gives the stores the keys of further reads, if few are announced. Returns true if it has. */
   private boolean announce(long nowNanos) {
-    List<Waiting> reads = takeForHints();
+    List<Waiting> reads;
+    synchronized (this) {
+      reads = waiting.nextToAnnounce();
+    }
     if (reads.isEmpty()) {
       return false;
     }
     HintBatch batch = new HintBatch();
     for (Waiting each : reads) {
-      if (!each.isLate(nowNanos) && !each.read.isAbandoned()) {
+      if (!each.isUseless(nowNanos)) {
         each.read.announce(batch);
       }
     }
     hintsWork = prefetch.test(batch);
     return true;
-  }
-
-  private synchronized List<Waiting> takeForHints() {
-    Waiting first = unannounced.peek();
-    if (first == null || Math.max(announcedKeys, announced.size()) > HINTED_KEYS / 2) {
-      return List.of();
-    }
-    if (announced.isEmpty() && unannounced.size() == 1 && first.keys <= 1) {
-      return List.of(); // a lone get would only be delayed
-    }
-    List<Waiting> reads = new ArrayList<>();
-    while (!unannounced.isEmpty() && Math.max(announcedKeys, announced.size()) < HINTED_KEYS) {
-      Waiting next = unannounced.remove();
-      next.isHinted = next.keys > 0;
-      announcedKeys += next.keys;
-      announced.add(next);
-      reads.add(next);
-    }
-    return List.copyOf(reads);
   }
 
   /** Adds a read to the group. Returns true if the group is due. */
@@ -344,13 +299,12 @@ public final class DiskReads implements Executor {
   }
 
   private synchronized @Nullable Waiting nextOrNull(long nowNanos, boolean wasSlow) {
-    Waiting next = announced.isEmpty() ? unannounced.poll() : announced.remove();
+    Waiting next = waiting.pollOrNull();
     if (next == null) {
       return null;
     }
-    announcedKeys -= next.isHinted ? next.keys : 0;
-    maySleep = wasSlow || !next.isHinted || !hintsWork;
-    if (next.isLate(nowNanos) || next.read.isAbandoned()) {
+    maySleep = wasSlow || !next.isHinted() || !hintsWork;
+    if (next.isUseless(nowNanos)) {
       rule.onDropped(1);
     } else {
       rule.onServed(1, next.ticket, Math.max(0, nowNanos - next.beganNanos()), nowNanos);
@@ -360,7 +314,7 @@ public final class DiskReads implements Executor {
 
   /** Ends the work of a reader thread, unless a read has arrived with its last answers. */
   private synchronized boolean mayRest() {
-    if (!announced.isEmpty() || !unannounced.isEmpty()) {
+    if (waiting.size() > 0) {
       return false;
     }
     atWork--;

@@ -1,0 +1,101 @@
+package io.cairn.node.kv.read;
+
+import io.cairn.node.kv.read.DiskReads.DiskRead;
+import io.cairn.node.trace.Span;
+import io.cairn.node.trace.Stage;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The queue of {@link DiskReads}. The keys of its first few dozen reads have been announced to
+ * their stores. Those reads stay in the queue, so that any reader can take them, and so that their
+ * wait still counts for load shedding. Not thread-safe.
+ */
+final class WaitingReads {
+
+  /** A read, from its arrival until it is done. */
+  static final class Waiting extends Span {
+    final DiskRead read;
+    final long ticket;
+    final int keys;
+    private boolean isAnnounced;
+
+    Waiting(DiskRead read, long sinceNanos, long ticket) {
+      super(Stage.DISK_READ, sinceNanos);
+      this.read = read;
+      this.ticket = ticket;
+      keys = read.keyCount();
+    }
+
+    boolean isHinted() {
+      return isAnnounced && keys > 0;
+    }
+
+    /** Returns true if nobody waits for the result any more. */
+    boolean isUseless(long nowNanos) {
+      return isLate(nowNanos) || read.isAbandoned();
+    }
+
+    boolean isLate(long nowNanos) {
+      return read.deadlineNanos() != Long.MAX_VALUE && read.deadlineNanos() - nowNanos <= 0;
+    }
+
+    private int weight() {
+      return Math.max(1, keys);
+    }
+  }
+
+  /** The keys that are announced ahead of their reads. More follow when half of them are read. */
+  private static final int ANNOUNCED_KEYS = 64;
+
+  private final Queue<Waiting> announced = new ArrayDeque<>();
+  private final Queue<Waiting> unannounced = new ArrayDeque<>();
+  private int announcedKeys;
+
+  int size() {
+    return announced.size() + unannounced.size();
+  }
+
+  void add(Waiting read) {
+    unannounced.add(read);
+  }
+
+  @Nullable Waiting pollOrNull() {
+    Waiting next = announced.poll();
+    if (next == null) {
+      return unannounced.poll();
+    }
+    announcedKeys -= next.weight();
+    return next;
+  }
+
+  /** Returns the reads that the caller must announce now. */
+  List<Waiting> nextToAnnounce() {
+    Waiting first = unannounced.peek();
+    if (first == null || announcedKeys > ANNOUNCED_KEYS / 2) {
+      return List.of();
+    }
+    if (size() == 1 && first.keys <= 1) {
+      return List.of(); // a lone get would only be delayed
+    }
+    List<Waiting> reads = new ArrayList<>();
+    while (!unannounced.isEmpty() && announcedKeys < ANNOUNCED_KEYS) {
+      Waiting next = unannounced.remove();
+      next.isAnnounced = true;
+      announcedKeys += next.weight();
+      announced.add(next);
+      reads.add(next);
+    }
+    return List.copyOf(reads);
+  }
+
+  /** Removes the reads of calls that have ended, and returns their number. */
+  int removeAbandoned() {
+    int length = unannounced.size();
+    unannounced.removeIf(each -> each.read.isAbandoned());
+    return length - unannounced.size();
+  }
+}
