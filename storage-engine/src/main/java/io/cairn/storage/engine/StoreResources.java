@@ -2,6 +2,7 @@ package io.cairn.storage.engine;
 
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.RowCacheStatistics;
+import io.cairn.storage.StoreException;
 import io.cairn.storage.StoreOptions;
 import io.cairn.storage.cache.RowCache;
 import io.cairn.storage.db.NativeLibrary;

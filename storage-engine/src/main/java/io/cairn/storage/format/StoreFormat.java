@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Every stored key begins with the byte {@link #KEY_SPACE}. So a bound greater than every key
  * exists, for scans and range deletes that have no end.
  */
+@SuppressWarnings("MutablePublicArray") // RocksDB takes arrays, and only this module sees them
 public final class StoreFormat {
   /** The format version that this code writes, and the only one that it reads. */
   public static final int VERSION = 1;

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -76,7 +77,8 @@ class ReadHintsProperties {
           for (int batch = 0; batch < 16; batch++) {
             if (batch % 8 == 0) { // before the tables are loaded, and afterwards
               for (Path file : tree.files()) {
-                damage(file, properties.get(file.toString()).getDataSize(), round, random);
+                TableProperties table = Objects.requireNonNull(properties.get(file.toString()));
+                damage(file, table.getDataSize(), round, random);
               }
               hints.refresh();
             }
