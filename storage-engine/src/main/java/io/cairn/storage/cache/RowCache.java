@@ -2,6 +2,7 @@ package io.cairn.storage.cache;
 
 import io.cairn.storage.RowCacheStatistics;
 import io.cairn.storage.format.StoredValue;
+import java.lang.foreign.Arena;
 import java.util.Arrays;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
@@ -16,6 +17,13 @@ public final class RowCache {
   private static final int MOST_RINGS = 16;
   private static final int LEAST_RING_BYTES = 8 * NativePages.PAGE_BYTES;
 
+  /**
+   * The memory of all rings. They share one arena, because closing an arena takes a handshake with
+   * every thread. Unlike direct buffers, it does not count towards the limit of direct memory that
+   * the network and an embedding program need, and it is freed without a garbage collection.
+   */
+  private final Arena arena = Arena.ofShared();
+
   private final RowRing[] rings;
   private final AtomicLong generations = new AtomicLong(ThreadLocalRandom.current().nextLong());
   private final LongAdder misses = new LongAdder();
@@ -24,7 +32,7 @@ public final class RowCache {
     int count =
         Integer.highestOneBit((int) Math.max(1, Math.min(MOST_RINGS, bytes / LEAST_RING_BYTES)));
     rings = new RowRing[count];
-    Arrays.setAll(rings, _ -> new RowRing(Math.toIntExact(bytes / count)));
+    Arrays.setAll(rings, _ -> new RowRing(arena, Math.toIntExact(bytes / count)));
   }
 
   /** Returns a number that no row has yet. */
@@ -66,7 +74,9 @@ public final class RowCache {
         Arrays.stream(rings).mapToLong(RowRing::bytes).sum());
   }
 
+  /** Frees the memory. Call it once; readers and writers may continue, and find no rows. */
   public void close() {
     Arrays.stream(rings).forEach(RowRing::close);
+    arena.close();
   }
 }

@@ -5,6 +5,7 @@ import static io.cairn.storage.cache.NativePages.inPage;
 
 import io.cairn.storage.StoredRecord;
 import io.cairn.storage.format.StoredValue;
+import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
@@ -47,8 +48,8 @@ final class RowRing {
   /** Limits the rows that stay in a page, so that one visit always makes space. */
   private static final int MOST_KEPT_BYTES = PAGE_BYTES / 8 * 7;
 
-  private final NativePages index = new NativePages();
-  private final NativePages rows = new NativePages();
+  private final NativePages index;
+  private final NativePages rows;
   private final int maxIndexBytes;
   private final int maxRowsBytes;
   private final byte[] scratch = new byte[KEY + MAX_ROW_BYTES];
@@ -63,7 +64,9 @@ final class RowRing {
   /**
    * @param bytes at least two pages
    */
-  RowRing(int bytes) {
+  RowRing(Arena arena, int bytes) {
+    index = new NativePages(arena);
+    rows = new NativePages(arena);
     maxIndexBytes = Math.max(PAGE_BYTES, Integer.highestOneBit(bytes / 8));
     maxRowsBytes = (bytes - maxIndexBytes) / PAGE_BYTES * PAGE_BYTES;
   }
@@ -277,10 +280,13 @@ final class RowRing {
     return (long) index.bytes() + rows.bytes();
   }
 
-  /** Frees the memory. From then on the ring finds and takes no rows. */
+  /**
+   * Lets go of the pages, so that the arena can be closed. From then on the ring finds and takes no
+   * rows.
+   */
   synchronized void close() {
     closed = true;
-    index.free();
-    rows.free();
+    index.clear();
+    rows.clear();
   }
 }
