@@ -38,14 +38,10 @@ public interface KeyValueStore extends AutoCloseable {
   StoreCursor scan(ScanRange range);
 
   /** Like {@link #scan}, but leaves the cache to the data that is in use. */
-  default StoreCursor scanUncached(ScanRange range) {
-    return scan(range);
-  }
+  StoreCursor scanUncached(ScanRange range);
 
   /** Returns the cursors that hold a snapshot now. */
-  default List<OpenCursor> openCursors() {
-    return List.of();
-  }
+  List<OpenCursor> openCursors();
 
   /**
    * Measures the disk space of the values that are no longer the store's own, but that cursors
@@ -55,9 +51,7 @@ public interface KeyValueStore extends AutoCloseable {
    * @param samples the result is exact to about one part in this many of the store's files
    * @return the bytes that each group of cursors keeps together. The empty set has the live data.
    */
-  default Map<Set<OpenCursor>, Long> keptBytes(List<OpenCursor> cursors, int samples) {
-    return Map.of();
-  }
+  Map<Set<OpenCursor>, Long> keptBytes(List<OpenCursor> cursors, int samples);
 
   /**
    * Returns the next {@link Deadline}s (key expiries) up to and including {@code untilMillis},
@@ -113,48 +107,34 @@ public interface KeyValueStore extends AutoCloseable {
    */
   long checkpoint(Path directory);
 
-  /**
-   * Reads every block of every file and checks its checksum.
-   *
-   * @throws StoreException naming the damaged file
-   */
-  void verifyChecksums();
-
   /** Returns the names of the files that hold the data now, sorted. Such files never change. */
-  default List<String> tableFiles() {
-    return List.of();
-  }
+  List<String> tableFiles();
 
   /**
-   * Like {@link #verifyChecksums}, for one of the {@link #tableFiles}.
+   * Reads every block of one of the {@link #tableFiles}, and verifies its checksum.
    *
    * @return the bytes that were read; 0 if the store no longer has the file
+   * @throws StoreException naming the damaged file
    */
-  default long verifyFile(String name) {
-    return 0;
-  }
+  long verifyFile(String name);
 
   /**
    * Returns the first damage that a call or a compaction has met since the store was opened, or
    * null. Reads no data.
    */
-  default @Nullable StoreException damageOrNull() {
-    return null;
-  }
+  @Nullable StoreException damageOrNull();
 
   /**
    * Returns the error of a flush or a compaction with which the store now refuses all writes, or
    * null. Unless that is a full disk, only reopening the store ends it. Reads no data.
    */
-  default @Nullable StoreException backgroundErrorOrNull() {
-    return null;
-  }
+  @Nullable StoreException backgroundErrorOrNull();
 
   /** Reads the list of the table files from disk, and throws if it is damaged. */
-  default void verifyManifest() {}
+  void verifyManifest();
 
   /** Forgets the reads that have failed, because all files have since been read. */
-  default void onVerified() {}
+  void onVerified();
 
   StoreStatistics statistics();
 
@@ -162,29 +142,23 @@ public interface KeyValueStore extends AutoCloseable {
    * Returns the time that all threads have spent in {@link #get} and {@link #prefetch} so far,
    * without that for cached rows.
    */
-  default long readNanos() {
-    return 0;
-  }
+  long readNanos();
 
   /**
    * Returns the work that flushes and compactions have left, measured in files of level 0. A store
    * that keeps up has less than 8. Its writers must slow down as the number grows, because at about
    * 200 it is {@link StoreException.Category#BUSY}. Reads no data.
    */
-  default int backlog() {
-    return 0;
-  }
+  int backlog();
 
   /** Returns the memory of the data whose flush has not begun. Reads no data. */
-  default long unflushedBytes() {
-    return 0;
-  }
+  long unflushedBytes();
 
   /**
    * Keeps at most about so many table files open from now on, and never more than {@link
    * StoreOptions#maxOpenFiles}. Does nothing if the number is the same as before.
    */
-  default void limitOpenFiles(int tableFiles) {}
+  void limitOpenFiles(int tableFiles);
 
   /**
    * Announces that these keys are about to be read, so that the disk can read their blocks at once.
@@ -193,9 +167,7 @@ public interface KeyValueStore extends AutoCloseable {
    *
    * @return true if the reads of this store need the disk at present, and are being prefetched
    */
-  default boolean prefetch(List<byte[]> keys) {
-    return false;
-  }
+  boolean prefetch(List<byte[]> keys);
 
   /** Estimates the number of keys. Reads samples of the data, so it may wait for the disk. */
   long estimateKeys();
@@ -204,14 +176,10 @@ public interface KeyValueStore extends AutoCloseable {
    * Estimates how many bytes deleted keys still take; 0 if none do. Cleared ranges hardly count
    * while a cursor still sees them. Reads no data.
    */
-  default long deletedBytes() {
-    return 0;
-  }
+  long deletedBytes();
 
   /** Returns the part of {@link #deletedBytes} that was deleted by ranges, as after a split. */
-  default long clearedBytes() {
-    return 0;
-  }
+  long clearedBytes();
 
   /**
    * Frees disk space that deleted keys take, and waits until that is done. Some may be left for the
@@ -220,7 +188,7 @@ public interface KeyValueStore extends AutoCloseable {
    * @param roomBytes about how much disk space the work may take meanwhile. It needs at least the
    *     space of one table file.
    */
-  default void reclaim(long roomBytes) {}
+  void reclaim(long roomBytes);
 
   /**
    * Keeps the store's own compactions within so much disk space, until the next call. It stops them
@@ -228,23 +196,19 @@ public interface KeyValueStore extends AutoCloseable {
    *
    * @return true if they have work left, which {@link #reclaim} then does in smaller steps
    */
-  default boolean fitCompactions(long roomBytes) {
-    return false;
-  }
+  boolean fitCompactions(long roomBytes);
 
   /** Like {@link #reclaim}, for all keys before and after the range. */
-  default void reclaimOutside(ScanRange range, long roomBytes) {}
+  void reclaimOutside(ScanRange range, long roomBytes);
 
   /**
    * Estimates the least that two copies of this store rewrite, if one deletes all before the key
    * and the other the rest. Reads no data.
    */
-  default long bytesAcross(byte[] key) {
-    return 0;
-  }
+  long bytesAcross(byte[] key);
 
-  /** The work that remains after a call of {@link #tidy}, from least to most urgent. */
-  enum Tidiness {
+  /** The work that remains after a call of {@link #collectGarbage}, from least to most urgent. */
+  enum GarbageState {
     /** Nothing, until the store is written again. */
     DONE,
     /** The step has found little, and parts of the store are still to be searched. */
@@ -259,33 +223,23 @@ public interface KeyValueStore extends AutoCloseable {
    *
    * @param roomBytes as for {@link #reclaim}
    */
-  default Tidiness tidy(long roomBytes) {
-    return Tidiness.DONE;
-  }
+  GarbageState collectGarbage(long roomBytes);
 
   /**
    * Adapts the store's compactions and the form of its new files to its size, and to its reads
    * since the last call. Call it a few times a minute.
    *
    * @param roomBytes as for {@link #reclaim}
-   */
-  default void adapt(long roomBytes) {}
-
-  /**
    * @param hasSpareDisk true lets a large store take up to three times its live data, and write
    *     less
    */
-  default void adapt(long roomBytes, boolean hasSpareDisk) {
-    adapt(roomBytes);
-  }
+  void adapt(long roomBytes, boolean hasSpareDisk);
 
   /**
    * Estimates the size of the overwritten values that a large store keeps in order to compact less
    * often. It goes by the samples of the last {@link #estimateKeys}, and reads no data.
    */
-  default long gatheredBytes() {
-    return 0;
-  }
+  long gatheredBytes();
 
   /** Waits for running calls, flushes and closes. Closing twice is allowed. */
   @Override

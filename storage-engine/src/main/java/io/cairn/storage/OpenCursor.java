@@ -5,8 +5,6 @@ package io.cairn.storage;
  * holds. Any thread; no method waits for the reader.
  */
 public interface OpenCursor {
-  /** Returns the bytes that were applied to the store since the cursor was opened. */
-  long writtenSinceBytes();
 
   /**
    * Frees the write buffers, table files and cached blocks that the cursor has pinned. The cursor

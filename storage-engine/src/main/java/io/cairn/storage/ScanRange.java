@@ -39,10 +39,6 @@ public record ScanRange(byte[] start, byte[] end, boolean reverse, boolean keysO
     return end.length > 0 && Arrays.compareUnsigned(start, end) >= 0;
   }
 
-  public ScanRange inReverse() {
-    return new ScanRange(start, end, true, keysOnly);
-  }
-
   public ScanRange withKeysOnly() {
     return new ScanRange(start, end, reverse, true);
   }

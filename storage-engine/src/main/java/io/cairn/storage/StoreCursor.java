@@ -20,15 +20,13 @@ public interface StoreCursor extends AutoCloseable {
    * Frees the memory of the current record, before a pause. The next call must be {@link #next} or
    * {@link #close}.
    */
-  default void release() {}
+  void release();
 
   /**
    * Makes the next step read the current record again, from the same snapshot. With {@link
    * #release}, a reader can thus pause before a large record without holding it.
    */
-  default void stepBack() {
-    throw new UnsupportedOperationException("this cursor cannot step back");
-  }
+  void stepBack();
 
   /** The applied offset of the snapshot. */
   long appliedOffset();

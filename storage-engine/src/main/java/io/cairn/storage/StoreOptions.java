@@ -83,19 +83,6 @@ public record StoreOptions(
         Math.max(3, Math.min(8, processors))); // 3 are one flush and two compactions
   }
 
-  public StoreOptions withBlockCacheBytes(long bytes) {
-    return new StoreOptions(
-        bytes,
-        writeBuffersBytes,
-        writeBufferBytes,
-        writeBufferNumber,
-        blockBytes,
-        compressionByLevel,
-        bloomBitsPerKey,
-        maxOpenFiles,
-        backgroundJobs);
-  }
-
   public StoreOptions withWriteBufferBytes(long bytes) {
     return new StoreOptions(
         blockCacheBytes,

@@ -20,7 +20,7 @@ class StoreOptionsTest {
     assertThatThrownBy(() -> StoreOptions.defaults().withWriteBufferBytes(1))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage("writeBufferBytes is 1, it must be between 65536 and 1073741824");
-    assertThatThrownBy(() -> StoreOptions.defaults().withBlockCacheBytes(-1))
+    assertThatThrownBy(() -> StoreTesting.withBlockCache(StoreOptions.defaults(), -1))
         .hasMessageStartingWith("blockCacheBytes is -1, it must be between");
     assertThatThrownBy(() -> StoreOptions.defaults().withWriteBufferBytes(1 << 30))
         .hasMessage(

@@ -21,9 +21,22 @@ public final class StoreTesting {
 
   /** The cache has no room for whole filters and indexes. */
   public static final StoreOptions PARTITIONED =
-      SMALL.withBlockCacheBytes(1 << 20).withWriteBufferBytes(8 << 20);
+      withBlockCache(SMALL, 1 << 20).withWriteBufferBytes(8 << 20);
 
   private StoreTesting() {}
+
+  public static StoreOptions withBlockCache(StoreOptions base, long bytes) {
+    return new StoreOptions(
+        bytes,
+        base.writeBuffersBytes(),
+        base.writeBufferBytes(),
+        base.writeBufferNumber(),
+        base.blockBytes(),
+        base.compressionByLevel(),
+        base.bloomBitsPerKey(),
+        base.maxOpenFiles(),
+        base.backgroundJobs());
+  }
 
   public static byte[] bytes(String text) {
     return text.getBytes(StandardCharsets.UTF_8);
@@ -65,6 +78,14 @@ public final class StoreTesting {
       put(batch, bytes(key), bytes(value), version);
       store.apply(batch, version + 1);
     }
+  }
+
+  public static void verifyFiles(KeyValueStore store) {
+    store.tableFiles().forEach(store::verifyFile);
+  }
+
+  public static ScanRange reversed(ScanRange range) {
+    return new ScanRange(range.start(), range.end(), true, range.keysOnly());
   }
 
   /** Returns "key=value" for each record, in the order of the scan. */

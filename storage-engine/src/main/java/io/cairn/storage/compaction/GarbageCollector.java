@@ -1,6 +1,6 @@
 package io.cairn.storage.compaction;
 
-import io.cairn.storage.KeyValueStore.Tidiness;
+import io.cairn.storage.KeyValueStore.GarbageState;
 import io.cairn.storage.cache.StoreRows;
 import io.cairn.storage.db.RocksHandles;
 import org.rocksdb.RocksDBException;
@@ -13,8 +13,8 @@ import org.rocksdb.RocksDBException;
 public final class GarbageCollector {
   private final StaleDeadlines deadlines;
   private final ShrunkValues values;
-  private Tidiness ofDeadlines = Tidiness.DONE;
-  private Tidiness ofValues = Tidiness.DONE;
+  private GarbageState ofDeadlines = GarbageState.DONE;
+  private GarbageState ofValues = GarbageState.DONE;
   private long roundOffset;
 
   public GarbageCollector(RocksHandles handles, StoreRows rows, SpaceReclaimer reclaimer) {
@@ -22,22 +22,22 @@ public final class GarbageCollector {
     values = new ShrunkValues(handles, reclaimer);
   }
 
-  public Tidiness step(long appliedOffset, long roomBytes) throws RocksDBException {
-    if (state() == Tidiness.DONE && appliedOffset != roundOffset) {
+  public GarbageState step(long appliedOffset, long roomBytes) throws RocksDBException {
+    if (state() == GarbageState.DONE && appliedOffset != roundOffset) {
       roundOffset = appliedOffset;
-      ofDeadlines = Tidiness.MORE_TO_SEARCH;
-      ofValues = Tidiness.MORE_TO_SEARCH;
+      ofDeadlines = GarbageState.MORE_TO_SEARCH;
+      ofValues = GarbageState.MORE_TO_SEARCH;
     }
-    if (ofDeadlines != Tidiness.DONE) {
+    if (ofDeadlines != GarbageState.DONE) {
       ofDeadlines = deadlines.step();
     }
-    if (ofValues != Tidiness.DONE) {
+    if (ofValues != GarbageState.DONE) {
       ofValues = values.step(roomBytes);
     }
     return state();
   }
 
-  private Tidiness state() {
+  private GarbageState state() {
     return ofDeadlines.compareTo(ofValues) > 0 ? ofDeadlines : ofValues;
   }
 }

@@ -48,7 +48,7 @@ final class ShrunkValues {
   }
 
   /** Samples the next file, and rewrites it if that is worthwhile. */
-  KeyValueStore.Tidiness step(long roomBytes) throws RocksDBException {
+  KeyValueStore.GarbageState step(long roomBytes) throws RocksDBException {
     Map<String, LiveFileMetaData> files = new HashMap<>();
     handles.dataFiles().stream()
         .filter(file -> file.size() >= LEAST_FILE_BYTES)
@@ -61,17 +61,17 @@ final class ShrunkValues {
     // The deepest first: its few keys make a small compaction, and it takes the upper files along.
     LiveFileMetaData file =
         files.values().stream().max(Comparator.comparingInt(LiveFileMetaData::level)).orElse(null);
-    KeyValueStore.Tidiness left = KeyValueStore.Tidiness.MORE_TO_SEARCH;
+    KeyValueStore.GarbageState left = KeyValueStore.GarbageState.MORE_TO_SEARCH;
     if (file != null) {
       unsampled.remove(file.fileName());
       // The compaction rewrites all files of these keys, and they also decide where samples fall.
       long rangeBytes = RangeSize.inFiles(handles).bytes(file.smallestKey(), file.largestKey());
       if (file.size() >= rangeBytes / MOST_REWRITTEN && garbageShare(file) >= LEAST_SHARE) {
         reclaimer.compact(file, roomBytes);
-        left = KeyValueStore.Tidiness.MORE_GARBAGE;
+        left = KeyValueStore.GarbageState.MORE_GARBAGE;
       }
     }
-    return unsampled.isEmpty() ? KeyValueStore.Tidiness.DONE : left;
+    return unsampled.isEmpty() ? KeyValueStore.GarbageState.DONE : left;
   }
 
   private double garbageShare(LiveFileMetaData file) {

@@ -57,7 +57,7 @@ final class StaleDeadlines {
     meta = new MetaReader(handles);
   }
 
-  KeyValueStore.Tidiness step() throws RocksDBException {
+  KeyValueStore.GarbageState step() throws RocksDBException {
     long began = System.nanoTime();
     int seen = 0;
     int removed = 0;
@@ -73,11 +73,11 @@ final class StaleDeadlines {
     } while (place != null && seen < STEP && System.nanoTime() - began < STEP_NANOS);
     if (place == null) {
       endWalk();
-      return KeyValueStore.Tidiness.DONE;
+      return KeyValueStore.GarbageState.DONE;
     }
     return removed > seen / 8
-        ? KeyValueStore.Tidiness.MORE_GARBAGE
-        : KeyValueStore.Tidiness.MORE_TO_SEARCH;
+        ? KeyValueStore.GarbageState.MORE_GARBAGE
+        : KeyValueStore.GarbageState.MORE_TO_SEARCH;
   }
 
   private int remove(List<Deadline> group) throws RocksDBException {

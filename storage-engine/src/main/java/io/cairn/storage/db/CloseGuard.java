@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * until no call is inside. From then on, entering throws. Without this guard a late call would
  * crash the process.
  */
-public final class CloseGuard {
+final class CloseGuard {
   private static final int CLOSED = Integer.MIN_VALUE;
 
   /** Number of calls inside, plus CLOSED after closing. */
@@ -23,11 +23,11 @@ public final class CloseGuard {
   /**
    * @param what names the guarded object in the exception's message
    */
-  public CloseGuard(String what) {
+  CloseGuard(String what) {
     this.what = what;
   }
 
-  public void enter() {
+  void enter() {
     if (!tryEnter()) {
       throw new StoreClosedException(what + " is closed");
     }
@@ -42,7 +42,7 @@ public final class CloseGuard {
     return false;
   }
 
-  public void exit() {
+  void exit() {
     if (state.decrementAndGet() == CLOSED) {
       emptied.release();
     }

@@ -262,11 +262,6 @@ public final class RocksDbStore implements KeyValueStore {
   }
 
   @Override
-  public void verifyChecksums() {
-    tableFiles().forEach(this::verifyFile);
-  }
-
-  @Override
   public List<String> tableFiles() {
     return verifier.liveFiles();
   }
@@ -318,9 +313,7 @@ public final class RocksDbStore implements KeyValueStore {
         new StoreStatistics(
             handles.db.getAggregatedLongProperty("rocksdb.total-sst-files-size"),
             handles.db.getAggregatedLongProperty("rocksdb.size-all-mem-tables"),
-            handles.property("estimate-num-keys"),
             handles.property("num-running-compactions"),
-            handles.property("is-write-stopped") != 0,
             handles.property("background-errors")));
   }
 
@@ -375,7 +368,7 @@ public final class RocksDbStore implements KeyValueStore {
   }
 
   @Override
-  public Tidiness tidy(long roomBytes) {
+  public GarbageState collectGarbage(long roomBytes) {
     return handles.call("removing garbage", () -> garbageCollector.step(appliedOffset, roomBytes));
   }
 
@@ -388,11 +381,6 @@ public final class RocksDbStore implements KeyValueStore {
   @Override
   public long gatheredBytes() {
     return measure(() -> parts.shape.gatheredBytes(handles));
-  }
-
-  @Override
-  public void adapt(long roomBytes) {
-    adapt(roomBytes, false);
   }
 
   @Override

@@ -52,7 +52,7 @@ public final class OpenCursors {
   /** Notes that a cursor has released its snapshot. */
   void onFreed(RocksDbCursor cursor) {
     cursors.remove(cursor);
-    if (cursor.writtenSinceBytes() > 0) {
+    if (cursor.isOutdated()) {
       endedSnapshotOffset.accumulateAndGet(cursor.appliedOffset(), Math::min);
     }
   }

@@ -193,9 +193,9 @@ final class RocksDbCursor implements StoreCursor, OpenCursor {
     return appliedOffset;
   }
 
-  @Override
-  public long writtenSinceBytes() {
-    return handles.writtenBytes() - writtenBeforeBytes;
+  /** True if a batch was applied since this cursor was opened. */
+  boolean isOutdated() {
+    return handles.writtenBytes() > writtenBeforeBytes;
   }
 
   @Override

@@ -1,7 +1,6 @@
 package io.cairn.storage.table;
 
 import io.cairn.storage.StoreException;
-import io.cairn.storage.db.CloseGuard;
 import io.cairn.storage.db.RocksHandles;
 import io.cairn.storage.db.StoreErrors;
 import java.io.IOException;
@@ -17,8 +16,8 @@ import org.rocksdb.SstFileReader;
 
 /**
  * Reads a store's files again, bypassing every cache, and verifies the checksum of every block.
- * Holds the store's {@link CloseGuard} for one file at a time, so that closing the store need not
- * wait for all files.
+ * Enters the {@link RocksHandles} for one file at a time, so that closing the store need not wait
+ * for all files.
  */
 public record ChecksumVerifier(RocksHandles handles, Path directory) {
   private static final long CACHE_BYTES = 64 << 10;

@@ -75,8 +75,7 @@ public final class TableView implements AutoCloseable {
   }
 
   /** Opens some tables of one column family, in an empty folder. */
-  public static TableView of(List<TableFile> tables, Path folder)
-      throws RocksDBException, IOException {
+  static TableView of(List<TableFile> tables, Path folder) throws RocksDBException, IOException {
     ByteArrayOutputStream manifest = new ByteArrayOutputStream();
     append(manifest, numbers(LOG_NUMBER, 0, NEXT_FILE, ABOVE_ALL, LAST_SEQUENCE, ABOVE_ALL));
     long rank = 0; // orders level 0, so that a range delete hides only older tables' keys

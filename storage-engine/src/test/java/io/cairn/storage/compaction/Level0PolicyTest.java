@@ -103,7 +103,7 @@ class Level0PolicyTest {
     store.close();
     resources.holdCompactions(true);
     open();
-    store.adapt(ROOM);
+    store.adapt(ROOM, false);
     for (int i = 0; i < 6; i++) {
       write(KEYS_PER_FILE, true);
       assertThat(store.fitCompactions(ROOM)).isFalse();
@@ -133,7 +133,7 @@ class Level0PolicyTest {
     mostFilesInLevel0(6);
     read("scan", 2);
     read("get", 100);
-    store.adapt(ROOM);
+    store.adapt(ROOM, false);
     assertThat(mostFilesInLevel0(1)).isEqualTo(7);
   }
 
@@ -142,8 +142,8 @@ class Level0PolicyTest {
   void nothingChangesInASearchForGarbage() throws RocksDBException {
     load(LARGE_KEYS, ROOM);
     mostFilesInLevel0(6);
-    store.tidy(ROOM);
-    store.tidy(ROOM);
+    store.collectGarbage(ROOM);
+    store.collectGarbage(ROOM);
     assertThat(settledFilesInLevel0()).isEqualTo(6);
   }
 
@@ -151,9 +151,9 @@ class Level0PolicyTest {
   void theEndOfTheWritesBeginsNoCompaction() throws RocksDBException {
     load(LARGE_KEYS, ROOM);
     mostFilesInLevel0(6);
-    store.adapt(ROOM);
+    store.adapt(ROOM, false);
     read("get", 1_000);
-    store.adapt(ROOM);
+    store.adapt(ROOM, false);
     assertThat(settledFilesInLevel0()).isEqualTo(6);
   }
 
@@ -167,11 +167,11 @@ class Level0PolicyTest {
       assertThat(mostFilesInLevel0(6)).isEqualTo(6);
       for (int round = 1; round <= 4; round++) {
         read(kind, reads);
-        store.adapt(ROOM);
+        store.adapt(ROOM, false);
         assertThat(settledFilesInLevel0()).as("round %d", round).isEqualTo(round < 4 ? 6 : 0);
       }
       handles(store).db.compactRange(handles(store).data);
-      store.adapt(ROOM);
+      store.adapt(ROOM, false);
     }
   }
 
@@ -188,7 +188,7 @@ class Level0PolicyTest {
     keys = count;
     write(count, false);
     handles(store).db.compactRange(handles(store).data);
-    store.adapt(roomBytes);
+    store.adapt(roomBytes, false);
   }
 
   /** Overwrites random keys, and returns the most files that level 0 kept meanwhile. */

@@ -5,8 +5,10 @@ import static io.cairn.storage.StoreTesting.bytes;
 import static io.cairn.storage.StoreTesting.delete;
 import static io.cairn.storage.StoreTesting.deleteRange;
 import static io.cairn.storage.StoreTesting.put;
+import static io.cairn.storage.StoreTesting.reversed;
 import static io.cairn.storage.StoreTesting.scan;
 import static io.cairn.storage.StoreTesting.text;
+import static io.cairn.storage.StoreTesting.verifyFiles;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -256,10 +258,10 @@ abstract class KeyValueStoreContract {
     ScanRange range = new ScanRange(bytes("b"), bytes("c"), false, false);
 
     assertThat(scan(store, range)).containsExactly("b=b", "ba=ba", "bb=bb");
-    assertThat(scan(store, range.inReverse())).containsExactly("bb=bb", "ba=ba", "b=b");
+    assertThat(scan(store, reversed(range))).containsExactly("bb=bb", "ba=ba", "b=b");
     assertThat(scan(store, range.withKeysOnly())).containsExactly("b=", "ba=", "bb=");
     assertThat(scan(store, new ScanRange(bytes("x"), bytes("y"), false, false))).isEmpty();
-    assertThat(scan(store, ScanRange.all().inReverse().withKeysOnly()))
+    assertThat(scan(store, reversed(ScanRange.all()).withKeysOnly()))
         .containsExactly("c=", "bb=", "ba=", "b=", "a=");
     assertThat(scan(store, new ScanRange(bytes("bb"), new byte[0], false, false)))
         .containsExactly("bb=bb", "c=c");
@@ -425,7 +427,7 @@ abstract class KeyValueStoreContract {
             () -> store.flushedOffset(),
             () -> store.flush(),
             () -> store.checkpoint(directory.resolve("late")),
-            () -> store.verifyChecksums(),
+            () -> verifyFiles(store),
             () -> store.statistics(),
             () -> cursor.next());
     for (int i = 0; i < calls.size(); i++) {
@@ -452,10 +454,10 @@ abstract class KeyValueStoreContract {
     fill("a", "b");
     store.flush();
 
-    store.verifyChecksums();
+    verifyFiles(store);
 
     assertThat(store.estimateKeys()).isEqualTo(2);
-    assertThat(store.statistics().writesStopped()).isFalse();
+
     assertThat(store.statistics().backgroundErrors()).isZero();
   }
 

@@ -2,6 +2,7 @@ package io.cairn.storage.engine;
 
 import static io.cairn.storage.StoreTesting.bytes;
 import static io.cairn.storage.StoreTesting.text;
+import static io.cairn.storage.StoreTesting.withBlockCache;
 import static io.cairn.storage.engine.StoreInternals.handles;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -38,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
  * be a state that the store had during the call, and no older than any earlier answer.
  */
 class StoreCachesModelTest {
-  private static final StoreOptions OPTIONS = StoreOptions.defaults().withBlockCacheBytes(1 << 20);
+  private static final StoreOptions OPTIONS = withBlockCache(StoreOptions.defaults(), 1 << 20);
   private static final int KEYS = 400;
   private static final int BATCHES = Integer.getInteger("cairn.batches", 700);
 

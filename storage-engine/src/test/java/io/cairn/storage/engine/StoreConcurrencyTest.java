@@ -1,6 +1,7 @@
 package io.cairn.storage.engine;
 
 import static io.cairn.storage.StoreTesting.bytes;
+import static io.cairn.storage.StoreTesting.verifyFiles;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -52,7 +53,7 @@ class StoreConcurrencyTest {
               () -> StoreTesting.apply(store, "a", "2", store.appliedOffset()),
               store::statistics,
               store::flushedOffset,
-              store::verifyChecksums);
+              () -> verifyFiles(store));
       Queue<Throwable> ends = new ConcurrentLinkedQueue<>();
       CountDownLatch warm = new CountDownLatch(calls.size());
       List<Thread> threads = new ArrayList<>();

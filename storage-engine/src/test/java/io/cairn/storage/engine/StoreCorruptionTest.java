@@ -1,6 +1,8 @@
 package io.cairn.storage.engine;
 
 import static io.cairn.storage.StoreTesting.bytes;
+import static io.cairn.storage.StoreTesting.reversed;
+import static io.cairn.storage.StoreTesting.verifyFiles;
 import static io.cairn.storage.engine.StoreInternals.handles;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -189,7 +191,7 @@ class StoreCorruptionTest {
   }
 
   private static void scan(KeyValueStore store, boolean reverse) {
-    ScanRange range = reverse ? ScanRange.all().inReverse() : ScanRange.all();
+    ScanRange range = reverse ? reversed(ScanRange.all()) : ScanRange.all();
     try (StoreCursor cursor = store.scan(range)) {
       for (int i = 0; i < KEYS; i++) {
         int index = reverse ? KEYS - 1 - i : i;
@@ -220,7 +222,7 @@ class StoreCorruptionTest {
     Path file = dataFile();
     flipBit(file, Files.size(file) / 2);
     try (KeyValueStore store = open()) {
-      assertThatThrownBy(store::verifyChecksums)
+      assertThatThrownBy(() -> verifyFiles(store))
           .isInstanceOf(StoreException.class)
           .hasMessageStartingWith("file " + file + ": verify failed: block checksum mismatch")
           .extracting(e -> ((StoreException) e).category())
@@ -240,20 +242,20 @@ class StoreCorruptionTest {
       fill(store);
       store.flush();
       scan(store, false);
-      store.verifyChecksums();
+      verifyFiles(store);
       Path file = dataFile();
       flipBit(file, Files.size(file) / 2);
       scan(store, false);
-      assertThatThrownBy(store::verifyChecksums).hasMessageContaining(file.toString());
+      assertThatThrownBy(() -> verifyFiles(store)).hasMessageContaining(file.toString());
       Files.delete(file);
-      assertThatThrownBy(store::verifyChecksums)
+      assertThatThrownBy(() -> verifyFiles(store))
           .isInstanceOf(StoreException.class)
           .hasMessageContaining(file.toString())
           .extracting(e -> ((StoreException) e).category())
           .isEqualTo(Category.CORRUPTION);
       // An unreadable file is a failure, but not corruption.
       Files.createDirectory(file);
-      assertThatThrownBy(store::verifyChecksums)
+      assertThatThrownBy(() -> verifyFiles(store))
           .isInstanceOf(StoreException.class)
           .hasMessageContaining(file.toString())
           .extracting(e -> ((StoreException) e).category())

@@ -1,6 +1,7 @@
 package io.cairn.storage.engine;
 
 import static io.cairn.storage.StoreTesting.bytes;
+import static io.cairn.storage.StoreTesting.withBlockCache;
 import static io.cairn.storage.engine.StoreInternals.handles;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -41,7 +42,7 @@ class StoreCostTest {
   @Test
   void aGetReadsOnlyItsPartOfFilterAndIndex() throws Exception {
     int keys = 600_000;
-    StoreOptions loading = StoreOptions.defaults().withBlockCacheBytes(1 << 20);
+    StoreOptions loading = withBlockCache(StoreOptions.defaults(), 1 << 20);
     try (StoreResources resources = StoreResources.open(loading);
         KeyValueStore store = RocksDbStore.open(directory, loading, resources);
         StoreBatch batch = store.newBatch()) {
@@ -75,7 +76,7 @@ class StoreCostTest {
   @Test
   void aGetFromTheDiskReadsOneSmallBlock() {
     int keys = 20_000;
-    StoreOptions options = StoreOptions.defaults().withBlockCacheBytes(16 << 20);
+    StoreOptions options = withBlockCache(StoreOptions.defaults(), 16 << 20);
     try (StoreResources resources = StoreResources.open(options);
         RocksDbStore store = RocksDbStore.open(directory, options, resources);
         StoreBatch batch = store.newBatch()) {

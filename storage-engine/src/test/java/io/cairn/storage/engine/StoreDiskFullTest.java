@@ -1,6 +1,7 @@
 package io.cairn.storage.engine;
 
 import static io.cairn.storage.StoreTesting.bytes;
+import static io.cairn.storage.StoreTesting.verifyFiles;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.storage.KeyValueStore;
@@ -82,7 +83,7 @@ class StoreDiskFullTest {
       assertThat(store.flushedOffset()).isEqualTo(applied);
       StoreTesting.apply(store, "last", "2", applied);
       assertThat(StoreTesting.text(value(store, "last"))).isEqualTo("2");
-      store.verifyChecksums();
+      verifyFiles(store);
       assertThat(value(store, "key" + (applied - 1))).hasSize(100_000);
     }
   }

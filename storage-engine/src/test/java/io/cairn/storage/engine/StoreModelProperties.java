@@ -1,5 +1,6 @@
 package io.cairn.storage.engine;
 
+import static io.cairn.storage.StoreTesting.reversed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.files.DurableFiles;
@@ -96,7 +97,7 @@ class StoreModelProperties {
         comparePoints();
       }
       compareScan(ScanRange.all());
-      compareScan(ScanRange.all().inReverse());
+      compareScan(reversed(ScanRange.all()));
       store.close();
     }
 

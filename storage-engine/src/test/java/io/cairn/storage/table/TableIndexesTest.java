@@ -75,7 +75,7 @@ class TableIndexesTest {
   }
 
   private static boolean partitionsItsNextFile(RocksDbStore store) throws RocksDBException {
-    store.adapt(Long.MAX_VALUE);
+    store.adapt(Long.MAX_VALUE, false);
     long offset = store.appliedOffset();
     StoreTesting.apply(store, "z" + offset, "value", offset);
     store.flush();

@@ -46,7 +46,7 @@ public final class DiskWatch {
 
   private static final long HANG_MILLIS = 2_000;
   private static final long CRAWLING_STOP_MILLIS = 20_000;
-  private static final StoreStatistics ZEROS = new StoreStatistics(0, 0, 0, false, 0);
+  private static final StoreStatistics ZEROS = new StoreStatistics(0, 0, 0, 0);
 
   private final Collection<Shard> shards;
   private final Engines engines;

@@ -3,7 +3,7 @@ package io.cairn.node.upkeep;
 import io.cairn.node.flow.SlowCursors;
 import io.cairn.node.flow.TimeShare;
 import io.cairn.storage.KeyValueStore;
-import io.cairn.storage.KeyValueStore.Tidiness;
+import io.cairn.storage.KeyValueStore.GarbageState;
 import io.cairn.storage.StoreClosedException;
 import io.cairn.storage.StoreException;
 import io.cairn.storage.StoreStatistics;
@@ -20,8 +20,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Gives the space of deleted and replaced data back to the disk. The stores take turns. In its
  * turn, a store is compacted if much of it is deleted or the disk is short of space, and then
- * {@linkplain KeyValueStore#tidy searched for other garbage}. It is also compacted here if the disk
- * has no room for its own compactions. Used by one thread.
+ * {@linkplain KeyValueStore#collectGarbage searched for other garbage}. It is also compacted here
+ * if the disk has no room for its own compactions. Used by one thread.
  */
 final class Reclaimer {
   private static final Logger LOG = LoggerFactory.getLogger(Reclaimer.class);
@@ -153,11 +153,11 @@ final class Reclaimer {
     long end = nanos.getAsLong() + PAUSE_NANOS;
     while (true) {
       long began = nanos.getAsLong();
-      Tidiness left = store.tidy(roomBytes);
+      GarbageState left = store.collectGarbage(roomBytes);
       long now = nanos.getAsLong();
-      if (left != Tidiness.MORE_GARBAGE) {
+      if (left != GarbageState.MORE_GARBAGE) {
         searches.onWork(began, now - began);
-        if (left == Tidiness.DONE || !searches.isDue(now)) {
+        if (left == GarbageState.DONE || !searches.isDue(now)) {
           return false;
         }
       } else if (now - end >= 0) {

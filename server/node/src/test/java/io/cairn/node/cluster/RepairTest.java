@@ -139,7 +139,9 @@ class RepairTest {
           for (int each = 1; each <= 3; each++) {
             assertThat(cluster.node(each).problems()).isEmpty();
             assertThat(shard(each).status().isr()).hasSize(3);
-            assertThatCode(shard(each).store()::verifyChecksums).doesNotThrowAnyException();
+            KeyValueStore store = shard(each).store();
+            assertThatCode(() -> store.tableFiles().forEach(store::verifyFile))
+                .doesNotThrowAnyException();
             assertThat(shard(each).store().get(key(KEYS / 2))).isNotNull();
           }
         });

@@ -63,7 +63,7 @@ class SlowCursorsTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aSlowReaderSeesItsSnapshotWhateverIsWritten(boolean reverse) {
-    StoreCursor slow = store.scan(reverse ? ScanRange.all().inReverse() : ScanRange.all());
+    StoreCursor slow = store.scan(new ScanRange(new byte[0], new byte[0], reverse, false));
     List<Integer> keys = new ArrayList<>();
     while (slow.next()) {
       write(keys.size() % 2 * KEYS / 2);

@@ -177,7 +177,7 @@ class FullDiskProperties {
         }
         put(written);
         if (buffer >= buffers - 1) {
-          store.adapt(Long.MAX_VALUE);
+          store.adapt(Long.MAX_VALUE, false);
         }
         store.flush();
         awaitCompactions();

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.reflect.Reflection;
 import io.cairn.storage.KeyValueStore;
-import io.cairn.storage.KeyValueStore.Tidiness;
+import io.cairn.storage.KeyValueStore.GarbageState;
 import io.cairn.storage.StoreStatistics;
 import java.util.List;
 import java.util.stream.Stream;
@@ -22,7 +22,7 @@ class ReclaimerTest {
   private final class Store {
     long deletedBytes;
     boolean isBehind;
-    Tidiness left = Tidiness.DONE;
+    GarbageState left = GarbageState.DONE;
     int compactions;
     int steps;
 
@@ -37,12 +37,12 @@ class ReclaimerTest {
                   case "fitCompactions" -> isBehind;
                   case "openCursors" -> List.of();
                   case "deletedBytes" -> deletedBytes;
-                  case "statistics" -> new StoreStatistics(GIB, 0, 0, 0, false, 0);
+                  case "statistics" -> new StoreStatistics(GIB, 0, 0, 0);
                   case "reclaim" -> {
                     nanos += SECONDS.toNanos(1);
                     yield ++compactions;
                   }
-                  case "tidy" -> {
+                  case "collectGarbage" -> {
                     nanos += MILLISECONDS.toNanos(100);
                     steps++;
                     yield left;
@@ -81,7 +81,7 @@ class ReclaimerTest {
   @Test
   void searchesThatFindLittleShareALittleTimeAndDelayNoCompaction() {
     List<Store> stores = Stream.generate(Store::new).limit(20).toList();
-    stores.forEach(store -> store.left = Tidiness.MORE_TO_SEARCH);
+    stores.forEach(store -> store.left = GarbageState.MORE_TO_SEARCH);
     Store expiring = stores.get(19);
     expiring.deletedBytes = GIB / 2;
     tenMinutes(stores, GIB, false);
@@ -93,7 +93,7 @@ class ReclaimerTest {
   @Test
   void garbageGetsMostOfTheTimeButNotTheTurnsOfOthers() {
     Store renewed = new Store();
-    renewed.left = Tidiness.MORE_GARBAGE;
+    renewed.left = GarbageState.MORE_GARBAGE;
     Store expiring = new Store();
     expiring.deletedBytes = GIB / 2;
     tenMinutes(List.of(renewed, expiring), GIB, false);

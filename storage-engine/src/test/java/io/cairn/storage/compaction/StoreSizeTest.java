@@ -1,4 +1,4 @@
-package io.cairn.storage.table;
+package io.cairn.storage.compaction;
 
 import static io.cairn.storage.StoreTesting.bytes;
 import static io.cairn.storage.engine.StoreInternals.handles;
@@ -201,7 +201,7 @@ class StoreSizeTest {
     put(4_000, 4_100, 60_000);
     store.flush();
     List<String> files = store.tableFiles();
-    tidy();
+    collectGarbage();
     assertThat(store.tableFiles()).isEqualTo(files);
 
     long full = store.statistics().diskBytes();
@@ -209,7 +209,7 @@ class StoreSizeTest {
     store.close();
     open();
     assertThat(store.deletedBytes()).isZero();
-    tidy();
+    collectGarbage();
     assertThat(store.statistics().diskBytes()).isLessThan(full / 10);
     assertThat(StoreTesting.scan(store, ScanRange.all().withKeysOnly())).hasSize(10_000);
   }
@@ -224,7 +224,7 @@ class StoreSizeTest {
     store.flush();
     delete(500, 501, 1);
     List<String> files = store.tableFiles();
-    tidy();
+    collectGarbage();
     assertThat(store.tableFiles()).isEqualTo(files);
   }
 
@@ -241,14 +241,14 @@ class StoreSizeTest {
     }
     store.flush();
     long full = store.statistics().diskBytes();
-    tidy();
+    collectGarbage();
     assertThat(store.deadlines(null, Long.MAX_VALUE - 1, 100_000))
         .hasSize(sessions)
         .allMatch(deadline -> deadline.millis() >= 150_000);
     assertThat(store.statistics().diskBytes()).isLessThan(full / 10);
 
     deleteRange(0, sessions);
-    tidy();
+    collectGarbage();
     assertThat(store.deadlines(null, Long.MAX_VALUE - 1, 1)).isEmpty();
   }
 
@@ -320,26 +320,11 @@ class StoreSizeTest {
     return directory.resolve("store").toFile().list((in, name) -> name.endsWith(".sst")).length;
   }
 
-  private void tidy() {
-    for (int steps = 0; store.tidy(Long.MAX_VALUE) != KeyValueStore.Tidiness.DONE; steps++) {
+  private void collectGarbage() {
+    for (int steps = 0;
+        store.collectGarbage(Long.MAX_VALUE) != KeyValueStore.GarbageState.DONE;
+        steps++) {
       assertThat(steps).isLessThan(20);
-    }
-  }
-
-  @Test
-  void withoutHardLinksACheckpointIsACopy() throws Exception {
-    put(0, 10, 100);
-    store.flush();
-    put(10, 20, 100);
-    long applied = store.appliedOffset();
-
-    StoreCheckpoint.copy(handles(store), directory.resolve("store"), directory.resolve("copy"));
-    put(20, 30, 100);
-
-    try (KeyValueStore copy =
-        RocksDbStore.open(directory.resolve("copy"), StoreOptions.defaults(), resources)) {
-      assertThat(copy.appliedOffset()).isEqualTo(applied);
-      assertThat(StoreTesting.scan(copy, ScanRange.all().withKeysOnly())).hasSize(20);
     }
   }
 
