@@ -46,14 +46,6 @@ final class CacheContent {
     }
   }
 
-  /** Returns the place of the key in release 0.3, or null if it had none besides today's. */
-  @Nullable CacheKey formerKeyOrNull(Object key, @Nullable CacheKey stored) {
-    CacheKey former = CacheKey.formerOrNull(prefix, key);
-    return former == null || (stored != null && former.entry().equals(stored.entry()))
-        ? null
-        : former;
-  }
-
   byte @Nullable [] bytesOrNull(@Nullable Object value) {
     if (value == null || value instanceof NullValue) {
       return new byte[0];

@@ -15,7 +15,6 @@ import io.cairn.client.WriteOption;
 import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -127,24 +126,14 @@ final class CacheEntries {
     return evict(new Txn(), key);
   }
 
+  /** A key that is too large for the store has no entry to evict. */
   private CompletableFuture<Boolean> evict(Txn txn, CacheKey key) {
-    return ifTooLarge(
-        send(txn.delete(key.entry()).delete(key.note())).thenApply(TxnResult::done),
-        () -> ifTooLarge(deleteAlone(key), () -> completedFuture(false)));
-  }
-
-  /** Release 0.3 wrote no notes, so it could use a key that leaves no room for one. */
-  private CompletableFuture<Boolean> deleteAlone(CacheKey key) {
-    return Calls.inTurn(() -> client.delete(TEXT.encode(key.entry()), STRONG))
-        .thenApply(any -> false);
-  }
-
-  private static CompletableFuture<Boolean> ifTooLarge(
-      CompletableFuture<Boolean> call, Supplier<CompletableFuture<Boolean>> instead) {
-    return call.exceptionallyCompose(failure ->
-        Calls.causeOf(failure) instanceof InvalidRequestException
-            ? instead.get()
-            : CompletableFuture.failedFuture(failure));
+    return send(txn.delete(key.entry()).delete(key.note()))
+        .thenApply(TxnResult::done)
+        .exceptionallyCompose(failure ->
+            Calls.causeOf(failure) instanceof InvalidRequestException
+                ? completedFuture(false)
+                : CompletableFuture.failedFuture(failure));
   }
 
   /** Returns true if there was an entry. A claim is deleted in any case. */

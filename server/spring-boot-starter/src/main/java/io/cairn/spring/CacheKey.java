@@ -1,18 +1,14 @@
 package io.cairn.spring;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.google.common.hash.Hashing;
 import java.time.LocalDate;
 import java.util.Set;
 import java.util.UUID;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The place of a cache's entry in the store. Text, numbers and other common single values are
- * stored as they print, where instances of earlier releases read and evict them. Other keys are
- * stored as a hash of their {@linkplain KeyForms form}.
+ * stored as they print. Other keys are stored as a hash of their {@linkplain KeyForms form}.
  *
  * @param entry the key of the value
  * @param type tells 7, 7L and "7" apart, which have the same place; empty if only text has this
@@ -49,28 +45,6 @@ record CacheKey(String entry, String type) {
       return new CacheKey(prefix + text, "");
     }
     return new CacheKey(prefix + MARK + Hashing.sha256().hashUnencodedChars(KeyForms.of(key)), "");
-  }
-
-  /**
-   * Returns the place where release 0.3 stored this key, which is its text, or null if that release
-   * could not store it.
-   */
-  static @Nullable CacheKey formerOrNull(String prefix, Object key) {
-    if (!KeyForms.overrides(key.getClass(), "toString")) {
-      return null;
-    }
-    String text;
-    try {
-      text = String.valueOf(key);
-    } catch (RuntimeException | StackOverflowError unprintable) {
-      return null;
-    }
-    if (text == null || !UTF_8.newEncoder().canEncode(text)) {
-      return null;
-    }
-    // Such a text is also the note of another entry, which must not stay without its note.
-    boolean isNote = text.endsWith(String.valueOf(MARK));
-    return new CacheKey(prefix + text.substring(0, text.length() - (isNote ? 1 : 0)), "");
   }
 
   private static boolean isPlain(String text) {

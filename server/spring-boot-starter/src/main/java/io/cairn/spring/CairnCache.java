@@ -323,7 +323,6 @@ final class CairnCache implements Cache {
     byte[] bytes = stored == null ? null : content.bytesOrNull(value);
     CompletableFuture<?> write =
         write(
-            key,
             stored,
             place ->
                 bytes == null
@@ -355,7 +354,7 @@ final class CairnCache implements Cache {
         if (hit != null || bytes == null) {
           return hit;
         } else if (await(entries.putIfUnchanged(seen, bytes))) {
-          await(track(evictFormer(key, stored)));
+          writes.incrementAndGet();
           return null;
         }
       }
@@ -367,7 +366,7 @@ final class CairnCache implements Cache {
 
   @Override
   public void evict(Object key) {
-    awaitIf(waitsForWrites(), write(key, content.keyOrNull(key), entries::evict));
+    awaitIf(waitsForWrites(), write(content.keyOrNull(key), entries::evict));
   }
 
   @Override
@@ -376,7 +375,6 @@ final class CairnCache implements Cache {
     awaitIf(
         client.mayBlock(),
         write(
-            key,
             content.keyOrNull(key),
             place -> entries.evictIfPresent(place).thenAccept(wasPresent::set)));
     return wasPresent.get();
@@ -394,25 +392,13 @@ final class CairnCache implements Cache {
     return false;
   }
 
-  /** Writes the key's entry if it can have one, and evicts its entry of release 0.3. */
+  /** Writes the key's entry if it can have one. */
   private CompletableFuture<?> write(
-      Object key, @Nullable CacheKey stored, Function<CacheKey, CompletableFuture<?>> call) {
-    CompletableFuture<?> own =
+      @Nullable CacheKey stored, Function<CacheKey, CompletableFuture<?>> call) {
+    return track(
         stored == null
             ? completedFuture(false)
-            : pending.write(stored.entry(), () -> call.apply(stored), () -> entries.evict(stored));
-    return track(CompletableFuture.allOf(own, evictFormer(key, stored)));
-  }
-
-  /**
-   * Instances of release 0.3 may still serve the key from its former place. This is a request of
-   * its own, because that place may be in another shard, or too long for a key.
-   */
-  private CompletableFuture<?> evictFormer(Object key, @Nullable CacheKey stored) {
-    CacheKey former = content.formerKeyOrNull(key, stored);
-    return former == null
-        ? completedFuture(false)
-        : pending.write(former.entry(), () -> entries.evict(former), () -> entries.evict(former));
+            : pending.write(stored.entry(), () -> call.apply(stored), () -> entries.evict(stored)));
   }
 
   /** Counts a write, and logs its failure because its caller may have left. */

@@ -261,7 +261,7 @@ final class KeyForms {
     };
   }
 
-  static boolean overrides(Class<?> type, String method, Class<?>... parameters) {
+  private static boolean overrides(Class<?> type, String method, Class<?>... parameters) {
     return ClassUtils.getMethod(type, method, parameters).getDeclaringClass() != Object.class;
   }
 

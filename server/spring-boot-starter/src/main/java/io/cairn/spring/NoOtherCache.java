@@ -63,7 +63,7 @@ final class NoOtherCache implements Condition {
         KINDS.keySet().stream().anyMatch(kind -> hasProperties(context, kind))
             || BEANS.stream().anyMatch(type -> hasBean(context, type))
             || BOOT_PACKAGES.stream().anyMatch(name -> hasCustomizer(context, name));
-    if (hasOther) { // release 0.3 took Cairn in this case
+    if (hasOther) {
       LOG.warn(
           "The program has configured another cache, so its caches are not in Cairn. Set"
               + " spring.cache.type to cairn to share them through Cairn, or to the other kind.");

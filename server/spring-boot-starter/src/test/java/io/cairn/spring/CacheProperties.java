@@ -24,7 +24,6 @@ import java.io.IOException;
 import java.io.InvalidClassException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -317,49 +316,10 @@ class CacheProperties {
     }
   }
 
-  /** Release 0.3 stored each entry at the text of its key. */
   @Example
-  void writesRemoveTheEntriesOfRelease03() {
-    enum Size {
-      SMALL;
-
-      @Override
-      public String toString() {
-        return "small";
-      }
-    }
-    Cache cache = cache("former");
-    for (Object key :
-        List.of(
-            SimpleKey.EMPTY,
-            new SimpleKey("a", 1),
-            new SimpleKey(new Object(), 1), // which has no entry today
-            List.of(1),
-            Size.SMALL,
-            'c',
-            "a\u001F",
-            URI.create("a:b"))) {
-      for (Runnable write :
-          List.<Runnable>of(
-              () -> cache.put(key, 1),
-              () -> cache.put(key, new Object()),
-              () -> cache.evict(key),
-              () -> cache.evictIfPresent(key),
-              cache::clear)) {
-        store.put("former/" + key, "old");
-        write.run();
-        assertThat(store.get("former/" + key)).as("%s", key).isNull();
-      }
-    }
-    store.put("former/[2]", "old");
-    cache.putIfAbsent(List.of(2), 1);
-    assertThat(store.get("former/[2]")).isNull();
-  }
-
-  @Example
-  void aKeyWhoseNoteWouldBeTooLargeIsEvicted() {
+  void aKeyWhoseNoteWouldBeTooLargeIsNotCached() {
     String key = "k".repeat((64 << 10) - "edge/".length());
-    store.put("edge/" + key, "of release 0.3");
+    cache("edge").put(key, "value");
     cache("edge").evict(key);
     assertThat(store.count("edge/")).isZero();
   }
