@@ -38,15 +38,7 @@ ONLY_FIELDS = {
     },
     "PipelineOperation": {"id", "timeout_millis", *BATCHED},
     "PipelineAnswer": {"id", "failure", *BATCHED},
-    "TxnRequest": {
-        "checks",
-        "unchanged",
-        "read",
-        "unchanged_since_shards",
-        "writes",
-        "gets",
-        "write_id",
-    },
+    "TxnRequest": {"checks", "unchanged", "read", "writes", "gets", "write_id"},
     "PipelineResponse": {"answers"},
 }
 

@@ -78,7 +78,7 @@ export class Connection {
       this.wasServing = !NOT_SERVING.equals(status);
     } catch (error) {
       requireFailure(error);
-      // Nodes before 0.5 do not know the question, and count as serving.
+      // A proxy may not pass the question on. The node then keeps its last state.
       if (['UNREACHABLE', 'DEADLINE_EXCEEDED'].includes(error.reason)) throw error;
     }
     return this.wasServing;

@@ -115,7 +115,7 @@ export class Lock {
       }
       inTime = performance.now();
       if (inTime >= deadline) throw busy(found?.data);
-      const pauseMillis = sent + 20 + 30 * Math.random() - inTime; // older nodes answer at once
+      const pauseMillis = sent + 20 + 30 * Math.random() - inTime; // the node may answer at once
       if (atNodeMillis > 0 && pauseMillis > 0) await sleep(pauseMillis);
       atNodeMillis = Math.min(
         WAIT_AT_NODE_MILLIS,

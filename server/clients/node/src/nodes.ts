@@ -53,8 +53,8 @@ export class Nodes implements Cluster {
   }
 
   #check(endpoint: string, { capabilities, shards, header }: DescribeResponse): void {
-    if (!capabilities.includes('FORWARDING')) {
-      throw new CairnError('UNIMPLEMENTED', `${endpoint} is older than Cairn 0.3: upgrade it.`);
+    if (!capabilities.includes('SET_EXPIRY')) {
+      throw new CairnError('UNIMPLEMENTED', `${endpoint} is older than Cairn 0.5: upgrade it.`);
     }
     if (shards.length === 0)
       throw new CairnError('NOT_SERVING', `${endpoint} has not joined its cluster yet.`);

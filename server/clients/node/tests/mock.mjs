@@ -84,7 +84,7 @@ export class Node {
       { shard: 1, epoch: 1 },
       { shard: 2, epoch: 1, start: Buffer.from('x') },
     ];
-    return { capabilities: ['FORWARDING'], shards, limits: this.limits };
+    return { capabilities: ['SET_EXPIRY'], shards, limits: this.limits };
   }
 
   Get() {

@@ -72,7 +72,7 @@ class Node(grpc.GenericRpcHandler):
         return wire.DescribeResponse(
             header=HEADER,
             shards=[wire.ShardDescription(shard=0, epoch=1)],
-            capabilities=["FORWARDING"],
+            capabilities=["SET_EXPIRY"],
             limits=wire.Limits(
                 max_key_bytes=64,
                 max_keys_per_request=10,

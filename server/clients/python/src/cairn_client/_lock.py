@@ -184,7 +184,7 @@ class Lease:
             left = deadline - in_time
             if left <= 0:
                 raise _busy(answer.found.data)
-            if at_node:  # older nodes answer at once
+            if at_node:  # the node may answer at once
                 await self._calls.nodes.pause(sent + random.uniform(0.02, 0.05) - in_time)
             at_node = min(_WAIT_AT_NODE_SECONDS, left, self._ttl / 8, self._calls.timeout / 8)
         raise client_closed()

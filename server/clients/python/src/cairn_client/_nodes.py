@@ -180,8 +180,8 @@ class Nodes:
     async def _describe(self, connection: Connection, timeout: float) -> None:
         described = await connection.call(wire.DescribeRequest(), wire.DescribeResponse, timeout)
         endpoint = connection.endpoint
-        if "FORWARDING" not in described.capabilities:
-            raise CairnError("UNIMPLEMENTED", f"{endpoint} is older than Cairn 0.3: upgrade it.")
+        if "SET_EXPIRY" not in described.capabilities:
+            raise CairnError("UNIMPLEMENTED", f"{endpoint} is older than Cairn 0.5: upgrade it.")
         if not described.shards:
             raise CairnError("NOT_SERVING", f"{endpoint} has not joined its cluster yet.")
         self._cluster_id = self._cluster_id or described.header.cluster_id

@@ -19,7 +19,7 @@ public final class Forwarding {
 
   /**
    * Marks a call from a node that cannot reach the leader. The receiver passes it on, but never to
-   * another forwarder. It comes with {@link #OFF}, so a node of an older release forwards nothing.
+   * another forwarder. It comes with {@link #OFF}.
    */
   public static final Metadata.Key<String> LAST_HOP =
       Metadata.Key.of("cairn-last-hop", Metadata.ASCII_STRING_MARSHALLER);

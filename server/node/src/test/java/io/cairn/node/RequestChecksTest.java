@@ -244,8 +244,7 @@ class RequestChecksTest extends ClassNodeTest {
   }
 
   @Test
-  @SuppressWarnings("deprecation") // as programs of release 149962e do
-  void aListOfShardsMustNameAllOfThem() {
+  void aListOfShardsIsRefused() {
     kv.put(PutRequest.newBuilder().setKey(bytes("listed")).build());
     KeyRange listed = KeyRange.newBuilder().setPrefix(bytes("listed")).build();
     ExistsRequest exists = ExistsRequest.newBuilder().setKey(bytes("listed")).build();
@@ -256,9 +255,10 @@ class RequestChecksTest extends ClassNodeTest {
         Failure.INVALID_RANGE, () -> kv.scan(ScanRequest.newBuilder().addShards(0).build()).next());
     refused(
         Failure.INVALID_RANGE, () -> kv.keys(KeysRequest.newBuilder().addShards(7).build()).next());
+    refusedWrite(Failure.INVALID_RANGE, () -> kv.clear(clear.addShards(0).build()));
     assertThat(kv.exists(exists).getExists()).isTrue();
 
-    kv.clear(clear.addShards(0).build());
+    kv.clear(clear.clearShards().build());
     assertThat(kv.exists(exists).getExists()).isFalse();
   }
 

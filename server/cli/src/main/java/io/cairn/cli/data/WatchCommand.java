@@ -176,19 +176,14 @@ public final class WatchCommand extends ClientCommand {
   private boolean print(Changes changes) throws IOException {
     DataOut out = shell().out();
     byte[] ownKey = cursorKey == null ? null : bytes.parse("--cursor-key", cursorKey);
-    int maxBatch = left();
     for (ChangeBatch batch : changes) {
       List<Change> some = new ArrayList<>(batch.changes());
       some.removeIf(change -> !change.isGone() && Arrays.equals(change.key(), ownKey));
       if (some.size() > left()) {
-        if (cursorFile == null && cursorKey == null) {
-          some = some.subList(0, left());
-        } else if (some.size() <= maxBatch) {
-          return false;
-        } else {
-          say(
-              "This prints more than --limit: the node runs an older release, which has no cursor in between.");
+        if (cursorFile != null || cursorKey != null) {
+          return false; // the cursor would skip the rest, so a new watch asks for a smaller batch
         }
+        some = some.subList(0, left());
       }
       some.forEach(change -> print(change, out));
       printed += some.size();

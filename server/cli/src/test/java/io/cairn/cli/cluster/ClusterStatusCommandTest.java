@@ -2,6 +2,7 @@ package io.cairn.cli.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.cairn.api.Capability;
 import io.cairn.cli.TestShell;
 import io.cairn.v1.ClusterGrpc;
 import io.cairn.v1.DescribeRequest;
@@ -63,7 +64,10 @@ class ClusterStatusCommandTest {
     @Override
     public void describe(DescribeRequest request, StreamObserver<DescribeResponse> answer) {
       DescribeResponse.Builder cluster =
-          DescribeResponse.newBuilder().setHeader(header).setVersion(version);
+          DescribeResponse.newBuilder()
+              .addAllCapabilities(Capability.names())
+              .setHeader(header)
+              .setVersion(version);
       if (version == 0) {
         hasEmptyNodeAnswered = true;
       } else if (hasEmptyNodeAnswered) {

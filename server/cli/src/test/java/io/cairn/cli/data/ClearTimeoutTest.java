@@ -2,6 +2,7 @@ package io.cairn.cli.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.cairn.api.Capability;
 import io.cairn.cli.TestShell;
 import io.cairn.v1.ClearResponse;
 import io.cairn.v1.ClusterGrpc;
@@ -54,6 +55,7 @@ class ClearTimeoutTest {
           public void describe(DescribeRequest request, StreamObserver<DescribeResponse> answer) {
             answer.onNext(
                 DescribeResponse.newBuilder()
+                    .addAllCapabilities(Capability.names())
                     .addNodes(
                         NodeDescription.newBuilder()
                             .setNodeId(1)

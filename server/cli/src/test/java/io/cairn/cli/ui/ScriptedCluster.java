@@ -1,5 +1,6 @@
 package io.cairn.cli.ui;
 
+import io.cairn.api.Capability;
 import io.cairn.v1.ClusterGrpc;
 import io.cairn.v1.DescribeRequest;
 import io.cairn.v1.DescribeResponse;
@@ -67,7 +68,8 @@ final class ScriptedCluster implements AutoCloseable {
     @Override
     public void describe(DescribeRequest request, StreamObserver<DescribeResponse> observer) {
       State state = states.get(id - 1);
-      DescribeResponse.Builder cluster = DescribeResponse.newBuilder().setHeader(header);
+      DescribeResponse.Builder cluster =
+          DescribeResponse.newBuilder().addAllCapabilities(Capability.names()).setHeader(header);
       if (state == State.UP) {
         cluster.setVersion(VERSION).setController(1).addAllMetadataMembers(IDS);
         servers.forEach((nodeId, server) ->

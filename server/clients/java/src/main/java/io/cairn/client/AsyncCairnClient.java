@@ -95,8 +95,7 @@ public final class AsyncCairnClient {
   }
 
   /** Returns the value of a key, or null if the key does not exist. */
-  public CompletableFuture<@Nullable VersionedValue> get(byte[] key, ConsistencyLevel asked) {
-    ConsistencyLevel level = client.levelOfRead(asked);
+  public CompletableFuture<@Nullable VersionedValue> get(byte[] key, ConsistencyLevel level) {
     byte[] own = key.clone();
     Route route = Route.toShardOf(client, own, level == ConsistencyLevel.STRONG);
     return ask(
@@ -123,7 +122,7 @@ public final class AsyncCairnClient {
    */
   public CompletableFuture<List<@Nullable VersionedValue>> multiGet(
       List<byte[]> keys, ConsistencyLevel level) {
-    return MultiGet.of(client, keys, client.levelOfRead(level)).start(mayWait);
+    return MultiGet.of(client, keys, level).start(mayWait);
   }
 
   /** Returns true if a key exists. */
@@ -132,8 +131,7 @@ public final class AsyncCairnClient {
   }
 
   /** Returns true if a key exists. */
-  public CompletableFuture<Boolean> exists(byte[] key, ConsistencyLevel asked) {
-    ConsistencyLevel level = client.levelOfRead(asked);
+  public CompletableFuture<Boolean> exists(byte[] key, ConsistencyLevel level) {
     byte[] own = key.clone();
     Route route = Route.toShardOf(client, own, level == ConsistencyLevel.STRONG);
     return ask(
@@ -426,10 +424,7 @@ public final class AsyncCairnClient {
     return call(Rpc.CHANGE.returning(ChangeResponse::getVersion), Route.toAnyNode(client), request);
   }
 
-  /**
-   * Reads or changes what the cluster remembers of its backups, for backup programs. Fails with the
-   * reason {@code UNIMPLEMENTED} if all nodes run an older release.
-   */
+  /** Reads or changes what the cluster remembers of its backups, for backup programs. */
   public CompletableFuture<BackupStatus> backups(BackupsRequest request) {
     return call(
         Rpc.BACKUPS.returning(BackupsResponse::getStatus), Route.toAnyNode(client), request);

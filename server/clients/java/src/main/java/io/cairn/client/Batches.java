@@ -299,8 +299,6 @@ final class Batches<S> {
       if (isUnfit) { // a node does not report all its limits
         long bytes = slots.stream().map(entryOf).mapToLong(Batches::bytesOf).sum();
         batchBytes = (int) Math.min(batchBytes, bytes / 2);
-      } else if (reason == Failure.UNIMPLEMENTED) {
-        batchBytes = 0;
       }
       send(slots, new Round(true, round.isFenced, 0, 0));
     } else if (isStopped || !shouldRepeat.test(setback)) {
@@ -318,9 +316,7 @@ final class Batches<S> {
   private boolean mayDivide(CairnException failure) {
     return !failure.outcomeUnknown()
         && client.cluster().mapOrNull() != null
-        && (isOfEntry(failure)
-            || failure.reason() == Failure.UNIMPLEMENTED
-            || failure.reason() == Failure.TRANSACTION_PENDING);
+        && (isOfEntry(failure) || failure.reason() == Failure.TRANSACTION_PENDING);
   }
 
   /** Lets every entry fail that is not sent yet. */

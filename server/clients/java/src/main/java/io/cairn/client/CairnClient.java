@@ -236,19 +236,10 @@ public final class CairnClient implements AutoCloseable {
    * @return false if the key does not exist
    */
   public boolean extendExpiry(byte[] key, Duration ttl) {
-    try {
-      if (await(awaited.tryExtendExpiry(key, ttl), true)) {
-        return true;
-      }
-    } catch (CairnException failed) {
-      if (failed.reason() != Failure.UNIMPLEMENTED) {
-        throw failed;
-      }
-    }
-    return extendInTransaction(key, ttl);
+    return await(awaited.tryExtendExpiry(key, ttl), true) || extendInTransaction(key, ttl);
   }
 
-  /** Works at older nodes too. If there is nothing to extend, it is a single read. */
+  /** Finds out why nothing was extended. If the key does not exist, that is a single read. */
   private boolean extendInTransaction(byte[] key, Duration ttl) {
     WriteOption expiry = WriteOption.expireAfter(ttl);
     return transact(transaction -> {

@@ -65,13 +65,6 @@ final class ClientState extends CallState implements AutoCloseable {
     return options;
   }
 
-  /** Returns the level at which a read is made. */
-  ConsistencyLevel levelOfRead(ConsistencyLevel asked) {
-    return asked == ConsistencyLevel.SESSION && cluster().hasGapInSession()
-        ? ConsistencyLevel.STRONG
-        : asked;
-  }
-
   /** Returns what a read must see. Only a SESSION read depends on earlier calls. */
   List<Seen> seen(ConsistencyLevel level, Route route) {
     return level == ConsistencyLevel.SESSION ? route.seen() : List.of();

@@ -309,14 +309,7 @@ public final class Relay implements AutoCloseable {
         client,
         rpc,
         options,
-        chunk -> {
-          Seen read = rpc.read().apply(chunk);
-          onHeader.accept(
-              rpc.header().apply(chunk),
-              read.hasStart()
-                  ? read
-                  : Seen.newBuilder().setOffset(rpc.readOffset().applyAsLong(chunk)).build());
-        });
+        chunk -> onHeader.accept(rpc.header().apply(chunk), rpc.read().apply(chunk)));
   }
 
   /**

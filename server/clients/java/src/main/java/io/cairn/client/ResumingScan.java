@@ -29,9 +29,7 @@ import java.lang.ref.Cleaner;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.NoSuchElementException;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -73,7 +71,6 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
   private @Nullable T next;
   private @Nullable T last;
   private long returned;
-  private final Map<Integer, Long> readOffsets = new TreeMap<>();
   private final List<Span> read = new ArrayList<>();
 
   /** True once a scan of one moment has got a chunk. Until then it may take another moment. */
@@ -101,7 +98,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     this.options = options;
     this.range = options.range();
     ConsistencyLevel asked = options.oneMoment() ? ConsistencyLevel.STRONG : options.level();
-    this.level = client.levelOfRead(asked == null ? client.options().defaultLevel() : asked);
+    this.level = asked == null ? client.options().defaultLevel() : asked;
     this.retries = new ScanRetries(client, isStrong());
     this.ending = FORGOTTEN.register(this, current::closeAll);
   }
@@ -185,16 +182,8 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
   }
 
   /**
-   * Returns, for each shard, the offset below which the scan has seen every change. Empty for an
-   * empty range. If the scan was resumed, its later parts may have seen newer changes too.
-   */
-  Map<Integer, Long> readOffsets() {
-    return readOffsets;
-  }
-
-  /**
    * Returns how far the scan has seen its keys. A part that was resumed has the bound of its last
-   * stream. It lacks the keys that came from older nodes, which report only {@link #readOffsets}.
+   * stream.
    */
   Frontier read() {
     return read.stream()
@@ -214,14 +203,6 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
       return;
     }
     ShardMap map = map();
-    if (isStrong() && map.rangeRefusalOrNull() != null) {
-      client.cluster().awaitRefresh(); // one node may lead them all by now
-      map = map();
-      FailureStatus refusal = map.rangeRefusalOrNull();
-      if (refusal != null) {
-        throw fail(refusal, null);
-      }
-    }
     FailureStatus tooLarge = Oversize.refusalOrNull(request(map), client.cluster());
     if (tooLarge != null) {
       throw fail(tooLarge, null);
@@ -411,7 +392,6 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
       return;
     }
     if (header.getEpoch() > 0) { // the chunk has a shard's header
-      readOffsets.putIfAbsent(header.getShard(), rpc.readOffset().applyAsLong(message));
       Seen part = rpc.read().apply(message);
       map()
           .saw(
@@ -422,9 +402,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
                       .setEpoch(header.getEpoch())
                       .setOffset(header.getOffset())
                       .build()));
-      if (part.hasStart()) {
-        read.add(Positions.span(part));
-      }
+      read.add(Positions.span(part));
       onHeader.accept(message);
     }
     open.rest = rpc.rest().apply(message);

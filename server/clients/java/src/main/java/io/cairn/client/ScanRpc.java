@@ -12,7 +12,6 @@ import io.cairn.v1.Seen;
 import io.grpc.MethodDescriptor;
 import java.util.List;
 import java.util.function.Function;
-import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,8 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param <T> item of a chunk
  * @param request makes the request for the remaining part of a scan
  * @param header reads the header of a chunk, which only the first chunk of each shard has
- * @param readOffset reads the offset below which the scan sees all changes of that shard
- * @param read reads the keys that the scan gets from that shard; older nodes do not name them
+ * @param read reads the keys that the scan gets from that shard, and how far it sees them
  * @param items reads the items of a chunk, in order
  * @param rest reads the range to request from another node; null for none
  * @param key reads the key of an item
@@ -33,7 +31,6 @@ record ScanRpc<Q, A, T>(
     MethodDescriptor<Q, A> method,
     Function<ScanRequest, Q> request,
     Function<A, ResponseHeader> header,
-    ToLongFunction<A> readOffset,
     Function<A, Seen> read,
     Function<A, List<T>> items,
     Function<A, @Nullable KeyRange> rest,
@@ -58,8 +55,7 @@ record ScanRpc<Q, A, T>(
                     .setMaxStalenessMillis(maxStalenessMillis)
                     .build()
                 : rest;
-    return new ScanRpc<>(
-        method, request.compose(own), header, readOffset, read, newItems, rest, newKey);
+    return new ScanRpc<>(method, request.compose(own), header, read, newItems, rest, newKey);
   }
 
   static final ScanRpc<ScanRequest, ScanResponse, KeyValue> SCAN =
@@ -67,7 +63,6 @@ record ScanRpc<Q, A, T>(
           KvGrpc.getScanMethod(),
           Function.identity(),
           ScanResponse::getHeader,
-          ScanResponse::getReadOffset,
           ScanResponse::getRead,
           chunk -> chunk.getEntriesList().stream().map(Results::fromWire).toList(),
           chunk -> chunk.hasRest() ? KeyRange.fromWire(chunk.getRest()) : null,
@@ -89,7 +84,6 @@ record ScanRpc<Q, A, T>(
                   .setPartial(rest.getPartial())
                   .build(),
           KeysResponse::getHeader,
-          chunk -> 0,
           KeysResponse::getRead,
           chunk -> chunk.getKeysList().stream().map(ByteString::toByteArray).toList(),
           chunk -> chunk.hasRest() ? KeyRange.fromWire(chunk.getRest()) : null,

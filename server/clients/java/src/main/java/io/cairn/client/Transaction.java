@@ -6,7 +6,6 @@ import com.google.common.collect.Maps;
 import com.google.common.collect.ObjectArrays;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
-import io.cairn.client.internal.ShardMap;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -169,7 +168,6 @@ public final class Transaction {
     ScanOptions first = ScanOptions.in(range).at(ConsistencyLevel.STRONG).limit(fetched);
     NavigableMap<byte[], byte[]> entries = new TreeMap<>(Arrays::compareUnsigned);
     try (ResumingScan<?, ?, KeyValue> scan = client.openScan(first)) {
-      ShardMap before = scan.map();
       while (entries.size() < limit && scan.hasNext()) {
         KeyValue entry = scan.next();
         if (!isIn(hidden, entry.key()) && !(own.get(entry.key()) instanceof Set)) {
@@ -183,10 +181,10 @@ public final class Transaction {
       KeyRange seen =
           entries.size() < limit
               ? range
-              : range.through(entries.lastKey(), before.limits().getMaxKeyBytes());
+              : range.through(entries.lastKey(), scan.map().limits().getMaxKeyBytes());
       synchronized (this) {
         requireOpen();
-        scanned.add(seen, before, scan.read(), scan.readOffsets());
+        scanned.add(seen, scan.read());
       }
     }
     // Last, because a sum may throw, and that counts only if the scan was consistent.

@@ -27,8 +27,8 @@ public record TxnResult(
 
   /**
    * Stands for the version of a write that is applied, but whose version the node could not learn.
-   * The key's shard had no leader just then or runs an older release, or the request was repeated
-   * after the log had dropped the first attempt. No key has this version: read the key.
+   * The key's shard had no leader just then, or the request was repeated after the log had dropped
+   * the first attempt. No key has this version: read the key.
    */
   public static final long UNKNOWN_VERSION = 0;
 }

@@ -3,7 +3,6 @@ package io.cairn.client;
 import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
-import io.cairn.api.Failure;
 import io.cairn.api.FeedCursors;
 import io.cairn.replication.core.position.Bound;
 import io.cairn.replication.core.position.Cursor;
@@ -81,10 +80,6 @@ final class WatchBarrier {
 
   private List<Place> places(byte[] bytes) {
     Cursor cursor = requireNonNull(FeedCursors.readOrNull(ByteString.copyFrom(bytes))).cursor();
-    if (!cursor.namesKeys()) {
-      throw CairnException.of(
-          Failure.UNIMPLEMENTED, "A mirror needs a newer node: upgrade the cluster first.");
-    }
     return cursor.places().stream().filter(place -> !place.keysOf(watched).isEmpty()).toList();
   }
 }

@@ -105,7 +105,7 @@ final class WatchRoute {
       Node node, Set<Integer> shards, @Nullable Integer concerned, FailureStatus failure) {
     onFailure(failure, 0);
     switch (failure.failure()) {
-      case FEED_TRIMMED, UNIMPLEMENTED -> {
+      case FEED_TRIMMED -> {
         for (int shard : concerned == null ? shards : Set.of(concerned)) {
           unable.computeIfAbsent(shard, _ -> new HashSet<>()).add(node);
         }

@@ -38,9 +38,6 @@ final class FakeCluster {
   /** The changes of all shards, for {@link FakeFeed}. */
   final List<FakeFeed.Logged> log = new CopyOnWriteArrayList<>();
 
-  /** True to place the keys as release 149962e did. */
-  boolean isHashed;
-
   /** The index of a node that the metadata lists as failed. */
   volatile int aside = NOBODY;
 
@@ -90,11 +87,8 @@ final class FakeCluster {
     }
   }
 
-  @SuppressWarnings("deprecation")
   int shardOf(ByteString key) {
-    return isHashed
-        ? io.cairn.api.Sharding.shardOf(key.toByteArray(), shardCount())
-        : ranges.indexOf(key.toByteArray());
+    return ranges.indexOf(key.toByteArray());
   }
 
   int shardCount() {
@@ -151,7 +145,7 @@ final class FakeCluster {
       ShardDescription.Builder described =
           ShardDescription.newBuilder()
               .setShard(shard)
-              .setStart(isHashed ? ByteString.EMPTY : ByteString.copyFrom(ranges.start(shard)))
+              .setStart(ByteString.copyFrom(ranges.start(shard)))
               .setLeader(leaders[shard] + 1)
               .setEpoch(epochs[shard])
               .setHighWatermark(by.offset);

@@ -400,11 +400,7 @@ final class FakeNode implements AutoCloseable {
                 write(
                     request.getWriteId(),
                     () -> cluster.change(request.getKey(), value(request.getValue(), offset)));
-            ResponseHeader.Builder header = header().toBuilder();
-            if (cluster.isHashed) {
-              header.setShard(cluster.shardOf(request.getKey()));
-            }
-            return PutResponse.newBuilder().setHeader(header).setVersion(version).build();
+            return PutResponse.newBuilder().setHeader(header()).setVersion(version).build();
           });
     }
 

@@ -11,7 +11,6 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.cairn.api.Failure;
 import io.cairn.client.PutAllException.Outcome;
-import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.PutRequest;
 import io.cairn.v1.TxnPut;
 import io.cairn.v1.TxnRequest;
@@ -96,12 +95,10 @@ class PutAllTest {
   }
 
   @Test
-  void eventualEntriesAndThoseForANodeWithoutTransactionsAreSinglePuts() {
-    node.announced = DescribeResponse.getDefaultInstance();
-    client.putAll(entries("a=1 b=2"));
+  void eventualEntriesAreSinglePuts() {
     client.putAll(entries("c=3 d=4"), ConsistencyLevel.EVENTUAL);
-    assertThat(requests(node)).containsExactly("a=1", "b=2", "c=3", "d=4");
-    assertThat(node.requests.get(3).toString()).contains("EVENTUAL");
+    assertThat(requests(node)).containsExactly("c=3", "d=4");
+    assertThat(node.requests.get(1).toString()).contains("EVENTUAL");
   }
 
   @Test

@@ -63,7 +63,6 @@ public final class Forwarder implements AutoCloseable {
   private final FailStop failStop;
   private final Counter forwarded;
   private final ExecutorService threads;
-  private final HashingClients hashingClients;
   private final long clientId = new SecureRandom().nextLong() | 1;
   private final AtomicLong lastSequence = new AtomicLong();
   private volatile @Nullable Relay relay; // written under the lock
@@ -76,7 +75,6 @@ public final class Forwarder implements AutoCloseable {
     this.failStop = failStop;
     forwarded = metrics.counter("cairn.calls.forwarded", "Calls forwarded to other nodes");
     threads = Executors.newCachedThreadPool(NodeThread.factory("cairn-forward-%d", failStop));
-    hashingClients = new HashingClients(around);
   }
 
   int nodeId() {
@@ -85,10 +83,6 @@ public final class Forwarder implements AutoCloseable {
 
   public Surroundings around() {
     return around;
-  }
-
-  HashingClients hashingClients() {
-    return hashingClients;
   }
 
   /** Runs tasks that block. Their number is limited by those who submit them. */

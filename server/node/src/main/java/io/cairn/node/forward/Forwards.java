@@ -1,14 +1,12 @@
 package io.cairn.node.forward;
 
 import com.google.protobuf.ByteString;
-import io.cairn.api.FailureStatus;
 import io.cairn.api.FeedCursors;
 import io.cairn.node.request.Answers;
 import io.cairn.node.request.Call;
 import io.cairn.node.request.Caller;
 import io.cairn.node.request.Checks;
 import io.cairn.node.request.PipelinedCall;
-import io.cairn.node.request.ShardLists;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.ShardTable;
 import io.cairn.node.shard.Shards;
@@ -22,12 +20,10 @@ import io.cairn.v1.MultiGetRequest;
 import io.cairn.v1.MultiGetResponse;
 import io.cairn.v1.WriteId;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Adds forwarding to the calls of the node's table. Only their actions change, so a request has
@@ -69,13 +65,7 @@ public record Forwards(Forwarder forwarder, Routing routing, boolean pipelined) 
             it -> it.getKeysList().stream().allMatch(key -> serves(key, it.getConsistency())),
             (relay, request, nanos) -> joined(relay.multiGet(request, nanos), maxAnswerBytes),
             null);
-    return add(
-        own,
-        passage,
-        it ->
-            routing.forwards(pipelined)
-                || (mayHash()
-                    && it.getKeysList().stream().map(this::shardOf).distinct().count() > 1));
+    return add(own, passage);
   }
 
   @SuppressWarnings("FutureReturnValueIgnored") // the callbacks handle both endings
@@ -104,7 +94,6 @@ public record Forwards(Forwarder forwarder, Routing routing, boolean pipelined) 
     return joined;
   }
 
-  @SuppressWarnings("deprecation") // old programs still send the list of shards
   public PipelinedCall<ClearRequest, ClearResponse> clear(
       PipelinedCall<ClearRequest, ClearResponse> own) {
     Passage<ClearRequest, ClearResponse> passage =
@@ -115,61 +104,18 @@ public record Forwards(Forwarder forwarder, Routing routing, boolean pipelined) 
                         forwarder.around(), relay, keysOf(request), request.getConsistency(), nanos)
                     .clearFrom(Key.EMPTY),
             null);
-    return add(
-        own,
-        passage,
-        it ->
-            routing.forwards(pipelined || it.getPartial())
-                || (mayHash() && it.getShardsCount() > 0));
+    return add(own, passage, it -> routing.forwards(pipelined || it.getPartial()));
   }
 
-  @SuppressWarnings("deprecation")
   private boolean leadsOnlyShardOf(ClearRequest request) {
     ScanRange range = Shards.rangeOf(FeedCursors.range(request.getRange()));
     List<ShardTable.Part> parts = forwarder.around().shards().table().parts(range);
     return parts.size() <= 1
-        && !namesSome(request.getShardsList())
         && parts.stream().allMatch(part -> serves(part.shard(), Consistency.CONSISTENCY_STRONG));
   }
 
-  @SuppressWarnings("deprecation")
-  private KeySelection keysOf(ClearRequest request) {
-    KeySelection keys = KeySelection.of(List.of(FeedCursors.range(request.getRange())));
-    return namesSome(request.getShardsList())
-        ? keys.and(
-            HashingClients.keysOf(
-                request.getShardsList(), forwarder.around().shards().table().metadata()))
-        : keys;
-  }
-
-  // The client of release 149962e divides a scan or a clear among the leaders, with lists of
-  // shards.
-
-  private boolean mayHash() {
-    return routing == Routing.BY_REQUEST_OF_JAVA;
-  }
-
-  private boolean namesSome(List<Integer> shards) {
-    return ShardLists.problemOrNull(shards, forwarder.around().shards()) != null;
-  }
-
-  /** Like {@link ShardLists#problemOrNull}, but lets through the lists that such a client sends. */
-  public @Nullable FailureStatus listProblemOrNull(List<Integer> named) {
-    FailureStatus problem = ShardLists.problemOrNull(named, forwarder.around().shards());
-    if (problem == null || !mayHash() || forwarder.isAlone()) {
-      return problem;
-    }
-    Set<Integer> existing = forwarder.around().shards().table().metadata().shards().keySet();
-    return existing.contains(0) && existing.containsAll(named) ? null : problem;
-  }
-
-  /**
-   * True if a scan of these shards is to find nothing. Of the lists that such a client sends, the
-   * one with shard 0 gets all keys. So none is missed or repeated, whatever splits it is unaware
-   * of.
-   */
-  public boolean isScannedElsewhere(List<Integer> named) {
-    return mayHash() && !named.contains(0) && namesSome(named);
+  private static KeySelection keysOf(ClearRequest request) {
+    return KeySelection.of(List.of(FeedCursors.range(request.getRange())));
   }
 
   private <Q, R> PipelinedCall<Q, R> add(PipelinedCall<Q, R> own, Passage<Q, R> passage) {
@@ -187,20 +133,11 @@ public record Forwards(Forwarder forwarder, Routing routing, boolean pipelined) 
             local.begin(request, bytes, caller);
           }
         };
-    return own.with(
-        own.call()
-            .withAction(
-                mayHash()
-                    ? forwarder.hashingClients().serve(passage.ids(), local, action)
-                    : action));
+    return own.with(own.call().withAction(action));
   }
 
   private boolean serves(ByteString key, Consistency level) {
-    return forwarder.isAlone() || serves(shardOf(key), level);
-  }
-
-  private Shard shardOf(ByteString key) {
-    return forwarder.around().shards().of(key.toByteArray());
+    return forwarder.isAlone() || serves(forwarder.around().shards().of(key.toByteArray()), level);
   }
 
   private static boolean serves(Shard shard, Consistency level) {

@@ -22,12 +22,7 @@ public enum Routing {
   /**
    * The client has said nothing. The node forwards, unless the request is of a kind that routes.
    */
-  BY_REQUEST,
-  /**
-   * Like {@link #BY_REQUEST}, but it may be the client of release 149962e; see {@link
-   * HashingClients}.
-   */
-  BY_REQUEST_OF_JAVA;
+  BY_REQUEST;
 
   private static final Metadata.Key<String> USER_AGENT =
       Metadata.Key.of("user-agent", Metadata.ASCII_STRING_MARSHALLER);
@@ -37,20 +32,13 @@ public enum Routing {
     if (Forwarding.OFF.equals(asked)) {
       return headers.containsKey(Forwarding.LAST_HOP) ? LAST_HOP : CLIENT;
     }
-    if (Forwarding.ON.equals(asked)) {
-      return NODE;
-    }
-    return isOfJava(headers) ? BY_REQUEST_OF_JAVA : BY_REQUEST;
+    return Forwarding.ON.equals(asked) ? NODE : BY_REQUEST;
   }
 
   /** True for a call of Cairn's Java client, which unlike a generated stub names its routing. */
   public static boolean isOfJavaClient(Metadata headers) {
-    return headers.containsKey(Forwarding.HEADER) && isOfJava(headers);
-  }
-
-  private static boolean isOfJava(Metadata headers) {
     String agent = headers.get(USER_AGENT);
-    return agent != null && agent.startsWith("grpc-java");
+    return headers.containsKey(Forwarding.HEADER) && agent != null && agent.startsWith("grpc-java");
   }
 
   /**
@@ -62,7 +50,7 @@ public enum Routing {
 
   /** True if the call has no header about forwarding, as with a generated stub. */
   public boolean isPlain() {
-    return this == BY_REQUEST || this == BY_REQUEST_OF_JAVA;
+    return this == BY_REQUEST;
   }
 
   /** Returns a service that gives each call to the variant for its headers. */

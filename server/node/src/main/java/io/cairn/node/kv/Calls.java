@@ -1,7 +1,6 @@
 package io.cairn.node.kv;
 
 import com.google.protobuf.ByteString;
-import io.cairn.api.FailureStatus;
 import io.cairn.api.ItemCounter;
 import io.cairn.api.TxnKeys;
 import io.cairn.client.Relay;
@@ -27,7 +26,6 @@ import io.cairn.node.request.Checks;
 import io.cairn.node.request.PipelinePath;
 import io.cairn.node.request.PipelinedCall;
 import io.cairn.node.request.ScanQuery;
-import io.cairn.node.request.ShardLists;
 import io.cairn.node.request.Surroundings;
 import io.cairn.v1.ClearRequest;
 import io.cairn.v1.ClearResponse;
@@ -51,7 +49,6 @@ import io.cairn.v1.SetExpiryResponse;
 import io.cairn.v1.TxnRequest;
 import io.cairn.v1.TxnResponse;
 import io.grpc.MethodDescriptor;
-import java.util.List;
 import java.util.Map;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
@@ -91,7 +88,6 @@ final class Calls implements PipelinePath.Table {
       LongPredicate holdsLease) {
     limits = config.limits();
     Checks checks = new Checks(limits);
-    Call.Check<List<Integer>> lists = named -> ShardLists.problemOrNull(named, around.shards());
     DiskReads diskReads = pool.diskReads();
     CommandCalls commands = new CommandCalls(around, diskReads, commits, holdsLease, config);
     Scans scans = new Scans(forwarder, pool, metrics, limits.maxScans());
@@ -215,7 +211,7 @@ final class Calls implements PipelinePath.Table {
             new Call<>(
                 metrics.call(NodeMetrics.Call.CLEAR),
                 Access.WRITE,
-                clearCheck(checks, lists),
+                checks::clear,
                 request ->
                     (Admission.CALL_BYTES + (long) request.getSerializedSize())
                         * around.shards().all().size(),
@@ -227,14 +223,14 @@ final class Calls implements PipelinePath.Table {
         new Call<>(
             metrics.call(NodeMetrics.Call.SCAN),
             Access.READ,
-            scanCheck(checks, lists),
+            checks::scan,
             query -> scanBytes,
             scans::begin);
     keys =
         new Call<>(
             metrics.call(NodeMetrics.Call.KEYS),
             Access.READ,
-            scanCheck(checks, lists),
+            checks::scan,
             query -> scanBytes,
             scans::begin);
   }
@@ -242,7 +238,6 @@ final class Calls implements PipelinePath.Table {
   /** The same table, for clients whose requests may be passed on to other nodes. */
   Calls(Calls own, Forwards via, ForwardedScans scans) {
     limits = own.limits;
-    Checks checks = new Checks(limits);
     get = via.read(own.get, Relay::get, GetRequest::getKey, GetRequest::getConsistency);
     multiGet = via.multiGet(own.multiGet, limits.maxMessageBytes());
     exists =
@@ -282,27 +277,9 @@ final class Calls implements PipelinePath.Table {
             TxnKeys::deciding,
             TxnRequest::getWriteId,
             (it, id) -> it.toBuilder().setWriteId(id).build());
-    clear =
-        via.clear(
-            own.clear.with(own.clear.call().withCheck(clearCheck(checks, via::listProblemOrNull))));
-    scan = scans.addTo(own.scan.withCheck(scanCheck(checks, via::listProblemOrNull)), via);
-    keys = scans.addTo(own.keys.withCheck(scan.check()), via);
-  }
-
-  @SuppressWarnings("deprecation") // old programs still send the list of shards
-  private static Call.Check<ClearRequest> clearCheck(
-      Checks checks, Call.Check<List<Integer>> lists) {
-    return request -> {
-      FailureStatus problem = checks.clear(request);
-      return problem != null ? problem : lists.problemOrNull(request.getShardsList());
-    };
-  }
-
-  private static Call.Check<ScanQuery> scanCheck(Checks checks, Call.Check<List<Integer>> lists) {
-    return query -> {
-      FailureStatus problem = checks.scan(query);
-      return problem != null ? problem : lists.problemOrNull(query.shards());
-    };
+    clear = via.clear(own.clear);
+    scan = scans.addTo(own.scan, via);
+    keys = scans.addTo(own.keys, via);
   }
 
   private static long bytes(ByteString key) {

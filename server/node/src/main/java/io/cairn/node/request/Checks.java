@@ -168,7 +168,24 @@ public record Checks(NodeConfig.Limits limits) {
     for (int i = 0; problem == null && i < request.getUnchangedSinceShardsCount(); i++) {
       problem = known(request.getUnchangedSinceShards(i));
     }
-    return problem == null && request.getReadCount() > 0 ? read(request.getReadList()) : problem;
+    if (problem != null) {
+      return problem;
+    }
+    return request.getReadCount() > 0
+        ? read(request.getReadList())
+        : offsetsByShard(request.getUnchangedSinceShardsList());
+  }
+
+  /**
+   * Refuses a transaction that relies on offsets by shard, which would otherwise conflict for ever.
+   * An offset of -1 stands for none.
+   */
+  private static @Nullable FailureStatus offsetsByShard(List<Seen> offsets) {
+    return offsets.stream().allMatch(seen -> seen.getOffset() == -1)
+        ? null
+        : invalid(
+            "has unchanged_since_shards but no read: copy each ScanResponse.read into"
+                + " TxnRequest.read, or upgrade the client.");
   }
 
   private static @Nullable FailureStatus read(List<Seen> read) {
@@ -275,7 +292,17 @@ public record Checks(NodeConfig.Limits limits) {
     return first(
         range(request.getRange()),
         writeConsistency(request.getConsistency()),
+        shardList(request.getShardsCount() > 0),
         UnknownFields.problemWithinOrNull(request));
+  }
+
+  /** Ignoring the list would make a clear of some shards delete the keys of all. */
+  private static @Nullable FailureStatus shardList(boolean isGiven) {
+    return isGiven
+        ? FailureStatus.ofRead(
+            Failure.INVALID_RANGE,
+            "A request can no longer name shards: give a range of keys, or upgrade the client.")
+        : null;
   }
 
   public @Nullable FailureStatus change(ChangeRequest request) {
@@ -304,7 +331,10 @@ public record Checks(NodeConfig.Limits limits) {
 
   public @Nullable FailureStatus scan(ScanQuery query) {
     return first(
-        range(query.range()), bound("The key to continue after", query.after()), scanLevel(query));
+        range(query.range()),
+        bound("The key to continue after", query.after()),
+        scanLevel(query),
+        shardList(query.namesShards()));
   }
 
   private @Nullable FailureStatus scanLevel(ScanQuery query) {

@@ -16,7 +16,7 @@ import java.util.List;
  * @param seen what the client has seen, for a session read
  * @param maxStalenessMillis how old the data of a session read may be; 0 for any age
  * @param partial true if the client asks other nodes for what this one does not have
- * @param shards see {@link ShardLists}
+ * @param namesShards true if the request has a list of shards, which is refused
  * @param moment the open moment of which the scan reads a part; 0 for none
  */
 public record ScanQuery(
@@ -28,10 +28,9 @@ public record ScanQuery(
     List<Seen> seen,
     int maxStalenessMillis,
     boolean partial,
-    List<Integer> shards,
+    boolean namesShards,
     long moment) {
 
-  @SuppressWarnings("deprecation") // old programs still send the list of shards
   public static ScanQuery of(ScanRequest request) {
     return new ScanQuery(
         request.getRange(),
@@ -42,11 +41,10 @@ public record ScanQuery(
         request.getSeenList(),
         request.getMaxStalenessMillis(),
         request.getPartial(),
-        request.getShardsList(),
+        request.getShardsCount() > 0,
         request.getMoment());
   }
 
-  @SuppressWarnings("deprecation") // old programs still send the list of shards
   public static ScanQuery of(KeysRequest request) {
     return new ScanQuery(
         request.getRange(),
@@ -57,7 +55,7 @@ public record ScanQuery(
         request.getSeenList(),
         request.getMaxStalenessMillis(),
         request.getPartial(),
-        request.getShardsList(),
+        request.getShardsCount() > 0,
         request.getMoment());
   }
 

@@ -315,44 +315,6 @@ class ForwardingTest {
         .doesNotContainKey("epoch"); // for release 149962e
   }
 
-  /** The requests of the client of release 149962e. {@code .ci/releases} runs the real one. */
-  @Test
-  @Order(4)
-  @SuppressWarnings("deprecation")
-  void aClientThatHashesIsServed() {
-    WriteId.Builder id =
-        WriteId.newBuilder().setClientId(149_962).setAttempt(1).setSeenOffset(1L << 40);
-    for (String key : KEYS) {
-      PipelineOperation.Builder put =
-          PipelineOperation.newBuilder()
-              .setPut(put(key, "v").setWriteId(id.setSequence(key.charAt(0))));
-      await()
-          .pollDelay(Duration.ZERO)
-          .until(() -> pipelined(leaderOf(KEYS.indexOf(key)), put).hasPut());
-    }
-    id.setClientId(149_963).setAttempt(2); // its first attempt has timed out
-    PipelineOperation.Builder again =
-        PipelineOperation.newBuilder().setPut(put("a", "v").setWriteId(id));
-    await().pollDelay(Duration.ZERO).until(() -> pipelined(leaderOf(0), again).hasPut());
-    assertThat(
-            pipelined(1, PipelineOperation.newBuilder().setMultiGet(multiGet(KEYS)))
-                .getMultiGet()
-                .getValuesList())
-        .map(it -> it.getValue().getData().toStringUtf8())
-        .containsExactly("v", "v", "v", "v");
-    assertThat(keys(kv(1).scan(ScanRequest.newBuilder().addShards(0).addShards(3).build())))
-        .isEqualTo(KEYS);
-    assertThat(keys(kv(2).scan(ScanRequest.newBuilder().addShards(1).addShards(2).build())))
-        .isEmpty();
-
-    pipelined(
-        1,
-        PipelineOperation.newBuilder()
-            .setClear(TestNodes.CLEAR_ALL.toBuilder().addShards(0).addShards(2)));
-    assertThat(keys(kv(1).scan(ScanRequest.getDefaultInstance()))).containsExactly("h", "z");
-    kv(1).clear(TestNodes.CLEAR_ALL);
-  }
-
   @Test
   @Order(5)
   void theJavaClientCanUseOneAddressOnly() throws Exception {

@@ -2,6 +2,7 @@ package io.cairn.node.cluster;
 
 import static io.cairn.replication.core.Utf8.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
@@ -220,30 +221,17 @@ class TransactionsAcrossSplitsTest {
     assertThat(call(kv -> kv.txn(stale)).getNotMet()).isTrue();
   }
 
-  /** Scans as the first releases did, and adds the range and its shards to the request. */
-  private void scanByShard(String prefix, TxnRequest.Builder request) {
-    io.cairn.v1.KeyRange range = prefix(prefix);
-    ScanResponse first = firstMessage(ScanRequest.newBuilder().setRange(range));
-    request
-        .addUnchanged(range)
-        .addUnchangedSinceShards(
-            Seen.newBuilder()
-                .setShard(first.getHeader().getShard())
-                .setOffset(first.getReadOffset()));
-  }
-
   @Test
-  void aClientThatNamesOnlyShardsGetsAConflictAfterASplit() {
-    TxnRequest.Builder stale = puts("y/1");
-    scanByShard("x/", stale);
-    client.put(bytes("x/1"), bytes(""));
-    split(0, "m");
-    scanByShard("y/", stale);
-    assertThat(call(kv -> kv.txn(stale.build())).getNotMet()).isTrue();
+  void offsetsByShardAreIgnoredBesideTheReadAndRefusedInItsPlace() {
+    Seen read = firstMessage(ScanRequest.newBuilder().setRange(prefix("x/"))).getRead();
+    TxnRequest.Builder txn =
+        puts("y/1").addUnchanged(prefix("x/")).addUnchangedSinceShards(Seen.getDefaultInstance());
+    assertThatThrownBy(() -> call(kv -> kv.txn(txn.build())))
+        .hasMessageContaining("copy each ScanResponse.read");
+    assertThat(call(kv -> kv.txn(txn.clone().addRead(read).build())).getNotMet()).isFalse();
 
-    TxnRequest.Builder again = puts("y/1");
-    scanByShard("a/", again);
-    scanByShard("x/", again);
-    assertThat(call(kv -> kv.txn(again.build())).getNotMet()).isFalse();
+    // A coordinator of release 0.7 sends this to a shard in which nothing was read.
+    txn.setUnchangedSinceShards(0, Seen.newBuilder().setOffset(-1));
+    assertThat(call(kv -> kv.txn(txn.build())).getNotMet()).isTrue();
   }
 }

@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.v1.WriteOutcome;
-import java.util.Map;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class ForwardedFailuresTest {
@@ -24,17 +22,5 @@ class ForwardedFailuresTest {
             .isEqualTo(WriteOutcome.WRITE_OUTCOME_UNKNOWN);
       }
     }
-  }
-
-  @Test
-  void aReleasedClientIsSometimesMadeToFetchItsMap() {
-    FailureStatus status =
-        FailureStatus.ofRead(Failure.NOT_LEADER, "")
-            .withMetadata(Map.of("shard", "1", "epoch", "7", "leader", "b:7400"));
-    assertThat(
-            LongStream.rangeClosed(1, HashingClients.REFRESH_EVERY)
-                .mapToObj(number -> HashingClients.redirection(status, number).metadata())
-                .distinct())
-        .containsExactly(Map.of("shard", "1", "leader", "b:7400"), Map.of("shard", "1"));
   }
 }

@@ -185,19 +185,4 @@ class CommandTest {
     Bound withoutEpoch = new Bound(1, 0, node.shardOf(key("m")).status().appliedOffset());
     assertThat(commitsAfter(Frontier.of(UPPER, withoutEpoch))).isTrue();
   }
-
-  /** The node was split at offset 0. */
-  @Test
-  void offsetsByShardCountOnlyIfNoneOfTheShardsHasGivenKeysAway() {
-    Bound upper = new Bound(1, 0, 5);
-    assertThat(node.layout.readOfShards(List.of(upper))).isEqualTo(Frontier.of(UPPER, upper));
-    assertThat(node.layout.readOfShards(List.of(new Bound(0, 0, 1), upper)).spans()).hasSize(2);
-
-    assertThat(node.layout.readOfShards(List.of(new Bound(0, 0, 0), upper)))
-        .as("read before the split")
-        .isEqualTo(Frontier.EMPTY);
-    assertThat(node.layout.readOfShards(List.of(new Bound(2, 0, 1), upper)))
-        .as("read in a shard that is gone")
-        .isEqualTo(Frontier.EMPTY);
-  }
 }

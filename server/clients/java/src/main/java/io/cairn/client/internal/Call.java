@@ -177,9 +177,6 @@ public final class Call<Q, A, R extends @Nullable Object> extends CompletableFut
 
   private void checkAndSend(ShardMap map, boolean justLearnt) {
     FailureStatus refusal = write == null ? null : write.refusalOrNull(map.limits());
-    if (rpc.retryRule() == RetryRule.WRITE_ONCE && route.isToLeader()) { // a clear
-      refusal = map.rangeRefusalOrNull();
-    }
     if (refusal == null) {
       send();
     } else if (justLearnt || refusal.failure() == Failure.KEY_EMPTY) {
@@ -312,6 +309,12 @@ public final class Call<Q, A, R extends @Nullable Object> extends CompletableFut
   /** Handles the answer to the attempt under way. */
   void onAnswer(Node node, A answer) {
     endAttempt();
+    FailureStatus tooOld =
+        answer instanceof DescribeResponse described ? Cluster.tooOldOrNull(described, node) : null;
+    if (tooOld != null) {
+      fail(tooOld, null);
+      return;
+    }
     boolean description = rpc.retryRule() == RetryRule.ANY_NODE;
     ResponseHeader header = rpc.header().apply(answer);
     if (!client.cluster().accepts(header, node, description)

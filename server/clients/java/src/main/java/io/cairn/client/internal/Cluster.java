@@ -5,9 +5,7 @@ import io.cairn.api.FailureStatus;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.NodeDescription;
 import io.cairn.v1.ResponseHeader;
-import io.cairn.v1.Seen;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -36,6 +34,9 @@ public final class Cluster implements AutoCloseable {
 
   static final long FETCH_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
+  /** The capability that nodes announce from release 0.5 on. */
+  private static final String CAPABILITY_OF_0_5 = "SET_EXPIRY";
+
   private final Nodes nodes;
   private final Timer timer;
   private final Supplier<Call<?, ?, DescribeResponse>> describe;
@@ -45,9 +46,6 @@ public final class Cluster implements AutoCloseable {
 
   /** A sentence about the last node that belonged to another cluster, for error messages. */
   private volatile @Nullable String foreigner;
-
-  /** True once an answer has not said how far it saw its keys, so that the session may lag. */
-  private volatile boolean sessionHasGap;
 
   private @Nullable CompletableFuture<ShardMap> fetching; // guarded by this
   private String randomId = ""; // guarded by this
@@ -226,6 +224,18 @@ public final class Cluster implements AutoCloseable {
         && !randomId.equals(answer.getRandomId());
   }
 
+  /**
+   * Returns why the client cannot use the node that has sent this description, or null if it can.
+   * Such a node would skip the fields that it does not know, such as the condition of a put.
+   */
+  static @Nullable FailureStatus tooOldOrNull(DescribeResponse answer, Node from) {
+    return answer.getCapabilitiesList().contains(CAPABILITY_OF_0_5)
+        ? null
+        : FailureStatus.ofRead(
+            Failure.UNIMPLEMENTED,
+            from.name() + " is older than Cairn 0.5: upgrade the cluster before its clients.");
+  }
+
   /** Returns false if the description is that of another cluster with the same name. */
   synchronized boolean accepts(DescribeResponse answer, Node from) {
     ShardMap known = map;
@@ -271,25 +281,6 @@ public final class Cluster implements AutoCloseable {
             + known.clusterId()
             + ": give it endpoints of one cluster.";
     return false;
-  }
-
-  /**
-   * Notes the answer to a request for several keys. If these are in several shards, release
-   * 01994544 reports no positions, or for a transaction positions before its writes.
-   */
-  void onPositions(ResponseHeader header, List<Seen> positions) {
-    ShardMap known = map;
-    if (known != null
-        && known.mayHaveOlderNodes()
-        && (positions.isEmpty() ? header.getEpoch() == 0 : !positions.get(0).hasStart())) {
-      sessionHasGap = true;
-    }
-  }
-
-  /** True if only a STRONG read keeps the promise of SESSION, until the cluster is upgraded. */
-  public boolean hasGapInSession() {
-    ShardMap known = map;
-    return sessionHasGap && known != null && known.mayHaveOlderNodes();
   }
 
   /** Error text about a node that turned out to belong to another cluster; null if none did. */

@@ -106,8 +106,7 @@ final class HealthCheck {
 
           @Override
           public void onClose(Status status, Metadata trailers) {
-            // A node before release 0.5 does not know the name.
-            then.accept(status.getCode() == Status.Code.NOT_FOUND ? Health.SERVES : health);
+            then.accept(health);
           }
         },
         new Metadata());

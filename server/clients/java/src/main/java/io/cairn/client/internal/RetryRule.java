@@ -11,10 +11,7 @@ public enum RetryRule {
    */
   ANY_NODE,
 
-  /** For repeatable requests that any node answers, unless it runs an older release. */
-  ANY_NEWER_NODE,
-
-  /** For reads of keys. Reading twice does no harm. */
+  /** For reads of keys, and other requests that do no harm if they are repeated. */
   READ,
 
   /**
@@ -41,7 +38,6 @@ public enum RetryRule {
     boolean retryable = failure.isRetryable() || failure == Failure.OTHER_CLUSTER;
     return switch (this) {
       case ANY_NODE -> failure == Failure.OTHER_CLUSTER ? !allAsked : retryable;
-      case ANY_NEWER_NODE -> failure == Failure.UNIMPLEMENTED ? !allAsked : retryable;
       case READ -> retryable;
       case WRITE_WITH_ID -> retryable || (failure == Failure.SEEN_OFFSET_TOO_OLD && !maybeApplied);
       case WRITE_ONCE -> retryable && !maybeApplied;

@@ -105,7 +105,7 @@ public final class Route {
 
   /** Returns the key under which the session keeps the offsets of this call's shard. */
   private Key firstKey() {
-    return Key.of(map().placeOf(keys.get(0)));
+    return Key.of(keys.get(0));
   }
 
   /** True if the attempt under way went straight to a node to which there is a detour by now. */
@@ -175,9 +175,6 @@ public final class Route {
    * @param node null if there was no node to send the request to
    */
   long pauseNanos(@Nullable Node node, FailureStatus failure) {
-    if (failure.failure() == Failure.UNIMPLEMENTED && keys.isEmpty()) {
-      return nodeFailedNanos(node, failure); // the next node may run a newer release
-    }
     if (!Failures.isTheNodes(failure)) {
       return backoffNanos(failure);
     }
@@ -306,7 +303,6 @@ public final class Route {
     }
     if (positions != null) {
       map().saw(header, positions);
-      client.cluster().onPositions(header, positions);
     } else if (keys.isEmpty()) {
       ShardMap map = client.cluster().mapOrNull();
       if (map != null && map.clusterId().equals(header.getClusterId())) {

@@ -162,11 +162,7 @@ public record Rpc<Q, A, R extends @Nullable Object>(
       of(ClusterGrpc.getChangeMethod(), RetryRule.WRITE_ONCE, ChangeResponse::getHeader, null);
 
   public static final Rpc<BackupsRequest, BackupsResponse, BackupsResponse> BACKUPS =
-      of(
-          ClusterGrpc.getBackupsMethod(),
-          RetryRule.ANY_NEWER_NODE,
-          BackupsResponse::getHeader,
-          null);
+      of(ClusterGrpc.getBackupsMethod(), RetryRule.READ, BackupsResponse::getHeader, null);
 
   /** Returns a method whose result is the node's whole answer. */
   private static <Q, A> Rpc<Q, A, A> of(

@@ -2,8 +2,6 @@ package io.cairn.client.internal;
 
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
-import io.cairn.api.Failure;
-import io.cairn.api.FailureStatus;
 import io.cairn.api.KeyRanges;
 import io.cairn.api.Positions;
 import io.cairn.replication.core.position.Bound;
@@ -60,13 +58,9 @@ public final class ShardMap {
   private final String clusterId;
   private final long version;
   private final Limits limits;
-  private final int featureLevel;
   private final Map<Integer, Node> nodes;
   private final List<Node> aliveNodes;
   private final KeyRanges ranges;
-
-  /** True for several shards of release 149962e. Their ranges are those of {@link #placeOf}. */
-  private final boolean isHashed;
 
   /** In the order of the ranges. */
   private final List<Shard> byKey = new ArrayList<>();
@@ -93,7 +87,6 @@ public final class ShardMap {
     this.clusterId = answer.getHeader().getClusterId();
     this.version = answer.getVersion();
     this.limits = answer.getLimits();
-    this.featureLevel = answer.getLevel();
     this.nodes = nodes;
     boolean isCurrent = answer.getController() != 0 || standsAside(answer);
     aliveNodes =
@@ -102,7 +95,6 @@ public final class ShardMap {
             .map(node -> nodes.get(node.getNodeId()))
             .filter(Objects::nonNull)
             .toList();
-    isHashed = isHashed(answer);
     List<ShardDescription> described = inKeyOrder(answer);
     ranges = KeyRanges.of(described.stream().map(shard -> shard.getStart().toByteArray()).toList());
     byNumber =
@@ -130,19 +122,8 @@ public final class ShardMap {
         .anyMatch(node -> !node.getAlive() && id.equals(Integer.toString(node.getNodeId())));
   }
 
-  private static boolean isHashed(DescribeResponse answer) {
-    return answer.getShardsCount() > 1
-        && answer.getShardsList().stream().allMatch(shard -> shard.getStart().isEmpty());
-  }
-
   /** Before the cluster has shards, calls wait for the leader of one that has every key. */
   private static List<ShardDescription> inKeyOrder(DescribeResponse answer) {
-    if (isHashed(answer)) {
-      return answer.getShardsList().stream()
-          .map(each -> each.toBuilder().setStart(ByteString.copyFrom(place(each.getShard()))))
-          .map(ShardDescription.Builder::build)
-          .toList();
-    }
     return answer.getShardsCount() == 0
         ? List.of(ShardDescription.getDefaultInstance())
         : answer.getShardsList().stream()
@@ -186,41 +167,9 @@ public final class ShardMap {
     return limits;
   }
 
-  /** True at the feature level of release 01994544, whose nodes know no other. */
-  boolean mayHaveOlderNodes() {
-    return featureLevel == 1;
-  }
-
   /** Returns the number of the shard that has a key. */
   public int shardOf(byte[] key) {
-    return byKey.get(ranges.indexOf(placeOf(key))).number;
-  }
-
-  /** Returns the key, or with hashed shards a key that stands for all keys of its shard. */
-  @SuppressWarnings("deprecation") // nodes of that release still hash
-  byte[] placeOf(byte[] key) {
-    return isHashed ? place(io.cairn.api.Sharding.shardOf(key, byKey.size())) : key;
-  }
-
-  /** There were at most 256 hashed shards. */
-  private static byte[] place(int hashedShard) {
-    return hashedShard == 0 ? new byte[0] : new byte[] {(byte) hashedShard};
-  }
-
-  /** Returns why no leader can scan or clear a range: every hashed shard has some of its keys. */
-  public @Nullable FailureStatus rangeRefusalOrNull() {
-    return isHashed
-            && byKey.stream()
-                    .map(each -> each.leader.node)
-                    .filter(Objects::nonNull)
-                    .distinct()
-                    .count()
-                > 1
-        ? FailureStatus.ofRead(
-            Failure.UNIMPLEMENTED,
-            "A STRONG scan or a clear needs a newer node: this cluster has hashed shards with"
-                + " several leaders. Upgrade it, or let one node lead all shards.")
-        : null;
+    return byKey.get(ranges.indexOf(key)).number;
   }
 
   /**
@@ -342,41 +291,14 @@ public final class ShardMap {
     return epoch > (known == null ? 0 : known.epoch);
   }
 
-  /**
-   * Returns what a session read of these keys must see.
-   *
-   * <p>Older nodes ignore the keys in a {@link Seen}, and heed only the first one of their shard.
-   * So a shard whose keys were seen elsewhere, or unevenly, first gets one that sums them up. A
-   * replica that has reached the shard's epoch has everything from the shards before it.
-   */
+  /** Returns what a session read of these keys must see. */
   public List<Seen> seen(KeySelection keys) {
-    Frontier seen = session.seen(keys);
-    List<Seen> wire = new ArrayList<>();
-    for (Span shard : layout.within(keys).spans()) {
-      List<Span> parts = seen.within(KeySelection.of(List.of(shard.keys()))).spans();
-      int number = shard.bound().shard();
-      if (parts.size() > 1 || parts.stream().anyMatch(part -> part.bound().shard() != number)) {
-        Bound sum =
-            parts.stream()
-                .map(Span::bound)
-                .filter(bound -> bound.shard() == number)
-                .reduce(new Bound(number, shard.bound().epoch(), 0), Bound::latest);
-        wire.add(
-            Seen.newBuilder()
-                .setShard(number)
-                .setEpoch(sum.epoch())
-                .setOffset(sum.offset())
-                .build());
-      }
-    }
-    seen.spans().forEach(span -> wire.add(Positions.toWire(span)));
-    return wire;
+    return session.seen(keys).spans().stream().map(Positions::toWire).toList();
   }
 
   /** Notes the answer to a request for several keys. */
   public void saw(ResponseHeader header, List<Seen> positions) {
-    positions.forEach(seen ->
-        session.onAnswer(seen.hasStart() ? Positions.span(seen) : spanOf(Positions.bound(seen))));
+    positions.forEach(seen -> session.onAnswer(Positions.span(seen)));
     if (header.getEpoch() > 0
         && positions.stream().noneMatch(seen -> seen.getShard() == header.getShard())) {
       session.onAnswer(spanOf(new Bound(header.getShard(), header.getEpoch(), header.getOffset())));
@@ -384,8 +306,8 @@ public final class ShardMap {
   }
 
   /**
-   * Places the bound of an older node, which names no keys. In an epoch that this map does not
-   * know, the shard may have any keys. Too many cost only reads at a leader.
+   * Places the bound of a header, which names no keys. In an epoch that this map does not know, the
+   * shard may have any keys. Too many cost only reads at a leader.
    */
   private Span spanOf(Bound bound) {
     return layout.spans().stream()

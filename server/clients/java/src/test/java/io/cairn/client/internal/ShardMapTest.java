@@ -51,17 +51,17 @@ class ShardMapTest {
   }
 
   @Test
-  void aBoundFollowsItsKeysAndOlderNodesAreAskedForTheNewEpoch() {
+  void aBoundFollowsItsKeys() {
     ShardMap whole = map(null, shard(0, "", 3));
     whole.session().onAnswer(Z, 0, 3, 10);
     assertThat(askedOfZ(whole)).containsExactly("0/3/10+");
 
     ShardMap split = map(whole, shard(0, "", 4), shard(1, "m", 4));
-    assertThat(askedOfZ(split)).containsExactly("1/4/0", "0/3/10+");
+    assertThat(askedOfZ(split)).containsExactly("0/3/10+");
     split.session().onAnswer(Z, 1, 4, 12);
     assertThat(askedOfZ(split)).containsExactly("1/4/12+");
 
-    assertThat(askedOfZ(map(split, shard(0, "", 5)))).containsExactly("0/5/0", "1/4/12+");
+    assertThat(askedOfZ(map(split, shard(0, "", 5)))).containsExactly("1/4/12+");
   }
 
   @Test
@@ -72,7 +72,7 @@ class ShardMapTest {
   }
 
   @Test
-  void anOlderNodesAnswerInAnUnknownEpochCountsForAllKeys() {
+  void aHeaderInAnUnknownEpochCountsForAllKeys() {
     ShardMap map = map(null, shard(0, "", 4), shard(1, "m", 4));
     map.saw(ResponseHeader.newBuilder().setEpoch(4).setOffset(20).build(), List.of());
     assertThat(askedOfZ(map)).isEmpty();

@@ -12,7 +12,6 @@ import io.cairn.node.kv.write.KeySource;
 import io.cairn.replication.core.command.Command;
 import io.cairn.replication.core.command.Command.Check;
 import io.cairn.replication.core.command.Command.Write;
-import io.cairn.replication.core.command.Layout;
 import io.cairn.replication.core.command.Reply;
 import io.cairn.replication.core.command.Reply.Answer;
 import io.cairn.replication.core.command.Reply.Problem;
@@ -21,14 +20,12 @@ import io.cairn.replication.core.position.Bound;
 import io.cairn.replication.core.position.Frontier;
 import io.cairn.replication.core.position.Frontier.Span;
 import io.cairn.replication.core.record.Key;
-import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.KeySelection.Range;
 import io.cairn.replication.core.replica.WriteResult.Refusal;
 import io.cairn.v1.Condition;
 import io.cairn.v1.KeyRange;
 import io.cairn.v1.OptionalValue;
 import io.cairn.v1.ResponseHeader;
-import io.cairn.v1.Seen;
 import io.cairn.v1.TxnCheck;
 import io.cairn.v1.TxnIncrement;
 import io.cairn.v1.TxnPut;
@@ -52,7 +49,7 @@ final class CommandCodec {
     return new WriteId(id.getClientId(), id.getSequence(), id.getSeenOffset(), isFirst);
   }
 
-  static Command command(TxnRequest request, Layout layout) {
+  static Command command(TxnRequest request) {
     return new Command(
         request.getChecksList().stream()
             .map(check -> check(key(check.getKey()), check.getCondition()))
@@ -60,15 +57,9 @@ final class CommandCodec {
         request.getGetsList().stream().map(CommandCodec::key).toList(),
         request.getWritesList().stream().map(CommandCodec::write).toList(),
         request.getUnchangedList().stream().map(FeedCursors::range).toList(),
-        request.getUnchangedCount() == 0 ? Frontier.EMPTY : read(request, layout));
-  }
-
-  private static Frontier read(TxnRequest request, Layout layout) {
-    if (request.getReadCount() > 0) {
-      return Frontier.of(request.getReadList().stream().map(Positions::span).toList());
-    }
-    return layout.readOfShards(
-        request.getUnchangedSinceShardsList().stream().map(Positions::bound).toList());
+        request.getUnchangedCount() == 0
+            ? Frontier.EMPTY
+            : Frontier.of(request.getReadList().stream().map(Positions::span).toList()));
   }
 
   static Check check(Key key, Condition condition) {
@@ -104,7 +95,7 @@ final class CommandCodec {
   }
 
   /** Returns the request for one shard's part of a command. */
-  static TxnRequest toWire(Command part, int shard) {
+  static TxnRequest toWire(Command part) {
     TxnRequest.Builder request = TxnRequest.newBuilder();
     part.checks().forEach(check -> request.addChecks(toWire(check)));
     part.gets().forEach(key -> request.addGets(bytes(key)));
@@ -112,20 +103,8 @@ final class CommandCodec {
     part.scanned().forEach(range -> request.addUnchanged(toWire(range)));
     if (!part.scanned().isEmpty()) {
       part.read().spans().forEach(span -> request.addRead(Positions.toWire(span)));
-      request.addUnchangedSinceShards(
-          Seen.newBuilder().setShard(shard).setOffset(offsetForOlderNodes(part, shard)));
     }
     return request.build();
-  }
-
-  /** Returns -1 unless all keys were read in this shard. No log goes back to that offset. */
-  private static long offsetForOlderNodes(Command part, int shard) {
-    return !part.read().keys().containsAll(KeySelection.of(part.scanned()))
-        ? -1
-        : part.read().spans().stream()
-            .mapToLong(span -> span.bound().shard() == shard ? span.bound().offset() : -1)
-            .min()
-            .orElse(-1);
   }
 
   private static TxnCheck.Builder toWire(Check check) {
@@ -211,7 +190,7 @@ final class CommandCodec {
         .build();
   }
 
-  /** Reads the answer to a request for one shard's part. Older nodes name no keys as seen. */
+  /** Reads the answer to a request for one shard's part. */
   static Answer answer(TxnResponse response, Command part) {
     List<Reply.@Nullable Value> found = new ArrayList<>();
     for (OptionalValue each : response.getFoundList()) {
@@ -246,9 +225,6 @@ final class CommandCodec {
   /** Reads why a shard has refused its part. */
   static Problem problem(FailureStatus status, int shard) {
     Failure failure = status.failure();
-    if (failure == Failure.BELOW_LEVEL) { // from an older node, and true only of the aborted part
-      return Problem.ofPart(shard, Refusal.NOT_ENOUGH_REPLICAS);
-    }
     for (Problem.Kind kind : Problem.Kind.values()) {
       if (kind.name().equals(failure.name())) {
         return new Problem(kind, status.message());

@@ -176,7 +176,7 @@ final class ForwardedScan implements Runnable {
     sink.flush();
     if (header.getEpoch() == 0) {
       sink.sendSignOfLife();
-    } else if (read.hasStart()) {
+    } else {
       KeySelection keys = KeySelection.of(List.of(Positions.span(read).keys()));
       for (Range range : keys.without(sink.announced()).ranges()) {
         sink.sendHeader(
@@ -186,8 +186,6 @@ final class ForwardedScan implements Runnable {
                 .setEnd(Positions.bytes(range.end()))
                 .build());
       }
-    } else {
-      sink.sendHeader(header, read);
     }
     awaitClient();
   }

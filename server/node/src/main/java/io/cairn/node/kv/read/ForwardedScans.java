@@ -11,8 +11,6 @@ import io.cairn.node.forward.Routing;
 import io.cairn.node.request.Call;
 import io.cairn.node.request.ScanQuery;
 import io.cairn.node.request.Surroundings;
-import io.cairn.v1.Seen;
-import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
 
@@ -38,12 +36,6 @@ public final class ForwardedScans {
   /** Returns a call whose scans begin on this node, and are passed on if they fail here. */
   public Call<ScanQuery, ScanSink<?>> addTo(Call<ScanQuery, ScanSink<?>> own, Forwards via) {
     return own.withAction((query, bytes, sink) -> {
-      if (via.isScannedElsewhere(query.shards())) {
-        around.admission().leave(bytes);
-        sink.sendHeader(around.answers().header(List.of()), Seen.getDefaultInstance());
-        sink.complete();
-        return;
-      }
       if (query.moment() == 0 && via.routing().forwards(query.partial())) {
         String principal = Principals.current();
         sink.setSuccessor(failure ->

@@ -261,11 +261,7 @@ public abstract class ScanSink<R> implements Refusable {
 
     @Override
     ScanResponse headerMessage(ResponseHeader header, Seen read) {
-      return ScanResponse.newBuilder()
-          .setHeader(header)
-          .setReadOffset(read.getOffset())
-          .setRead(read)
-          .build();
+      return ScanResponse.newBuilder().setHeader(header).setRead(read).build();
     }
 
     @Override
