@@ -1,5 +1,7 @@
 package io.cairn.cli.data;
 
+import io.cairn.client.VersionedValue;
+import io.cairn.client.ScanEntry;
 import io.cairn.api.Failure;
 import io.cairn.cli.rows.Notation;
 import io.cairn.cli.rows.Row;
@@ -244,12 +246,12 @@ public final class ExportCommand extends BulkCommand {
       writer.writeHeader();
     }
     Totals totals = new Totals();
-    try (CloseableIterator<KeyValue> entries = client.scan(options())) {
+    try (CloseableIterator<ScanEntry> entries = ScanEntry.scan(client, options())) {
       while (entries.hasNext()) {
-        KeyValue entry = entries.next();
-        writer.write(rowOf(entry), !entries.hasNext());
+        Row row = rowOf(entries.next());
+        writer.write(row, !entries.hasNext());
         totals.rows++;
-        totals.bytes += entry.key().length + (long) entry.value().value().length;
+        totals.bytes += row.key().length + (long) row.value().length;
         progress.update(totals.rows, totals.rows, expectedRows);
       }
     }
@@ -258,14 +260,17 @@ public final class ExportCommand extends BulkCommand {
     return totals;
   }
 
-  private Row rowOf(KeyValue entry) {
-    long ttlMillis = dropsTtls ? 0 : entry.value().ttlMillis();
-    if (ttlMillis != 0 && format().isTable()) {
+  private Row rowOf(ScanEntry entry) {
+    VersionedValue value = entry.value();
+    if (dropsTtls || value.ttlMillis() == 0) {
+      return new Row(entry.key(), value.value());
+    }
+    if (format().isTable()) {
       throw CliException.failed(
           "Some keys expire, which %s cannot store. Export them as jsonl, or add --drop-ttls."
               .formatted(format()));
     }
-    return new Row(entry.key(), entry.value().value(), Row.expiryOf(ttlMillis));
+    return new Row(entry.key(), value.value(), entry.expiresMillis(), value.ttlMillis());
   }
 
   private boolean isShown() {

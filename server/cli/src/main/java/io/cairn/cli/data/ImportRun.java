@@ -27,19 +27,20 @@ final class ImportRun implements BulkWriter.Listener<ImportRun.NumberedRow> {
   /**
    * @param value null if the row has expired. Its key is then deleted, as it would have been if the
    *     import had come just before the expiry.
+   * @param expiresMillis on this machine's clock; 0 for never
    */
   record NumberedRow(long number, byte[] key, byte @Nullable [] value, long expiresMillis)
       implements BulkWriter.Entry {
 
-    static NumberedRow of(long number, Row row) {
-      long expires = row.expiresMillis();
+    static NumberedRow of(long number, Row row, long clusterAheadMillis) {
+      long expires = row.localExpiresMillis(clusterAheadMillis);
       boolean hasExpired = expires != 0 && expires <= System.currentTimeMillis();
       return new NumberedRow(number, row.key(), hasExpired ? null : row.value(), expires);
     }
 
     @Override
     public long ttlMillis() {
-      return Row.ttlOf(expiresMillis);
+      return expiresMillis == 0 ? 0 : Math.max(1, expiresMillis - System.currentTimeMillis());
     }
   }
 
@@ -54,6 +55,7 @@ final class ImportRun implements BulkWriter.Listener<ImportRun.NumberedRow> {
 
   private final RowReader rows;
   private final BadRows badRows;
+  private final long clusterAheadMillis;
   private volatile @Nullable String failure;
 
   // The writer calls its listener on one thread at a time.
@@ -61,9 +63,27 @@ final class ImportRun implements BulkWriter.Listener<ImportRun.NumberedRow> {
   private long confirmedBytes;
   private long expiredRows;
 
-  ImportRun(RowReader rows, BadRows badRows) {
+  /**
+   * @param clusterAheadMillis see {@link #aheadMillis}
+   */
+  ImportRun(RowReader rows, BadRows badRows, long clusterAheadMillis) {
     this.rows = rows;
     this.badRows = badRows;
+    this.clusterAheadMillis = clusterAheadMillis;
+  }
+
+  /**
+   * Returns how far the cluster's clock is at least ahead of this machine's; negative if it is
+   * behind. A slow answer can hide a small skew, but never feign one.
+   *
+   * @param clusterMillis the time in an answer; 0 if it has none
+   * @param askedMillis this machine's time before the request
+   * @param answeredMillis this machine's time after the answer
+   */
+  static long aheadMillis(long clusterMillis, long askedMillis, long answeredMillis) {
+    return clusterMillis == 0
+        ? 0
+        : Math.max(clusterMillis - answeredMillis, Math.min(0, clusterMillis - askedMillis));
   }
 
   /**
@@ -101,7 +121,7 @@ final class ImportRun implements BulkWriter.Listener<ImportRun.NumberedRow> {
           check(row);
           badRows.onGoodRow();
           anyPut = true;
-          writer.add(NumberedRow.of(rows.number(), row));
+          writer.add(NumberedRow.of(rows.number(), row, clusterAheadMillis));
         }
       } catch (BadRowException e) {
         badRows.add(place(rows.number()), e.getMessage() + ".");

@@ -1,5 +1,6 @@
 package io.cairn.cli.data;
 
+import io.cairn.client.ScanEntry;
 import io.cairn.cli.shell.DataOut;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.Json;
@@ -28,11 +29,11 @@ public final class ScanCommand extends ListingCommand {
   @Override
   protected int run(CairnClient client) {
     DataOut out = shell().out();
-    try (CloseableIterator<KeyValue> entries = client.scan(options(client))) {
+    try (CloseableIterator<ScanEntry> entries = ScanEntry.scan(client, options(client))) {
       while (entries.hasNext()) {
-        KeyValue entry = entries.next();
+        ScanEntry entry = entries.next();
         if (format.isJson()) {
-          out.println(Json.entry(entry.key(), entry.value()));
+          out.println(Json.entry(entry));
         } else {
           out.write(bytes.formatOnOneLine(entry.key()));
           out.write('\t');

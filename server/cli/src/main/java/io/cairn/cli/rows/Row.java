@@ -5,21 +5,30 @@ import com.google.common.math.LongMath;
 /**
  * A key and its value in a file.
  *
- * @param expiresMillis when the key expires, since 1970 on this machine's clock; 0 for never
+ * @param expiresMillis when the key expires, since 1970 on the cluster's clock; 0 if that is not
+ *     given
+ * @param ttlMillis the time that the key had left; 0 if that is not given. It counts only without
+ *     {@code expiresMillis}, because a file ages.
  */
-public record Row(byte[] key, byte[] value, long expiresMillis) {
+public record Row(byte[] key, byte[] value, long expiresMillis, long ttlMillis) {
 
   public Row(byte[] key, byte[] value) {
-    this(key, value, 0);
+    this(key, value, 0, 0);
+  }
+
+  /**
+   * Returns when a key expires by this machine's clock; 0 for never.
+   *
+   * @param clusterAheadMillis the cluster's clock minus this machine's
+   */
+  public long localExpiresMillis(long clusterAheadMillis) {
+    return expiresMillis == 0
+        ? expiryOf(ttlMillis)
+        : Math.max(1, LongMath.saturatedSubtract(expiresMillis, clusterAheadMillis));
   }
 
   /** Returns when a time to live ends that begins now; 0 for a key that has none. */
-  public static long expiryOf(long ttlMillis) {
+  static long expiryOf(long ttlMillis) {
     return ttlMillis == 0 ? 0 : LongMath.saturatedAdd(System.currentTimeMillis(), ttlMillis);
-  }
-
-  /** Returns the time left, which is at least 1 ms; 0 for a key that does not expire. */
-  public static long ttlOf(long expiresMillis) {
-    return expiresMillis == 0 ? 0 : Math.max(1, expiresMillis - System.currentTimeMillis());
   }
 }

@@ -1,5 +1,6 @@
 package io.cairn.cli.shell;
 
+import io.cairn.client.ScanEntry;
 import com.google.gson.stream.JsonWriter;
 import io.cairn.cli.rows.JsonLinesCodec;
 import io.cairn.cli.rows.Row;
@@ -46,11 +47,20 @@ public final class Json {
 
   /** Returns a key with its value, version and time of change. */
   public static String entry(byte[] key, VersionedValue value) {
+    return entry(key, value, 0);
+  }
+
+  /** Like {@link #entry(byte[], VersionedValue)}, for an entry that may have waited in a buffer. */
+  public static String entry(ScanEntry entry) {
+    return entry(entry.key(), entry.value(), entry.expiresMillis());
+  }
+
+  private static String entry(byte[] key, VersionedValue value, long expiresMillis) {
     return object(json -> {
       JsonLinesCodec.writeBytes(json, "key", key);
       JsonLinesCodec.writeBytes(json, "value", value.value());
       json.name("version").value(value.version());
-      JsonLinesCodec.writeExpiry(json, Row.expiryOf(value.ttlMillis()));
+      JsonLinesCodec.writeExpiry(json, expiresMillis, value.ttlMillis());
       json.name("modified").value(Instant.ofEpochMilli(value.modifiedMillis()).toString());
     });
   }

@@ -1,5 +1,9 @@
 package io.cairn.cli.data;
 
+import org.junit.jupiter.params.provider.CsvSource;
+import io.cairn.cli.rows.Row;
+import java.util.List;
+import io.cairn.client.WriteOption;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -97,6 +101,42 @@ class ExportContentTest {
 
     assertThat(imported.ok() + run("keys").ok()).isEqualTo("user\n");
     assertThat(imported.err()).contains("1 row had expired");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"export --format jsonl", "scan -o json"})
+  void aStalledReaderShiftsNoExpiry(String command) {
+    WriteOption hour = WriteOption.expireAfter(Duration.ofHours(1));
+    String overflowsBuffers = "v".repeat(300_000);
+    client.txn(new Txn().put("a", overflowsBuffers, hour).put("b", "", hour));
+    ByteArrayOutputStream stalling =
+        new ByteArrayOutputStream() {
+          @Override
+          public synchronized void write(byte[] bytes, int from, int length) {
+            if (size() == 0) {
+              byte[] timer = "0".getBytes(UTF_8);
+              client.put(timer, timer, WriteOption.expireAfter(Duration.ofMillis(100)));
+              await().until(() -> !client.exists(timer));
+            }
+            super.write(bytes, from, length);
+          }
+        };
+
+    String rows = TestNode.shell(node).run(stalling, command.split(" ", -1)).ok();
+
+    List<String> expires =
+        rows.lines()
+            .map(row -> JsonParser.parseString(row).getAsJsonObject().get("expires").getAsString())
+            .toList();
+    assertThat(expires).hasSize(2).containsOnly(expires.getFirst());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, 9000", "1050, 9000", "4100, 6000", "400, 9600"})
+  void anImportGoesByTheClustersClock(long clusterMillis, long localExpiresMillis) {
+    Row row = new Row(new byte[1], new byte[0], 9000, 1);
+    assertThat(row.localExpiresMillis(ImportRun.aheadMillis(clusterMillis, 1000, 1100)))
+        .isEqualTo(localExpiresMillis);
   }
 
   @Test

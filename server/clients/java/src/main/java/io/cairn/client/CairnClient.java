@@ -310,7 +310,11 @@ public final class CairnClient implements AutoCloseable {
   }
 
   ResumingScan<?, ?, KeyValue> openScan(ScanOptions options) {
-    return new ResumingScan<>(client, ScanRpc.SCAN, options);
+    return openScan(ScanRpc.SCAN, options);
+  }
+
+  <T> ResumingScan<?, ?, T> openScan(ScanRpc<?, ?, T> rpc, ScanOptions options) {
+    return new ResumingScan<>(client, rpc, options);
   }
 
   /** Deletes every key at the client's default level. */

@@ -277,26 +277,22 @@ public final class Relay implements AutoCloseable {
    * @param onHeader takes each header and its {@code read}, on the thread that reads the scan. An
    *     empty header means that the node is still at work.
    */
-  public CloseableIterator<Entry> scan(
+  public CloseableIterator<ScanEntry> scan(
       ScanRequest request, boolean keysOnly, BiConsumer<ResponseHeader, Seen> onHeader) {
-    Function<Entry, byte[]> key = entry -> entry.getKey().toByteArray();
-    List<Seen> seen = request.getSeenList();
-    int age = request.getMaxStalenessMillis();
-    return keysOnly
-        ? scan(
-            request,
-            ScanRpc.KEYS.relayed(seen, age, chunk -> entries(chunk.getKeysList()), key),
-            onHeader)
-        : scan(
-            request, ScanRpc.SCAN.relayed(seen, age, ScanResponse::getEntriesList, key), onHeader);
+    ScanRpc<?, ?, ScanEntry> rpc =
+        keysOnly
+            ? ScanRpc.KEYS.withItems(chunk -> entries(chunk.getKeysList()), ScanEntry::key)
+            : ScanRpc.ENTRIES;
+    return scan(
+        request, rpc.relayed(request.getSeenList(), request.getMaxStalenessMillis()), onHeader);
   }
 
-  private static List<Entry> entries(List<ByteString> keys) {
-    return keys.stream().map(key -> Entry.newBuilder().setKey(key).build()).toList();
+  private static List<ScanEntry> entries(List<ByteString> keys) {
+    return keys.stream().map(key -> new ScanEntry(Entry.newBuilder().setKey(key).build(), 0)).toList();
   }
 
-  private <Q, A> CloseableIterator<Entry> scan(
-      ScanRequest request, ScanRpc<Q, A, Entry> rpc, BiConsumer<ResponseHeader, Seen> onHeader) {
+  private <Q, A> CloseableIterator<ScanEntry> scan(
+      ScanRequest request, ScanRpc<Q, A, ScanEntry> rpc, BiConsumer<ResponseHeader, Seen> onHeader) {
     ScanOptions options =
         new ScanOptions(
             KeyRange.fromWire(request.getRange()),

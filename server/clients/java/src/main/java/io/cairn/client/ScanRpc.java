@@ -40,12 +40,13 @@ record ScanRpc<Q, A, T>(
     return method.equals(KvGrpc.getKeysMethod());
   }
 
-  /** Returns this method with other items, and with the session of another client. */
-  <U> ScanRpc<Q, A, U> relayed(
-      List<Seen> seen,
-      int maxStalenessMillis,
-      Function<A, List<U>> newItems,
-      Function<U, byte[]> newKey) {
+  /** Returns this method with other items. */
+  <U> ScanRpc<Q, A, U> withItems(Function<A, List<U>> newItems, Function<U, byte[]> newKey) {
+    return new ScanRpc<>(method, request, header, read, newItems, rest, newKey);
+  }
+
+  /** Returns this method with the session of another client. */
+  ScanRpc<Q, A, T> relayed(List<Seen> seen, int maxStalenessMillis) {
     Function<ScanRequest, ScanRequest> own =
         rest ->
             rest.getConsistency() == Consistency.CONSISTENCY_SESSION
@@ -55,7 +56,7 @@ record ScanRpc<Q, A, T>(
                     .setMaxStalenessMillis(maxStalenessMillis)
                     .build()
                 : rest;
-    return new ScanRpc<>(method, request.compose(own), header, read, newItems, rest, newKey);
+    return new ScanRpc<>(method, request.compose(own), header, read, items, rest, key);
   }
 
   static final ScanRpc<ScanRequest, ScanResponse, KeyValue> SCAN =
@@ -67,6 +68,9 @@ record ScanRpc<Q, A, T>(
           chunk -> chunk.getEntriesList().stream().map(Results::fromWire).toList(),
           chunk -> chunk.hasRest() ? KeyRange.fromWire(chunk.getRest()) : null,
           KeyValue::key);
+
+  static final ScanRpc<ScanRequest, ScanResponse, ScanEntry> ENTRIES =
+      SCAN.withItems(ScanEntry::allOf, ScanEntry::key);
 
   static final ScanRpc<KeysRequest, KeysResponse, byte[]> KEYS =
       new ScanRpc<>(

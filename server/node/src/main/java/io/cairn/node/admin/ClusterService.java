@@ -164,7 +164,8 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
               .toException());
       return;
     }
-    observer.onNext(describe());
+    long timeMillis = shards.of(new byte[0]).wallMillis();
+    observer.onNext(describe().toBuilder().setTimeMillis(timeMillis).build());
     observer.onCompleted();
   }
 

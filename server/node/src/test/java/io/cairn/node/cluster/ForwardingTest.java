@@ -316,6 +316,27 @@ class ForwardingTest {
   }
 
   @Test
+  @Order(4)
+  void aForwardedScanKeepsTheTimesOfExpiry() {
+    long hourMillis = Duration.ofHours(1).toMillis();
+    kv(EMPTY).put(put("a", "v").build());
+    kv(EMPTY).put(put("b", "v").setTtlMillis(hourMillis).build());
+    kv(EMPTY).put(put("h", "v").setTtlMillis(3 * hourMillis).build());
+    long nowMillis = operator.describe().getTimeMillis();
+
+    List<Long> hours = new ArrayList<>();
+    kv(EMPTY)
+        .scan(ScanRequest.getDefaultInstance())
+        .forEachRemaining(chunk ->
+            chunk
+                .getExpiresMillisList()
+                .forEach(millis -> hours.add(Math.round((millis - nowMillis) / (double) hourMillis))));
+
+    assertThat(hours).containsExactly(1L, 3L);
+    kv(1).clear(TestNodes.CLEAR_ALL);
+  }
+
+  @Test
   @Order(5)
   void theJavaClientCanUseOneAddressOnly() throws Exception {
     double before = TestNodes.metric(cluster.node(EMPTY), "cairn_calls_forwarded_total");

@@ -1,5 +1,6 @@
 package io.cairn.node.kv.read;
 
+import io.cairn.client.ScanEntry;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
@@ -119,15 +120,16 @@ final class ForwardedScan implements Runnable {
 
   /** Returns true at the end of the scan. */
   private boolean copyWhileThereIsMemory() {
-    try (CloseableIterator<Entry> entries =
+    try (CloseableIterator<ScanEntry> entries =
         relay.scan(rest(query.maxEntries() - sink.entries()), sink.keysOnly(), this::onHeader)) {
       while (entries.hasNext()) {
-        Entry entry = entries.next();
+        ScanEntry next = entries.next();
+        Entry entry = next.entry();
         // Another stream would read another moment, so a scan of one moment cannot wait.
         if (!sink.isOneMoment() && !sink.mayAdd(entry.getKey().size(), entry.getValue())) {
           return false;
         }
-        sink.add(entry.getKey(), entry.getValue());
+        sink.add(entry.getKey(), entry.getValue(), next.expiresMillis());
         if (sink.isFull()) {
           sink.flush();
           endStart();

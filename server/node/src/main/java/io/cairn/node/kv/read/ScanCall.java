@@ -415,7 +415,7 @@ final class ScanCall {
         withheld.leaveOut(entries.key());
       } else if (sink.mayAdd(entries.key().length, entries.value())) {
         remaining--;
-        withheld.add(entries.key(), entries.value(), sink);
+        withheld.add(entries.key(), entries.value(), entries.expiresMillis(), sink);
       } else {
         entries.stepBack();
         break;

@@ -186,7 +186,7 @@ public abstract class ScanSink<R> implements Refusable {
 
   abstract R lastMessage(KeyRange rest);
 
-  abstract void addEntry(ByteString key, Value value);
+  abstract void addEntry(ByteString key, Value value, long expiresMillis);
 
   abstract R takeMessage();
 
@@ -208,13 +208,13 @@ public abstract class ScanSink<R> implements Refusable {
     complete();
   }
 
-  /** Adds an entry to the message. The key's array must not change afterwards. */
-  final void add(byte[] key, Value value) {
-    add(UnsafeByteOperations.unsafeWrap(key), value);
-  }
-
-  final void add(ByteString key, Value value) {
-    addEntry(key, value);
+  /**
+   * Adds an entry to the message.
+   *
+   * @param expiresMillis as in {@link ScanResponse#getExpiresMillisList}
+   */
+  final void add(ByteString key, Value value, long expiresMillis) {
+    addEntry(key, value, expiresMillis);
     lastKey = key;
     entries++;
     gatheredBytes += entryBytes(key.size(), value);
@@ -270,8 +270,11 @@ public abstract class ScanSink<R> implements Refusable {
     }
 
     @Override
-    void addEntry(ByteString key, Value value) {
+    void addEntry(ByteString key, Value value, long expiresMillis) {
       message.addEntries(Entry.newBuilder().setKey(key).setValue(value));
+      if (value.getTtlMillis() != 0) {
+        message.addExpiresMillis(expiresMillis);
+      }
     }
 
     @Override
@@ -306,7 +309,7 @@ public abstract class ScanSink<R> implements Refusable {
     }
 
     @Override
-    void addEntry(ByteString key, Value value) {
+    void addEntry(ByteString key, Value value, long expiresMillis) {
       message.addKeys(key);
     }
 

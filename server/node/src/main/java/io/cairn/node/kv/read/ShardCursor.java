@@ -22,6 +22,10 @@ final class ShardCursor implements AutoCloseable {
   private final StoreCursor stored;
   private final Shard shard;
   private final ShardClock clock;
+
+  /** The cluster's time of day minus the shard's clock, which setting a wall clock never moves. */
+  private final long wallOffsetMillis;
+
   private final ReplicaStatus.Due overdue;
   private final @Nullable TailCopy tail;
   private final Deque<TailCopy.Pending> pending;
@@ -54,6 +58,7 @@ final class ShardCursor implements AutoCloseable {
       @Nullable TailCopy tail) {
     this.shard = shard;
     clock = shard.clock();
+    wallOffsetMillis = shard.wallMillis() - clock.at(System.nanoTime());
     boolean hasAllRenewals = tail != null || stored.appliedOffset() >= overdue.endOffset();
     this.overdue = hasAllRenewals ? overdue : ReplicaStatus.NOTHING_OVERDUE;
     this.reverse = reverse;
@@ -159,6 +164,11 @@ final class ShardCursor implements AutoCloseable {
 
   Value value() {
     return value == null ? Value.getDefaultInstance() : value;
+  }
+
+  /** When the entry expires, in milliseconds since 1970 on the cluster's clock; 0 for never. */
+  long expiresMillis() {
+    return expiryMillis == 0 ? 0 : expiryMillis + wallOffsetMillis;
   }
 
   @Override

@@ -1,5 +1,7 @@
 package io.cairn.node.kv.read;
 
+import com.google.protobuf.UnsafeByteOperations;
+import com.google.protobuf.ByteString;
 import io.cairn.replication.core.record.Key;
 import io.cairn.v1.Value;
 import java.util.ArrayList;
@@ -14,8 +16,10 @@ final class WithheldEntries {
   private static final int MOST_BYTES = 64 << 10;
   private static final int ENTRY_BYTES = 32;
 
+  private record Shown(ByteString key, Value value, long expiresMillis) {}
+
   private final List<Key> overdue = new ArrayList<>();
-  private final List<Map.Entry<byte[], Value>> shown = new ArrayList<>();
+  private final List<Shown> shown = new ArrayList<>();
   private long bytes;
 
   void leaveOut(byte[] key) {
@@ -23,12 +27,13 @@ final class WithheldEntries {
     bytes += ENTRY_BYTES + key.length;
   }
 
-  /** Passes the entry on at once if nothing is withheld. */
-  void add(byte[] key, Value value, ScanSink<?> sink) {
+  /** Passes the entry on at once if nothing is withheld. The key must not change afterwards. */
+  void add(byte[] key, Value value, long expiresMillis, ScanSink<?> sink) {
+    ByteString wrapped = UnsafeByteOperations.unsafeWrap(key);
     if (isEmpty()) {
-      sink.add(key, value);
+      sink.add(wrapped, value, expiresMillis);
     } else {
-      shown.add(Map.entry(key, value));
+      shown.add(new Shown(wrapped, value, expiresMillis));
       bytes += ENTRY_BYTES + key.length + value.getData().size();
     }
   }
@@ -53,8 +58,8 @@ final class WithheldEntries {
     if (isFull() && shown.isEmpty()) {
       sink.sendSignOfLife();
     }
-    for (Map.Entry<byte[], Value> entry : shown) {
-      sink.add(entry.getKey(), entry.getValue());
+    for (Shown entry : shown) {
+      sink.add(entry.key, entry.value, entry.expiresMillis);
       if (sink.isFull()) {
         sink.flush();
       }
