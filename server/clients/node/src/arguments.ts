@@ -39,7 +39,7 @@ export function encode(data: unknown, name: string): Buffer {
     throw new TypeError(`${name} must be a string or a Uint8Array, not ${typeof data}`);
   }
   // Different keys would otherwise be stored as the same replacement character.
-  if (/\p{Surrogate}/u.test(data)) throw new TypeError(`${name} has half a surrogate pair`);
+  if (!data.isWellFormed()) throw new TypeError(`${name} has half a surrogate pair`);
   return Buffer.from(data);
 }
 

@@ -74,7 +74,13 @@ public final class Forwarder implements AutoCloseable {
     this.self = self;
     this.failStop = failStop;
     forwarded = metrics.counter("cairn.calls.forwarded", "Calls forwarded to other nodes");
-    threads = Executors.newCachedThreadPool(NodeThread.factory("cairn-forward-%d", failStop));
+    threads =
+        Executors.newThreadPerTaskExecutor(
+            Thread.ofVirtual()
+                .name("cairn-forward-", 0)
+                .uncaughtExceptionHandler(
+                    (thread, failed) -> failStop.fail(thread.getName() + " failed", failed))
+                .factory());
   }
 
   int nodeId() {
@@ -85,7 +91,10 @@ public final class Forwarder implements AutoCloseable {
     return around;
   }
 
-  /** Runs tasks that block. Their number is limited by those who submit them. */
+  /**
+   * Runs tasks that wait for other nodes, on virtual threads. Their number is limited by those who
+   * submit them.
+   */
   public Executor threads() {
     return threads;
   }

@@ -246,6 +246,5 @@ public abstract class CallState {
     nodes.close();
     cluster.close();
     waiting.retryAll(); // they fail now: the timer would not wake them
-    callbacks.close();
   }
 }
