@@ -11,10 +11,6 @@
 # Comma-separated keys at which a new cluster is split into shards. Used only when the cluster is created. Empty: one shard, which is fastest on most machines.
 #split-keys: ""
 
-# Deprecated, and has no effect: shards split as they grow. For several shards from the start, use split-keys.
-# 0 to 256
-#shards: 0
-
 # Address for client connections. Port 0 picks a free port.
 #listen: 127.0.0.1:7400
 
@@ -161,10 +157,6 @@
 # Maximum number of log records that are waiting for an fsync. Further writes are batched into the next record (group commit).
 # 1 to 1024
 #log.max-unsynced-records: 8
-
-# Deprecated, and has no effect: one sync always serves all shards.
-# 2 to 10000
-#log.sync-together: 5
 
 # An fsync that takes longer is reported as a problem while it lasts. Raising this also delays the failover from a slow disk, which begins after 3/5 of this time, but no sooner than 3s.
 # 10ms to 10m

@@ -22,8 +22,6 @@ import picocli.CommandLine.Command;
       ClusterBalanceCommand.class,
       ClusterSplitCommand.class,
       ClusterSetCommand.class,
-      FormerSetCommand.MinInsync.class,
-      FormerSetCommand.ReadLease.class,
       ClusterUpgradeCommand.class,
       ClusterForgetCommand.class,
       ClusterForceLeaderCommand.class

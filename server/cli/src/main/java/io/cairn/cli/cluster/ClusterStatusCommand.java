@@ -17,7 +17,6 @@ import picocli.CommandLine.Option;
 /** {@code cairn cluster status}. */
 @Command(
     name = "status",
-    aliases = "describe",
     description = {
       "Show a cluster's health, problems and nodes.",
       "Begins with `All is well.`, or with one problem for each cause and exit code 3."

@@ -1,7 +1,5 @@
 package io.cairn.cli.data;
 
-import io.cairn.client.VersionedValue;
-import io.cairn.client.ScanEntry;
 import io.cairn.api.Failure;
 import io.cairn.cli.rows.Notation;
 import io.cairn.cli.rows.Row;
@@ -17,8 +15,9 @@ import io.cairn.cli.shell.Units;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnException;
 import io.cairn.client.CloseableIterator;
-import io.cairn.client.KeyValue;
+import io.cairn.client.ScanEntry;
 import io.cairn.client.ScanOptions;
+import io.cairn.client.VersionedValue;
 import io.cairn.files.DurableFiles;
 import java.io.BufferedOutputStream;
 import java.io.IOException;

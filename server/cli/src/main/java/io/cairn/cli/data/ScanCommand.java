@@ -1,12 +1,11 @@
 package io.cairn.cli.data;
 
-import io.cairn.client.ScanEntry;
 import io.cairn.cli.shell.DataOut;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.Json;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CloseableIterator;
-import io.cairn.client.KeyValue;
+import io.cairn.client.ScanEntry;
 import picocli.CommandLine.Command;
 
 /** {@code cairn scan}. */

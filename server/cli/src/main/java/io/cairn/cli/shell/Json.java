@@ -1,9 +1,8 @@
 package io.cairn.cli.shell;
 
-import io.cairn.client.ScanEntry;
 import com.google.gson.stream.JsonWriter;
 import io.cairn.cli.rows.JsonLinesCodec;
-import io.cairn.cli.rows.Row;
+import io.cairn.client.ScanEntry;
 import io.cairn.client.VersionedValue;
 import java.io.IOException;
 import java.io.StringWriter;

@@ -93,7 +93,7 @@ class ClusterCommandsTest {
     assertThat(status).containsPattern("0 +the first +\\d").containsPattern("1 +m +\\d");
     assertThat(status).containsPattern("follower +of shard +in sync +connected +behind its leader");
     assertThat(status).containsPattern("round trip +to node 1 +to node 2");
-    assertThat(ok("describe")).startsWith("All is well.\n");
+    assertThat(ok("status")).startsWith("All is well.\n");
     assertThat(ok("status", "-o", "json")).contains("\"verdict\":\"WELL\"", "\"problems\":[]");
 
     String one = shell().run("status").out();
@@ -245,18 +245,9 @@ class ClusterCommandsTest {
   }
 
   @Test
-  void theFormerCommandsStillSetAndNameTheNewForm() {
-    Result inSync = run("set-min-insync", "1");
-    assertThat(inSync.out()).contains("A STRONG write needs 1 of");
-    assertThat(inSync.err()).contains("use `cairn cluster set min-insync-replicas 1`");
-    assertThat(ok("set-min-insync", "0")).contains("needs a majority of");
-    assertThat(run("set-min-insync", "-1").exitCode()).isEqualTo(ExitCode.USAGE);
-
-    Result lease = run("set-read-lease", "200ms");
-    assertThat(lease.out()).contains("by a lease of 200 ms");
-    assertThat(lease.err()).contains("use `cairn cluster set read-lease 200ms`");
-    assertThat(ok("set-read-lease", "0")).contains("Every STRONG read asks");
-    assertThat(run("set-read-lease", "11s").exitCode()).isEqualTo(ExitCode.USAGE);
+  void theFormerCommandsAreUnknown() {
+    assertThat(List.of(run("set-min-insync", "1"), run("set-read-lease", "0"), run("describe")))
+        .allSatisfy(refused -> assertThat(refused.exitCode()).isEqualTo(ExitCode.USAGE));
   }
 
   @Test

@@ -1,9 +1,5 @@
 package io.cairn.cli.data;
 
-import org.junit.jupiter.params.provider.CsvSource;
-import io.cairn.cli.rows.Row;
-import java.util.List;
-import io.cairn.client.WriteOption;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -12,15 +8,18 @@ import static org.awaitility.Awaitility.await;
 import com.google.gson.JsonParser;
 import io.cairn.cli.TestNode;
 import io.cairn.cli.TestShell.Result;
+import io.cairn.cli.rows.Row;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.client.CairnClient;
 import io.cairn.client.Txn;
+import io.cairn.client.WriteOption;
 import io.cairn.node.CairnNode;
 import io.cairn.node.TestNodes;
 import java.io.ByteArrayOutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -28,6 +27,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that an export is a snapshot with the keys' times of expiry, or else fails. */

@@ -35,7 +35,6 @@ import io.cairn.v1.PutRequest;
 import io.cairn.v1.PutResponse;
 import io.cairn.v1.ResponseHeader;
 import io.cairn.v1.ScanRequest;
-import io.cairn.v1.ScanResponse;
 import io.cairn.v1.Seen;
 import io.cairn.v1.SetExpiryRequest;
 import io.cairn.v1.SetExpiryResponse;
@@ -288,11 +287,15 @@ public final class Relay implements AutoCloseable {
   }
 
   private static List<ScanEntry> entries(List<ByteString> keys) {
-    return keys.stream().map(key -> new ScanEntry(Entry.newBuilder().setKey(key).build(), 0)).toList();
+    return keys.stream()
+        .map(key -> new ScanEntry(Entry.newBuilder().setKey(key).build(), 0))
+        .toList();
   }
 
   private <Q, A> CloseableIterator<ScanEntry> scan(
-      ScanRequest request, ScanRpc<Q, A, ScanEntry> rpc, BiConsumer<ResponseHeader, Seen> onHeader) {
+      ScanRequest request,
+      ScanRpc<Q, A, ScanEntry> rpc,
+      BiConsumer<ResponseHeader, Seen> onHeader) {
     ScanOptions options =
         new ScanOptions(
             KeyRange.fromWire(request.getRange()),

@@ -77,9 +77,6 @@ record ConfigReader(Map<String, LoadedConfig.Value> values, List<String> problem
     int nodeId = integer(Settings.NODE_ID);
     NodeConfig.Cluster cluster = new ClusterReader(problems).clusterOrNull(this, nodeId);
     List<String> splitKeys = splitKeys();
-    // These have no effect, but a wrong value is still a mistake.
-    number(Settings.SHARDS);
-    number(Settings.SYNC_TOGETHER);
     long drainTimeoutMillis = number(Settings.DRAIN_TIMEOUT);
     if (!problems.isEmpty()) {
       throw new ConfigException(problems);

@@ -102,12 +102,6 @@ public final class NodeConfigLoader {
       }
       checkNotAmiss(used, List.of(usualFolder, inFile, besideFile(yaml, inFile)), problems);
     }
-    for (LoadedConfig.Value value : values.values()) {
-      Setting setting = value.setting();
-      if (setting.isDeprecated() && !value.source().equals(DEFAULT)) {
-        warnings.add(setting.key() + " (from " + value.source() + "): " + setting.meaning());
-      }
-    }
     NodeConfig config = new ConfigReader(values, problems).read();
     return new LoadedConfig(config, List.copyOf(values.values()), List.copyOf(warnings));
   }

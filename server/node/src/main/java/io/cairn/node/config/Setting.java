@@ -48,11 +48,6 @@ public record Setting(
     return "CAIRN_" + key.toUpperCase(Locale.ROOT).replace('.', '_').replace('-', '_');
   }
 
-  /** True if the setting is accepted only with a warning, which is its meaning. */
-  boolean isDeprecated() {
-    return meaning.startsWith("Deprecated");
-  }
-
   /** The allowed range, for users; empty if the kind has no range. */
   public String range() {
     return kind.hasRange() ? Values.format(kind, min) + " to " + Values.format(kind, max) : "";

@@ -35,14 +35,6 @@ public final class Settings {
           "",
           "Comma-separated keys at which a new cluster is split into shards. Used only when"
               + " the cluster is created. Empty: one shard, which is fastest on most machines.");
-  public static final Setting SHARDS =
-      number(
-          "shards",
-          0,
-          0,
-          256,
-          "Deprecated, and has no effect: shards split as they grow. For several shards from the"
-              + " start, use split-keys.");
   public static final Setting LISTEN =
       text(
           "listen",
@@ -316,13 +308,6 @@ public final class Settings {
           1_024,
           "Maximum number of log records that are waiting for an fsync. Further writes are"
               + " batched into the next record (group commit).");
-  public static final Setting SYNC_TOGETHER =
-      number(
-          "log.sync-together",
-          5,
-          2,
-          10_000,
-          "Deprecated, and has no effect: one sync always serves all shards.");
   public static final Setting SLOW_SYNC =
       duration(
           "log.slow-sync",

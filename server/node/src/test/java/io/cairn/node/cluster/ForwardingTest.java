@@ -330,7 +330,8 @@ class ForwardingTest {
         .forEachRemaining(chunk ->
             chunk
                 .getExpiresMillisList()
-                .forEach(millis -> hours.add(Math.round((millis - nowMillis) / (double) hourMillis))));
+                .forEach(
+                    millis -> hours.add(Math.round((millis - nowMillis) / (double) hourMillis))));
 
     assertThat(hours).containsExactly(1L, 3L);
     kv(1).clear(TestNodes.CLEAR_ALL);

@@ -80,15 +80,10 @@ class NodeConfigLoaderTest {
   }
 
   @Test
-  void theFormerNumberOfShardsIsAcceptedWithAWarning() throws IOException {
-    assertThat(
-            List.of(
-                NodeConfigLoader.load(Map.of(), Map.of(), yaml("shards: 0\n")),
-                NodeConfigLoader.load(Map.of(), Map.of("CAIRN_SHARDS", "1"), null),
-                NodeConfigLoader.load(Map.of("shards", "4"), Map.of(), null)))
-        .allSatisfy(loaded ->
-            assertThat(loaded.warnings()).singleElement().asString().contains("split-keys"));
-    assertThat(NodeConfigLoader.load(Map.of(), Map.of(), null).warnings()).isEmpty();
+  void theFormerSettingsAreUnknown() throws IOException {
+    Path file = yaml("shards: 4\nlog.sync-together: 2\n");
+    assertThatThrownBy(() -> NodeConfigLoader.load(Map.of(), Map.of(), file))
+        .hasMessageContainingAll("Unknown setting shards", "Unknown setting log.sync-together");
   }
 
   private static String source(LoadedConfig loaded, String key) {

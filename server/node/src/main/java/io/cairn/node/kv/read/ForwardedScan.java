@@ -1,6 +1,5 @@
 package io.cairn.node.kv.read;
 
-import io.cairn.client.ScanEntry;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
@@ -8,6 +7,7 @@ import io.cairn.api.Positions;
 import io.cairn.client.CairnException;
 import io.cairn.client.CloseableIterator;
 import io.cairn.client.Relay;
+import io.cairn.client.ScanEntry;
 import io.cairn.node.flow.OpenScans;
 import io.cairn.node.flow.ScanMemory;
 import io.cairn.node.flow.Share;

@@ -1,7 +1,6 @@
 package io.cairn.node.kv.read;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
 import io.cairn.api.FailureStatus;
 import io.cairn.api.Positions;
 import io.cairn.node.flow.Outflow;

@@ -1,12 +1,11 @@
 package io.cairn.node.kv.read;
 
-import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import io.cairn.replication.core.record.Key;
 import io.cairn.v1.Value;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 
 /**
  * The entries of a scan from its first overdue key on. They wait until the {@link OverdueKeys}
