@@ -51,7 +51,7 @@ function encode(data, name) {
         throw new TypeError(`${name} must be a string or a Uint8Array, not ${typeof data}`);
     }
     // Different keys would otherwise be stored as the same replacement character.
-    if (/\p{Surrogate}/u.test(data))
+    if (!data.isWellFormed())
         throw new TypeError(`${name} has half a surrogate pair`);
     return Buffer.from(data);
 }

@@ -102,7 +102,7 @@ class Connection {
         }
         catch (error) {
             (0, errors_1.requireFailure)(error);
-            // Nodes before 0.5 do not know the question, and count as serving.
+            // A proxy may not pass the question on. The node then keeps its last state.
             if (['UNREACHABLE', 'DEADLINE_EXCEEDED'].includes(error.reason))
                 throw error;
         }

@@ -106,7 +106,7 @@ class Lock {
             inTime = performance.now();
             if (inTime >= deadline)
                 throw busy(found?.data);
-            const pauseMillis = sent + 20 + 30 * Math.random() - inTime; // older nodes answer at once
+            const pauseMillis = sent + 20 + 30 * Math.random() - inTime; // the node may answer at once
             if (atNodeMillis > 0 && pauseMillis > 0)
                 await (0, promises_1.setTimeout)(pauseMillis);
             atNodeMillis = Math.min(WAIT_AT_NODE_MILLIS, deadline - inTime, this.#ttlMillis / 8, timeoutMillis / 8);

@@ -43,8 +43,8 @@ class Nodes {
         this.#nextRefreshAt = performance.now() + REFRESH_MILLIS;
     }
     #check(endpoint, { capabilities, shards, header }) {
-        if (!capabilities.includes('FORWARDING')) {
-            throw new errors_1.CairnError('UNIMPLEMENTED', `${endpoint} is older than Cairn 0.3: upgrade it.`);
+        if (!capabilities.includes('SET_EXPIRY')) {
+            throw new errors_1.CairnError('UNIMPLEMENTED', `${endpoint} is older than Cairn 0.5: upgrade it.`);
         }
         if (shards.length === 0)
             throw new errors_1.CairnError('NOT_SERVING', `${endpoint} has not joined its cluster yet.`);

@@ -55,9 +55,9 @@ export interface ScanRequest {
 export interface ScanResponse {
     header: ResponseHeader | null;
     entries: Entry[];
-    readOffset: Long;
     rest: KeyRange | null;
     read: Seen | null;
+    expiresMillis: Long[];
 }
 export interface KeysRequest {
     range: KeyRange | null;
@@ -155,7 +155,6 @@ export interface TxnRequest {
     checks: TxnCheck[];
     unchanged: KeyRange[];
     read: Seen[];
-    unchangedSinceShards: Seen[];
     writes: TxnWrite[];
     gets: Buffer[];
     writeId: WriteId | null;
@@ -621,10 +620,6 @@ export declare const schema: {
                 type: string;
                 rule: string;
             };
-            readOffset: {
-                id: number;
-                type: string;
-            };
             rest: {
                 id: number;
                 type: string;
@@ -632,6 +627,11 @@ export declare const schema: {
             read: {
                 id: number;
                 type: string;
+            };
+            expiresMillis: {
+                id: number;
+                type: string;
+                rule: string;
             };
         };
     };
@@ -1065,11 +1065,6 @@ export declare const schema: {
                 rule: string;
             };
             read: {
-                id: number;
-                type: string;
-                rule: string;
-            };
-            unchangedSinceShards: {
                 id: number;
                 type: string;
                 rule: string;

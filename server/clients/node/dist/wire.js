@@ -61,9 +61,9 @@ exports.schema = {
     ScanResponse: { options, fields: {
             header: { "id": 1, "type": "ResponseHeader" },
             entries: { "id": 2, "type": "Entry", "rule": "repeated" },
-            readOffset: { "id": 3, "type": "uint64" },
             rest: { "id": 5, "type": "KeyRange" },
             read: { "id": 6, "type": "Seen" },
+            expiresMillis: { "id": 7, "type": "uint64", "rule": "repeated" },
         } },
     KeysRequest: { options, fields: {
             range: { "id": 1, "type": "KeyRange" },
@@ -161,7 +161,6 @@ exports.schema = {
             checks: { "id": 1, "type": "TxnCheck", "rule": "repeated" },
             unchanged: { "id": 2, "type": "KeyRange", "rule": "repeated" },
             read: { "id": 8, "type": "Seen", "rule": "repeated" },
-            unchangedSinceShards: { "id": 7, "type": "Seen", "rule": "repeated" },
             writes: { "id": 4, "type": "TxnWrite", "rule": "repeated" },
             gets: { "id": 5, "type": "bytes", "rule": "repeated" },
             writeId: { "id": 6, "type": "WriteId" },

@@ -57,9 +57,9 @@ export interface ScanRequest {
 export interface ScanResponse {
   header: ResponseHeader | null;
   entries: Entry[];
-  readOffset: Long;
   rest: KeyRange | null;
   read: Seen | null;
+  expiresMillis: Long[];
 }
 export interface KeysRequest {
   range: KeyRange | null;
@@ -157,7 +157,6 @@ export interface TxnRequest {
   checks: TxnCheck[];
   unchanged: KeyRange[];
   read: Seen[];
-  unchangedSinceShards: Seen[];
   writes: TxnWrite[];
   gets: Buffer[];
   writeId: WriteId | null;
@@ -384,9 +383,9 @@ export const schema = {
   ScanResponse: { options, fields: {
     header: {"id": 1, "type": "ResponseHeader"},
     entries: {"id": 2, "type": "Entry", "rule": "repeated"},
-    readOffset: {"id": 3, "type": "uint64"},
     rest: {"id": 5, "type": "KeyRange"},
     read: {"id": 6, "type": "Seen"},
+    expiresMillis: {"id": 7, "type": "uint64", "rule": "repeated"},
   } },
   KeysRequest: { options, fields: {
     range: {"id": 1, "type": "KeyRange"},
@@ -484,7 +483,6 @@ export const schema = {
     checks: {"id": 1, "type": "TxnCheck", "rule": "repeated"},
     unchanged: {"id": 2, "type": "KeyRange", "rule": "repeated"},
     read: {"id": 8, "type": "Seen", "rule": "repeated"},
-    unchangedSinceShards: {"id": 7, "type": "Seen", "rule": "repeated"},
     writes: {"id": 4, "type": "TxnWrite", "rule": "repeated"},
     gets: {"id": 5, "type": "bytes", "rule": "repeated"},
     writeId: {"id": 6, "type": "WriteId"},

@@ -124,16 +124,16 @@ class ScanRequest(Message):
 class ScanResponse(Message):
     header: ResponseHeader
     entries: MutableSequence[Entry]
-    read_offset: int
     rest: KeyRange
     read: Seen
+    expires_millis: MutableSequence[int]
     def __init__(
         self,
         header: ResponseHeader | None = ...,
         entries: MutableSequence[Entry] | None = ...,
-        read_offset: int | None = ...,
         rest: KeyRange | None = ...,
         read: Seen | None = ...,
+        expires_millis: MutableSequence[int] | None = ...,
     ) -> None: ...
 
 class KeysRequest(Message):
@@ -336,7 +336,6 @@ class TxnRequest(Message):
     checks: MutableSequence[TxnCheck]
     unchanged: MutableSequence[KeyRange]
     read: MutableSequence[Seen]
-    unchanged_since_shards: MutableSequence[Seen]
     writes: MutableSequence[TxnWrite]
     gets: MutableSequence[bytes]
     write_id: WriteId
@@ -345,7 +344,6 @@ class TxnRequest(Message):
         checks: MutableSequence[TxnCheck] | None = ...,
         unchanged: MutableSequence[KeyRange] | None = ...,
         read: MutableSequence[Seen] | None = ...,
-        unchanged_since_shards: MutableSequence[Seen] | None = ...,
         writes: MutableSequence[TxnWrite] | None = ...,
         gets: MutableSequence[bytes] | None = ...,
         write_id: WriteId | None = ...,
