@@ -15,6 +15,7 @@ import io.cairn.cli.shell.OptionRange;
 import io.cairn.cli.shell.Progress;
 import io.cairn.cli.shell.Units;
 import io.cairn.client.CairnClient;
+import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.Limits;
 import java.io.IOException;
 import java.io.InputStream;
@@ -172,8 +173,12 @@ public final class ImportCommand extends BulkCommand {
         Progress progress = new Progress(shell(), "import")) {
       BadRows badRows = new BadRows(shell(), progress, MAX_MESSAGES);
       TextInput text = TextInput.open(in, encodingOrNull());
-      RowReader rows = options(client.describe().getLimits()).open(text, badRows::note);
-      ImportRun run = new ImportRun(rows, badRows);
+      long askedMillis = System.currentTimeMillis();
+      DescribeResponse cluster = client.describe();
+      long aheadMillis =
+          ImportRun.aheadMillis(cluster.getTimeMillis(), askedMillis, System.currentTimeMillis());
+      RowReader rows = options(cluster.getLimits()).open(text, badRows::note);
+      ImportRun run = new ImportRun(rows, badRows, aheadMillis);
       ImportRun.Summary summary =
           run.run(
               client,

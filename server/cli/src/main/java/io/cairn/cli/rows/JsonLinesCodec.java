@@ -82,7 +82,7 @@ public final class JsonLinesCodec {
     if (key == null || value == null) {
       throw new BadRowException("no \"" + (key == null ? "key" : "value") + "\"");
     }
-    return new Row(key, value, expiresMillis == 0 ? Row.expiryOf(ttlMillis) : expiresMillis);
+    return new Row(key, value, expiresMillis, ttlMillis);
   }
 
   private static long readExpiry(JsonReader json) throws IOException, BadRowException {
@@ -147,17 +147,23 @@ public final class JsonLinesCodec {
       json.beginObject();
       writeBytes(json, "key", row.key());
       writeBytes(json, "value", row.value());
-      writeExpiry(json, row.expiresMillis());
+      writeExpiry(json, row.expiresMillis(), row.ttlMillis());
       json.endObject();
     }
     return Printable.line(line.toString());
   }
 
-  /** Writes nothing for a key that does not expire. */
-  public static void writeExpiry(JsonWriter json, long expiresMillis) throws IOException {
-    if (expiresMillis != 0) {
-      json.name("ttl_millis").value(Row.ttlOf(expiresMillis));
-      json.name("expires").value(Instant.ofEpochMilli(expiresMillis).toString());
+  /**
+   * Writes nothing for a key that does not expire.
+   *
+   * @param expiresMillis 0 if the node has told only the time left, which then counts from now
+   */
+  public static void writeExpiry(JsonWriter json, long expiresMillis, long ttlMillis)
+      throws IOException {
+    if (ttlMillis != 0) {
+      long expires = expiresMillis == 0 ? Row.expiryOf(ttlMillis) : expiresMillis;
+      json.name("ttl_millis").value(ttlMillis);
+      json.name("expires").value(Instant.ofEpochMilli(expires).toString());
     }
   }
 

@@ -212,7 +212,7 @@ public final class CommandCalls {
 
   public void txn(TxnRequest request, long bytes, Caller<TxnResponse> caller) {
     Layout layout = commits.layout();
-    Command command = CommandCodec.command(request, layout);
+    Command command = CommandCodec.command(request);
     long lease = request.getRestoreLease();
     if (lease != 0) {
       command = command.fencedBy(() -> holdsLease.test(lease));

@@ -261,9 +261,7 @@ public final class Commits implements AutoCloseable {
         };
     calls.ask(
         leader,
-        request(shard, id)
-            .setPrincipal(caller.principal)
-            .setPrepare(CommandCodec.toWire(part, shard)),
+        request(shard, id).setPrincipal(caller.principal).setPrepare(CommandCodec.toWire(part)),
         voted ->
             answer.accept(
                 voted.hasPrepared()
@@ -425,7 +423,7 @@ public final class Commits implements AutoCloseable {
           prepareHere(
               request.getShard(),
               fromWire(request.getTransaction()),
-              CommandCodec.command(request.getPrepare(), layout()),
+              CommandCodec.command(request.getPrepare()),
               trace,
               reply -> {
                 around.admission().leave(bytes);
