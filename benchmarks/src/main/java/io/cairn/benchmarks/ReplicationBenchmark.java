@@ -170,22 +170,28 @@ public class ReplicationBenchmark {
   }
 
   private void carryOut(Effect effect) {
-    if (effect instanceof Effect.ReadLog read) {
-      pending.add(
-          new Pending(stepping, new Input.LogRead(read.to(), read.fromOffset(), firstRecords)));
-    } else if (effect instanceof Effect.Append append) {
-      if (stepping == 1 && answers == null) {
-        firstRecords.add(append.record());
+    switch (effect) {
+      case Effect.ReadLog read ->
+          pending.add(
+              new Pending(stepping, new Input.LogRead(read.to(), read.fromOffset(), firstRecords)));
+      case Effect.Append append -> {
+        if (stepping == 1 && answers == null) {
+          firstRecords.add(append.record());
+        }
+        pending.add(new Pending(stepping, new Input.LogDurable(0, append.record().endOffset(), 0)));
       }
-      pending.add(new Pending(stepping, new Input.LogDurable(0, append.record().endOffset(), 0)));
-    } else if (effect instanceof Effect.Apply apply) {
-      pending.add(new Pending(stepping, new Input.Applied(apply.record().endOffset())));
-    } else if (effect instanceof Effect.Send send) {
-      pending.add(
-          new Pending(
-              send.to().nodeId(), new Input.Received(processes.get(stepping - 1), send.message())));
-    } else if (answers != null) {
-      answers.consume(effect);
+      case Effect.Apply apply ->
+          pending.add(new Pending(stepping, new Input.Applied(apply.record().endOffset())));
+      case Effect.Send send ->
+          pending.add(
+              new Pending(
+                  send.to().nodeId(),
+                  new Input.Received(processes.get(stepping - 1), send.message())));
+      default -> {
+        if (answers != null) {
+          answers.consume(effect);
+        }
+      }
     }
   }
 

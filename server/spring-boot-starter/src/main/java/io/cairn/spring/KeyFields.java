@@ -156,11 +156,15 @@ final class KeyFields {
       }
       var _ = other != null && replace.test(value);
     }
-    if (value instanceof String text) {
-      String stripped = tryIfOther(text, text.strip(), replace) ? text.strip() : text;
-      var _ = tryIfOther(stripped, stripped.toLowerCase(Locale.ROOT), replace);
-    } else if (value instanceof BigDecimal number) {
-      var _ = tryIfOther(number, number.stripTrailingZeros(), replace);
+    switch (value) {
+      case String text -> {
+        String stripped = tryIfOther(text, text.strip(), replace) ? text.strip() : text;
+        var _ = tryIfOther(stripped, stripped.toLowerCase(Locale.ROOT), replace);
+      }
+      case BigDecimal number -> {
+        var _ = tryIfOther(number, number.stripTrailingZeros(), replace);
+      }
+      case null, default -> {}
     }
   }
 
@@ -191,16 +195,13 @@ final class KeyFields {
   }
 
   private static @Nullable Object anotherOrNull(@Nullable Object value) {
-    if (value instanceof String text) {
-      return "x" + text;
-    } else if (value instanceof Long number) {
-      return number + 1;
-    } else if (value instanceof Integer number) {
-      return number + 1;
-    } else if (value instanceof UUID id) {
-      return new UUID(~id.getMostSignificantBits(), 0);
-    }
-    return null;
+    return switch (value) {
+      case String text -> "x" + text;
+      case Long number -> number + 1;
+      case Integer number -> number + 1;
+      case UUID id -> new UUID(~id.getMostSignificantBits(), 0);
+      case null, default -> null;
+    };
   }
 
   /** Keeps the new value if the key stays equal, so that later trials include this change. */

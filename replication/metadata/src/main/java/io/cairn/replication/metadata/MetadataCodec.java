@@ -88,13 +88,15 @@ public final class MetadataCodec {
   }
 
   private static void checkKnown(Object value) {
-    if (value instanceof Message message) {
-      if (!message.getUnknownFields().asMap().isEmpty()) {
-        throw unknown("has a field " + message.getUnknownFields().asMap().keySet());
+    switch (value) {
+      case Message message -> {
+        if (!message.getUnknownFields().asMap().isEmpty()) {
+          throw unknown("has a field " + message.getUnknownFields().asMap().keySet());
+        }
+        message.getAllFields().values().forEach(MetadataCodec::checkKnown);
       }
-      message.getAllFields().values().forEach(MetadataCodec::checkKnown);
-    } else if (value instanceof List<?> repeated) {
-      repeated.forEach(MetadataCodec::checkKnown);
+      case List<?> repeated -> repeated.forEach(MetadataCodec::checkKnown);
+      default -> {}
     }
   }
 

@@ -132,14 +132,15 @@ final class CutBug {
     @Override
     void onEffect(Effect effect, Consumer<Effect> effects) {
       ReadBarrier answered = null;
-      if (effect instanceof Effect.Paused paused) {
-        answered = paused.barrier();
-        keys = paused.bound().keys();
-        named.putIfAbsent(answered.offset(), paused.bound().bound());
-      } else if (effect instanceof Effect.CompleteRead complete) {
-        answered = complete.barrier();
-      } else if (effect instanceof Effect.FailRead fail) {
-        answered = fail.barrier();
+      switch (effect) {
+        case Effect.Paused paused -> {
+          answered = paused.barrier();
+          keys = paused.bound().keys();
+          named.putIfAbsent(answered.offset(), paused.bound().bound());
+        }
+        case Effect.CompleteRead complete -> answered = complete.barrier();
+        case Effect.FailRead fail -> answered = fail.barrier();
+        default -> {}
       }
       if (answered == null || answered.context() != UNHEARD) {
         effects.accept(effect);

@@ -78,11 +78,14 @@ final class ReadBug {
                   super.step(input, effects);
                   if (input instanceof Input.Received received
                       && received.message().epoch() == status().epoch()) {
-                    if (received.message() instanceof PeerMessage.Join) {
-                      joined.put(received.from().nodeId(), received.from());
-                    } else if (received.message() instanceof PeerMessage.Ack ack) {
-                      rounds.put(received.from().nodeId(), ack.round());
-                      fillUp(ack.round(), effects);
+                    switch (received.message()) {
+                      case PeerMessage.Join _ ->
+                          joined.put(received.from().nodeId(), received.from());
+                      case PeerMessage.Ack ack -> {
+                        rounds.put(received.from().nodeId(), ack.round());
+                        fillUp(ack.round(), effects);
+                      }
+                      default -> {}
                     }
                   }
                 }

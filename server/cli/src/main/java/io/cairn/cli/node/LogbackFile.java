@@ -76,21 +76,20 @@ final class LogbackFile extends LoggerContext {
     if (element.isSkipped()) {
       return Stream.empty();
     }
-    Stream<String> own = Stream.empty();
-    if (element instanceof LoggerModel logger) {
-      own = Stream.ofNullable(logger.getLevel());
-    } else if (element instanceof RootLoggerModel root) {
-      own = Stream.ofNullable(root.getLevel());
-    } else if (element instanceof LevelModel level) {
-      own = Stream.ofNullable(level.getValue());
-    } else if (element instanceof PropertiesConfiguratorModel from) {
-      own =
-          Stream.of(from.getFile(), from.getUrl(), from.getResource())
-              .filter(Objects::nonNull)
-              .flatMap(file -> levelsInProperties(read.subst(file)));
-    } else if ("level".equals(element.getTag())) { // of a filter
-      own = Stream.ofNullable(element.getBodyText());
-    }
+    Stream<String> own =
+        switch (element) {
+          case LoggerModel logger -> Stream.ofNullable(logger.getLevel());
+          case RootLoggerModel root -> Stream.ofNullable(root.getLevel());
+          case LevelModel level -> Stream.ofNullable(level.getValue());
+          case PropertiesConfiguratorModel from ->
+              Stream.of(from.getFile(), from.getUrl(), from.getResource())
+                  .filter(Objects::nonNull)
+                  .flatMap(file -> levelsInProperties(read.subst(file)));
+          // The level of a filter
+          case Model _ when "level".equals(element.getTag()) ->
+              Stream.ofNullable(element.getBodyText());
+          default -> Stream.empty();
+        };
     return Stream.concat(
         own.map(read::subst), element.getSubModels().stream().flatMap(it -> levels(it, read)));
   }

@@ -115,43 +115,44 @@ final class CallLog {
    */
   private List<String> deeds(Object request, int maxLines) {
     Object bare = unwrapped(request);
-    if (bare instanceof ChangeRequest change) {
-      String text =
-          change.getSplitShard().getAt().isEmpty()
-              ? TextFormat.printer().printToString(change).replaceAll("\n *", " ").strip()
-              : "split_shard { at: " + keys.of(change.getSplitShard().getAt()) + " }";
-      return numbered("change the cluster, ", LINES.splitToList(Printable.line(text)), maxLines);
-    } else if (bare instanceof BackupsRequest note) {
-      return switch (note.getChangeCase()) {
-        case STORED_CUT ->
-            List.of(
-                "record cut "
-                    + note.getStoredCut().getCut()
-                    + " of the backup "
-                    + KeyText.quoted(note.getStoredCut().getRunBytes(), MAX_RUN_NAME_BYTES));
-        case DISMISS_CUT -> List.of("forget the last backup");
-        case BEGIN_RESTORE -> List.of("restore " + keys.of(note.getBeginRestore().getKeys()));
-        case END_RESTORE -> List.of("end the restore of " + keys.of(note.getEndRestore()));
-        case CHANGE_NOT_SET -> List.of();
-      };
-    } else if (bare instanceof WatchRequest watch
-        && (watch.getRangesCount() == 0
-            || watch.getRangesList().contains(KeyRange.getDefaultInstance()))) {
-      return List.of(watch.getSnapshot() ? "copy and watch all keys" : "watch all keys");
-    } else if (bare instanceof ClearRequest clear) {
-      return List.of("clear " + keys.of(clear.getRange()));
-    } else if (bare instanceof TxnRequest txn
-        && txn.getWritesCount() > 0
-        && txn.getWrites(0).hasClear()) { // a valid transaction lists its ranges first
-      List<KeyRange> ranges =
-          txn.getWritesList().stream()
-              .filter(TxnWrite::hasClear)
-              .map(TxnWrite::getClear)
-              .distinct()
-              .toList();
-      return numbered("clear in a transaction ", Lists.transform(ranges, keys::of), maxLines);
-    }
-    return List.of();
+    return switch (bare) {
+      case ChangeRequest change -> {
+        String text =
+            change.getSplitShard().getAt().isEmpty()
+                ? TextFormat.printer().printToString(change).replaceAll("\n *", " ").strip()
+                : "split_shard { at: " + keys.of(change.getSplitShard().getAt()) + " }";
+        yield numbered("change the cluster, ", LINES.splitToList(Printable.line(text)), maxLines);
+      }
+      case BackupsRequest note ->
+          switch (note.getChangeCase()) {
+            case STORED_CUT ->
+                List.of(
+                    "record cut "
+                        + note.getStoredCut().getCut()
+                        + " of the backup "
+                        + KeyText.quoted(note.getStoredCut().getRunBytes(), MAX_RUN_NAME_BYTES));
+            case DISMISS_CUT -> List.of("forget the last backup");
+            case BEGIN_RESTORE -> List.of("restore " + keys.of(note.getBeginRestore().getKeys()));
+            case END_RESTORE -> List.of("end the restore of " + keys.of(note.getEndRestore()));
+            case CHANGE_NOT_SET -> List.of();
+          };
+      case WatchRequest watch
+          when watch.getRangesCount() == 0
+              || watch.getRangesList().contains(KeyRange.getDefaultInstance()) ->
+          List.of(watch.getSnapshot() ? "copy and watch all keys" : "watch all keys");
+      case ClearRequest clear -> List.of("clear " + keys.of(clear.getRange()));
+      case TxnRequest txn when txn.getWritesCount() > 0 && txn.getWrites(0).hasClear() -> {
+        // A valid transaction lists its ranges first.
+        List<KeyRange> ranges =
+            txn.getWritesList().stream()
+                .filter(TxnWrite::hasClear)
+                .map(TxnWrite::getClear)
+                .distinct()
+                .toList();
+        yield numbered("clear in a transaction ", Lists.transform(ranges, keys::of), maxLines);
+      }
+      default -> List.of();
+    };
   }
 
   private static List<String> numbered(String deed, List<String> parts, int maxLines) {

@@ -81,42 +81,46 @@ public final class Sampler {
     }
 
     private void count(Origin origin, Object request, @Nullable Object response) {
-      if (request instanceof GetRequest get) {
-        Object answer = response instanceof PipelineAnswer piped ? piped.getGet() : response;
-        int bytes = answer instanceof GetResponse got ? got.getValue().getData().size() : 0;
-        read(origin, get.getKey(), bytes);
-      } else if (request instanceof PutRequest put) {
-        write(origin, put.getKey(), put.getValue().size());
-      } else if (request instanceof ExistsRequest exists) {
-        read(origin, exists.getKey(), 0);
-      } else if (request instanceof DeleteRequest delete) {
-        write(origin, delete.getKey(), 0);
-      } else if (request instanceof IncrementRequest increment) {
-        write(origin, increment.getKey(), 0);
-      } else if (request instanceof SetExpiryRequest expiry) {
-        write(origin, expiry.getKey(), 0);
-      } else if (request instanceof ClearRequest clear) {
-        write(origin, start(clear.getRange()), 0);
-      } else if (request instanceof MultiGetRequest many) {
-        Object answer = response instanceof PipelineAnswer piped ? piped.getMultiGet() : response;
-        read(
-            origin,
-            many.getKeysList(),
-            answer instanceof MultiGetResponse got ? got.getValuesList() : List.of());
-      } else if (request instanceof TxnRequest txn) {
-        Object answer = response instanceof PipelineAnswer piped ? piped.getTxn() : response;
-        countTxn(origin, txn, answer instanceof TxnResponse got ? got.getFoundList() : List.of());
-      } else if (response instanceof ScanResponse chunk) {
-        for (Entry entry : chunk.getEntriesList()) {
-          long bytes = (long) entry.getKey().size() + entry.getValue().getData().size();
-          reads.offer(origin, entry.getKey(), 0, bytes);
+      switch (response) {
+        case ScanResponse chunk -> {
+          for (Entry entry : chunk.getEntriesList()) {
+            long bytes = (long) entry.getKey().size() + entry.getValue().getData().size();
+            reads.offer(origin, entry.getKey(), 0, bytes);
+          }
         }
-      } else if (response instanceof KeysResponse chunk) {
-        chunk.getKeysList().forEach(key -> reads.offer(origin, key, 0, key.size()));
-      } else if (request instanceof ScanRequest scan) {
-        reads.offer(origin, start(scan.getRange()), 1, 0);
-      } else if (request instanceof KeysRequest keys) {
-        reads.offer(origin, start(keys.getRange()), 1, 0);
+        case KeysResponse chunk ->
+            chunk.getKeysList().forEach(key -> reads.offer(origin, key, 0, key.size()));
+        case null, default -> countRequest(origin, request, response);
+      }
+    }
+
+    private void countRequest(Origin origin, Object request, @Nullable Object response) {
+      switch (request) {
+        case GetRequest get -> {
+          Object answer = response instanceof PipelineAnswer piped ? piped.getGet() : response;
+          int bytes = answer instanceof GetResponse got ? got.getValue().getData().size() : 0;
+          read(origin, get.getKey(), bytes);
+        }
+        case PutRequest put -> write(origin, put.getKey(), put.getValue().size());
+        case ExistsRequest exists -> read(origin, exists.getKey(), 0);
+        case DeleteRequest delete -> write(origin, delete.getKey(), 0);
+        case IncrementRequest increment -> write(origin, increment.getKey(), 0);
+        case SetExpiryRequest expiry -> write(origin, expiry.getKey(), 0);
+        case ClearRequest clear -> write(origin, start(clear.getRange()), 0);
+        case MultiGetRequest many -> {
+          Object answer = response instanceof PipelineAnswer piped ? piped.getMultiGet() : response;
+          read(
+              origin,
+              many.getKeysList(),
+              answer instanceof MultiGetResponse got ? got.getValuesList() : List.of());
+        }
+        case TxnRequest txn -> {
+          Object answer = response instanceof PipelineAnswer piped ? piped.getTxn() : response;
+          countTxn(origin, txn, answer instanceof TxnResponse got ? got.getFoundList() : List.of());
+        }
+        case ScanRequest scan -> reads.offer(origin, start(scan.getRange()), 1, 0);
+        case KeysRequest keys -> reads.offer(origin, start(keys.getRange()), 1, 0);
+        default -> {}
       }
     }
 

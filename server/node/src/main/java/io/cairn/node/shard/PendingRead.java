@@ -1,5 +1,6 @@
 package io.cairn.node.shard;
 
+import io.cairn.replication.core.replica.ReadBarrier;
 import io.cairn.replication.core.replica.WriteResult;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -13,6 +14,11 @@ public abstract non-sealed class PendingRead extends PendingCall {
 
   protected PendingRead(ReplyLane lane, long beganNanos) {
     super(lane, beganNanos);
+  }
+
+  /** Returns the read that waits at the barrier. */
+  static PendingRead at(ReadBarrier barrier) {
+    return (PendingRead) barrier.context();
   }
 
   /** Returns a read that passes its outcome to a callback, and has no answer to flush. */

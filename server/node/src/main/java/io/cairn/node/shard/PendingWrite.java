@@ -2,6 +2,7 @@ package io.cairn.node.shard;
 
 import io.cairn.node.flow.WorkQueue;
 import io.cairn.replication.core.Invariant;
+import io.cairn.replication.core.replica.Proposal;
 import io.cairn.replication.core.replica.WriteResult;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +21,11 @@ public abstract non-sealed class PendingWrite extends PendingCall {
 
   protected PendingWrite(ReplyLane lane, long beganNanos) {
     super(lane, beganNanos);
+  }
+
+  /** Returns the write that waits for the proposal's result. */
+  static PendingWrite of(Proposal proposal) {
+    return (PendingWrite) proposal.context();
   }
 
   /**

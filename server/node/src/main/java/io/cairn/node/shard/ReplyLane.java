@@ -5,6 +5,7 @@ import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.Round;
 import io.cairn.replication.core.replica.Proposal;
 import io.cairn.replication.core.replica.ReadBarrier;
+import io.cairn.replication.core.replica.ReplicaEvent;
 import io.cairn.replication.core.replica.WriteResult;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,10 +19,13 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The thread on which calls arrive and are answered: an event loop, or the thread for calls from
- * this process. Handing over to another thread is expensive, so calls are handed over in batches.
- * One task gives the answers of all shards, and then steps the replicas with the calls that have
- * arrived, unless the {@link HoldRule} lets more proposals gather.
+ * The way of a call to its replica and back: it enters through {@code submit}, and its answer
+ * returns through {@link #answerSoon}. A lane is the thread on which calls arrive and are answered:
+ * an event loop, or the thread for calls from this process.
+ *
+ * <p>Handing over to another thread is expensive, so calls are handed over in batches. One task
+ * gives the answers of all shards, and then steps the replicas with the calls that have arrived,
+ * unless the {@link HoldRule} lets more proposals gather.
  */
 public final class ReplyLane {
 
@@ -46,7 +50,7 @@ public final class ReplyLane {
   private final HoldRule rule = new HoldRule();
   private final List<Proposal> held = new ArrayList<>();
   private final List<Shard> heldFor = new ArrayList<>();
-  private final List<ReplicaThread> toStep = new ArrayList<>();
+  private final List<ReplicaDriver> toStep = new ArrayList<>();
   private boolean isTimerSet;
 
   /** A lane whose calls come from any thread, and go to their replicas at once. */
@@ -68,28 +72,33 @@ public final class ReplyLane {
     return isCurrent.getAsBoolean();
   }
 
-  /** Hands a write to a shard's replica. On the lane's own thread, it may wait for others. */
+  /**
+   * The entrance of every write: queues it at the shard's {@link ReplicaDriver}. On the lane's own
+   * thread, it may first wait for others.
+   */
   void submit(Shard shard, Proposal proposal) {
+    PendingWrite write = PendingWrite.of(proposal);
     if (isCurrent()) {
       held.add(proposal);
       heldFor.add(shard);
-      rule.onHeld(proposal.recordBytes(), ((PendingCall) proposal.context()).beganNanos());
+      rule.onHeld(proposal.recordBytes(), write.beganNanos());
       plan();
     } else {
-      handOver(shard, proposal, (PendingCall) proposal.context());
+      handOver(shard, proposal, write);
     }
   }
 
+  /** The entrance of every read that waits for the replica. A read is never held back. */
   void submit(Shard shard, ReadBarrier barrier) {
-    handOver(shard, barrier, (PendingCall) barrier.context());
+    handOver(shard, barrier, PendingRead.at(barrier));
     if (isCurrent()) {
       plan();
     }
   }
 
-  /** Queues the call's input for the replica, or refuses it if other nodes hold the shard. */
-  private void handOver(Shard shard, Object input, PendingCall call) {
-    ReplicaThread replica = shard.replicaThreadOrNull();
+  /** Queues the call's request for the replica, or refuses it if other nodes hold the shard. */
+  private void handOver(Shard shard, ReplicaEvent request, PendingCall call) {
+    ReplicaDriver replica = shard.driverOrNull();
     if (replica == null) {
       if (isCurrent()) {
         rule.onStall();
@@ -97,7 +106,7 @@ public final class ReplyLane {
       refuse(call);
       return;
     }
-    replica.put(input);
+    replica.put(request);
     if (!isCurrent()) {
       Round.atEnd(replica.wakeUp);
     } else if (!toStep.contains(replica)) {
@@ -188,7 +197,7 @@ public final class ReplyLane {
     if (releases) {
       long era = rule.onReleased();
       for (int i = 0; i < held.size(); i++) {
-        PendingCall write = (PendingCall) held.get(i).context();
+        PendingWrite write = PendingWrite.of(held.get(i));
         write.era = era;
         handOver(heldFor.get(i), held.get(i), write);
       }

@@ -16,6 +16,7 @@ import io.cairn.replication.core.replica.Effect;
 import io.cairn.replication.core.replica.Input;
 import io.cairn.replication.core.replica.NodeBudget;
 import io.cairn.replication.core.replica.Replica;
+import io.cairn.replication.core.replica.ReplicaEvent;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.ScanRange;
@@ -66,7 +67,7 @@ final class RunningReplica {
 
   final Replica replica;
   final ReplicaLog log;
-  final ReplicaThread replicaThread;
+  final ReplicaDriver driver;
   final ApplyRule applyRule;
   volatile long expiryLateMillis;
   final FeedSource feedSource;
@@ -101,8 +102,8 @@ final class RunningReplica {
         new ShardLog(shard, log, node.logs, node.engines, node.failStop, metrics, this::reportNow);
     shardLog.outlive(this::outlives);
     applier = new Applier(shard, store, node.appliers, node.failStop, metrics, this::reportNow);
-    replicaThread =
-        new ReplicaThread(
+    driver =
+        new ReplicaDriver(
             around,
             replica,
             shardLog,
@@ -119,7 +120,7 @@ final class RunningReplica {
 
   void start() {
     started = true;
-    replicaThread.start();
+    driver.start();
   }
 
   boolean isClosed() {
@@ -131,8 +132,8 @@ final class RunningReplica {
   }
 
   void report(Input input) {
-    replicaThread.put(input);
-    replicaThread.wake();
+    driver.put(input);
+    driver.wake();
   }
 
   /**
@@ -141,19 +142,19 @@ final class RunningReplica {
    * reads heartbeats.
    */
   void reportNews(Input input, int shards) {
-    replicaThread.put(input);
+    driver.put(input);
     if (shards <= FEW_SHARDS) {
-      replicaThread.wake();
+      driver.wake();
     }
   }
 
   /**
-   * Runs the task on the replica's thread, after the replica has processed all earlier inputs. The
-   * task must not block.
+   * Runs the task on the thread that steps the replica, after the replica has processed all earlier
+   * inputs. The task must not block.
    */
   void whenTaken(Runnable task) {
-    replicaThread.put(task);
-    replicaThread.wake();
+    driver.put(new ReplicaEvent.Task(task));
+    driver.wake();
   }
 
   /**
@@ -161,8 +162,8 @@ final class RunningReplica {
    * so: see {@link Worker#workOrWake}.
    */
   void reportNow(Input input) {
-    replicaThread.put(input);
-    replicaThread.workOrWake();
+    driver.put(input);
+    driver.workOrWake();
   }
 
   /** Reads keys for the neighbour that this shard is merged into. */
@@ -421,8 +422,8 @@ final class RunningReplica {
       log.close();
       return;
     }
-    replicaThread.stop();
-    replicaThread.join();
+    driver.stop();
+    driver.join();
     around.account().close();
     shardLog.stop();
     applier.stop();

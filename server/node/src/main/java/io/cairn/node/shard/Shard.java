@@ -63,9 +63,9 @@ public final class Shard {
   }
 
   /** Returns null if this node does not hold the shard. */
-  @Nullable ReplicaThread replicaThreadOrNull() {
+  @Nullable ReplicaDriver driverOrNull() {
     RunningReplica own = slot.runningOrNull();
-    return own == null ? null : own.replicaThread;
+    return own == null ? null : own.driver;
   }
 
   public int number() {
@@ -187,7 +187,7 @@ public final class Shard {
   public void onTick() {
     RunningReplica own = slot.runningOrNull();
     if (own != null) {
-      own.replicaThread.tick();
+      own.driver.tick();
     }
   }
 
@@ -243,7 +243,7 @@ public final class Shard {
   /** Returns how long the replica has worked; 0 if this node does not hold the shard. */
   public long workedNanos() {
     RunningReplica own = slot.runningOrNull();
-    return own == null ? 0 : own.replicaThread.workedNanos();
+    return own == null ? 0 : own.driver.workedNanos();
   }
 
   /** Like {@link #workedNanos}, for writing to the store, which another thread does. */
@@ -295,7 +295,7 @@ public final class Shard {
 
   /** Claims the stalls of this shard's disk and followers between two times. */
   public void explainStalls(Breakdown time, long fromNanos, long toNanos) {
-    ReplicaThread replica = replicaThreadOrNull();
+    ReplicaDriver replica = driverOrNull();
     if (replica != null) {
       replica.stalls.disk.explain(time, fromNanos, toNanos, Long.MAX_VALUE);
       replica.stalls.followers.explain(time, fromNanos, toNanos, Long.MAX_VALUE);
@@ -321,7 +321,7 @@ public final class Shard {
     RunningReplica own = slot.runningOrNull();
     if (own != null) {
       own.expiryLateMillis = lateMillis;
-      own.replicaThread.limitExpiring(putsPerSecond);
+      own.driver.limitExpiring(putsPerSecond);
     }
   }
 

@@ -139,15 +139,17 @@ public final class SlowCalls {
 
   /** Returns the first key of a read or write, and null for any other request. */
   private static @Nullable ByteString keyOrNull(Message request) {
-    if (request instanceof TxnRequest txn) {
-      return TxnKeys.deciding(txn);
-    } else if (request instanceof MultiGetRequest many) {
-      return many.getKeysCount() == 0 ? ByteString.EMPTY : many.getKeys(0);
-    } else if (request instanceof ClearRequest clear) {
-      KeyRange range = clear.getRange();
-      return range.getPrefix().isEmpty() ? range.getStart() : range.getPrefix();
-    }
-    FieldDescriptor field = request.getDescriptorForType().findFieldByName("key");
-    return field == null ? null : (ByteString) request.getField(field);
+    return switch (request) {
+      case TxnRequest txn -> TxnKeys.deciding(txn);
+      case MultiGetRequest many -> many.getKeysCount() == 0 ? ByteString.EMPTY : many.getKeys(0);
+      case ClearRequest clear -> {
+        KeyRange range = clear.getRange();
+        yield range.getPrefix().isEmpty() ? range.getStart() : range.getPrefix();
+      }
+      default -> {
+        FieldDescriptor field = request.getDescriptorForType().findFieldByName("key");
+        yield field == null ? null : (ByteString) request.getField(field);
+      }
+    };
   }
 }

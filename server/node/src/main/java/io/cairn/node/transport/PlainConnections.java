@@ -110,18 +110,15 @@ final class PlainConnections implements ServerInterceptor {
                   || isReplicaRead(it.getMultiGet())
                   || isReplicaRead(it.getExists()));
     }
-    Consistency level = Consistency.CONSISTENCY_STRONG;
-    if (request instanceof GetRequest get) {
-      level = get.getConsistency();
-    } else if (request instanceof MultiGetRequest multiGet) {
-      level = multiGet.getConsistency();
-    } else if (request instanceof ExistsRequest exists) {
-      level = exists.getConsistency();
-    } else if (request instanceof ScanRequest scan) {
-      level = scan.getConsistency();
-    } else if (request instanceof KeysRequest keys) {
-      level = keys.getConsistency();
-    }
+    Consistency level =
+        switch (request) {
+          case GetRequest get -> get.getConsistency();
+          case MultiGetRequest multiGet -> multiGet.getConsistency();
+          case ExistsRequest exists -> exists.getConsistency();
+          case ScanRequest scan -> scan.getConsistency();
+          case KeysRequest keys -> keys.getConsistency();
+          default -> Consistency.CONSISTENCY_STRONG;
+        };
     return level == Consistency.CONSISTENCY_EVENTUAL || level == Consistency.CONSISTENCY_SESSION;
   }
 

@@ -54,21 +54,26 @@ record Transact(List<Action> actions) implements Step {
     List<Map<String, String>> read = new ArrayList<>();
     for (int i = 0; i < actions.size(); i++) {
       Action action = actions.get(i);
-      if (action instanceof Get get) {
-        byte[] value = transaction.get(bytes(get.key));
-        read.add(value == null ? Map.of() : Map.of(get.key, text(value)));
-      } else if (action instanceof Scan scan) {
-        Map<String, String> entries = new TreeMap<>();
-        transaction
-            .scan(scan.span.toRange())
-            .forEach((key, value) -> entries.put(text(key), text(value)));
-        read.add(entries);
-      } else if (action instanceof Write write) {
-        write.op.addTo(transaction);
-      } else if (action instanceof Interrupt interrupt && i >= nextInterrupt.get()) {
-        nextInterrupt.set(i + 1);
-        interrupt.step.run(run);
-        hadSums.add(readsOrNull(run.model) != null);
+      switch (action) {
+        case Get get -> {
+          byte[] value = transaction.get(bytes(get.key));
+          read.add(value == null ? Map.of() : Map.of(get.key, text(value)));
+        }
+        case Scan scan -> {
+          Map<String, String> entries = new TreeMap<>();
+          transaction
+              .scan(scan.span.toRange())
+              .forEach((key, value) -> entries.put(text(key), text(value)));
+          read.add(entries);
+        }
+        case Write write -> write.op.addTo(transaction);
+        case Interrupt interrupt -> {
+          if (i >= nextInterrupt.get()) {
+            nextInterrupt.set(i + 1);
+            interrupt.step.run(run);
+            hadSums.add(readsOrNull(run.model) != null);
+          }
+        }
       }
     }
     return read;
@@ -80,14 +85,21 @@ record Transact(List<Action> actions) implements Step {
     List<Map<String, String>> read = new ArrayList<>();
     for (Action action : actions) {
       Map<String, String> entries = new TreeMap<>(values);
-      if (action instanceof Get get) {
-        entries.keySet().removeIf(key -> !key.equals(get.key));
-        read.add(entries);
-      } else if (action instanceof Scan scan) {
-        entries.keySet().removeIf(key -> !scan.span.contains(key));
-        read.add(entries);
-      } else if (action instanceof Write write && !write.op.applyTo(values)) {
-        return null;
+      switch (action) {
+        case Get get -> {
+          entries.keySet().removeIf(key -> !key.equals(get.key));
+          read.add(entries);
+        }
+        case Scan scan -> {
+          entries.keySet().removeIf(key -> !scan.span.contains(key));
+          read.add(entries);
+        }
+        case Write write -> {
+          if (!write.op.applyTo(values)) {
+            return null;
+          }
+        }
+        case Interrupt _ -> {}
       }
     }
     return read;

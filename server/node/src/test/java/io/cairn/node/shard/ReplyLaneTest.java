@@ -129,7 +129,7 @@ class ReplyLaneTest {
 
   /** Blocks the first replica in this state, with more writes under way than a test holds. */
   private void stall(boolean seemsPrompt) throws Exception {
-    ReplicaThread replica = Objects.requireNonNull(stalled.replicaThreadOrNull());
+    ReplicaDriver replica = Objects.requireNonNull(stalled.driverOrNull());
     CompletableFuture<Boolean> hasStalled;
     do {
       if (seemsPrompt) {

@@ -35,7 +35,7 @@ public class Idleness {
   protected void onRestEnded() {}
 
   /** Notes work for a replica. Only the rare rounds of a shard at rest do not disturb. */
-  public final void onInput(Object input) {
+  public final void onInput(Input input) {
     boolean isRound =
         input instanceof Input.Received received
             && (received.message() instanceof PeerMessage.Ack

@@ -41,7 +41,9 @@ record Judgement(int failedCheck, @Nullable Problem problem, List<byte[]> writes
                 Operation.put(
                     key,
                     write.value(),
-                    write.keepsExpiry() ? Long.MAX_VALUE : -write.ttlMillis(),
+                    write.keepsExpiry()
+                        ? Long.MAX_VALUE
+                        : Operation.expiresAfter(write.ttlMillis()),
                     client,
                     sequence);
             case DELETE -> Operation.delete(key, client, sequence);
@@ -49,7 +51,11 @@ record Judgement(int failedCheck, @Nullable Problem problem, List<byte[]> writes
                 Operation.put(key, StoredNumber.LONGEST, Long.MAX_VALUE, client, sequence);
             case SET_EXPIRY, EXTEND_EXPIRY ->
                 Operation.put(
-                    key, Key.of(new byte[keptValueBytes]), -write.ttlMillis(), client, sequence);
+                    key,
+                    Key.of(new byte[keptValueBytes]),
+                    Operation.expiresAfter(write.ttlMillis()),
+                    client,
+                    sequence);
             case CLEAR -> Operation.deleteRange(key, write.end(), client, sequence);
           });
     }
@@ -117,7 +123,7 @@ record Judgement(int failedCheck, @Nullable Problem problem, List<byte[]> writes
         Operation.put(
             write.key(),
             found.value(),
-            -write.ttlMillis(),
+            Operation.expiresAfter(write.ttlMillis()),
             Operation.clientId(planned),
             Operation.sequence(planned));
     return new Judgement(0, null, List.of(put));
@@ -145,7 +151,7 @@ record Judgement(int failedCheck, @Nullable Problem problem, List<byte[]> writes
     return Operation.put(
         write.key(),
         value,
-        before == null ? -write.ttlMillis() : before.expiryMillis(),
+        before == null ? Operation.expiresAfter(write.ttlMillis()) : before.expiryMillis(),
         Operation.clientId(planned),
         Operation.sequence(planned));
   }

@@ -56,14 +56,19 @@ public final class Participant {
         guard,
         commit ? new WriteId(id.clientId(), id.number(), 0, true) : WriteId.NONE,
         result -> {
-          if (result instanceof WriteResult.Confirmed ended && ended.duplicate()) {
-            node.recall(ended.offset(), done);
-          } else if (result instanceof WriteResult.BelowLevel ended && ended.duplicate()) {
-            node.recall(ended.offset(), done);
-          } else if (result instanceof WriteResult.Confirmed ended) {
-            done.accept(new Written(shard, inThisEpoch.epoch(), ended.offset(), operations));
-          } else if (result instanceof WriteResult.BelowLevel ended) {
-            done.accept(new Written(shard, inThisEpoch.epoch(), ended.offset(), operations));
+          switch (result) {
+            case WriteResult.Confirmed ended when ended.duplicate() ->
+                node.recall(ended.offset(), done);
+            case WriteResult.BelowLevel ended when ended.duplicate() ->
+                node.recall(ended.offset(), done);
+            case WriteResult.Confirmed ended ->
+                done.accept(new Written(shard, inThisEpoch.epoch(), ended.offset(), operations));
+            case WriteResult.BelowLevel ended ->
+                done.accept(new Written(shard, inThisEpoch.epoch(), ended.offset(), operations));
+            case WriteResult.Refused _,
+                WriteResult.Unknown _,
+                WriteResult.NotMet _,
+                WriteResult.LookAgain _ -> {}
           }
         });
   }

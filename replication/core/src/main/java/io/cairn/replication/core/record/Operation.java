@@ -162,12 +162,21 @@ public final class Operation {
   /**
    * A put of a key that expires.
    *
-   * @param expiry the expiry time, in milliseconds on the shard's clock; 0 for never. A negative
-   *     value is the negated time to live, which the leader converts to an expiry time.
+   * @param expiry the expiry time, in milliseconds on the shard's clock; 0 for never; or the result
+   *     of {@link #expiresAfter}
    */
   public static byte[] put(
       ByteSource key, ByteSource value, long expiry, long clientId, long sequence) {
     return encode(Kind.PUT, key, value, expiry, clientId, sequence);
+  }
+
+  /**
+   * Returns the expiry of a put that has a time to live; 0 means for ever. Only the leader may read
+   * the shard's clock, so the put carries the negated time to live until the leader replaces it
+   * with an expiry time.
+   */
+  public static long expiresAfter(long ttlMillis) {
+    return -ttlMillis;
   }
 
   public static byte[] delete(ByteSource key, long clientId, long sequence) {

@@ -9,7 +9,7 @@ import io.cairn.replication.core.record.Operation;
 import java.util.List;
 
 /** Something that happens to a replica. */
-public sealed interface Input {
+public sealed interface Input extends ReplicaEvent {
 
   /**
    * The next record of the log, which is durable. Only sent to a replica during recovery. The first

@@ -29,7 +29,8 @@ public record Proposal(
     long seenOffset,
     boolean firstAttempt,
     @Nullable Guard guard,
-    Object context) {
+    Object context)
+    implements ReplicaEvent {
   private static final byte[] NOTHING = Operation.noOp();
 
   public Proposal {

@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  * @param context identifies the request for the caller; the replica never looks at it
  */
 public record ReadBarrier(
-    Kind kind, long epoch, long round, long offset, @Nullable KeySelection keys, Object context) {
+    Kind kind, long epoch, long round, long offset, @Nullable KeySelection keys, Object context)
+    implements ReplicaEvent {
 
   /** The read saw only what was in the store. */
   public static final long NOTHING_PENDING = -1;

@@ -41,6 +41,22 @@ public final class ReplicaStatus {
      */
     HALTED;
 
+    /**
+     * The allowed transitions, with their causes.
+     *
+     * <pre>
+     * RECOVERING    → FOLLOWER       the log is recovered, and the first metadata has arrived
+     * FOLLOWER      → OPENING_EPOCH  the metadata names this node as the leader of a new epoch
+     * FOLLOWER      → REBUILDING     the leader has trimmed the records that this replica needs
+     * FOLLOWER      → WITHDRAWN      other nodes hold the shard, or it was merged into another
+     * OPENING_EPOCH → LEADER         the first record of the epoch is applied
+     * OPENING_EPOCH → FOLLOWER       as for a LEADER
+     * LEADER        → FOLLOWER       the metadata or a message has a newer epoch, the metadata no
+     *                                longer names this leader, or the replica is damaged
+     * not stopped   → DAMAGED        the node has found damage in the log or the store
+     * any other     → HALTED         the log or the store has failed
+     * </pre>
+     */
     boolean mayBecome(Role next) {
       if (next == DAMAGED) {
         return !isOver();

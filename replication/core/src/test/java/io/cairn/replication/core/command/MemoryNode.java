@@ -241,14 +241,18 @@ final class MemoryNode {
     }
 
     private void carryOut(Effect effect) {
-      if (effect instanceof Effect.Append append) {
-        log.add(append.record());
-        step(new Input.LogDurable(0, append.record().endOffset(), 0));
-      } else if (effect instanceof Effect.Apply apply) {
-        store(apply.record());
-        step(new Input.Applied(apply.record().endOffset()));
-      } else if (effect instanceof Effect.CompleteWrite write) {
-        ((Waiter) write.proposal().context()).result.accept(results.apply(write.result()));
+      switch (effect) {
+        case Effect.Append append -> {
+          log.add(append.record());
+          step(new Input.LogDurable(0, append.record().endOffset(), 0));
+        }
+        case Effect.Apply apply -> {
+          store(apply.record());
+          step(new Input.Applied(apply.record().endOffset()));
+        }
+        case Effect.CompleteWrite write ->
+            ((Waiter) write.proposal().context()).result.accept(results.apply(write.result()));
+        default -> {}
       }
     }
 

@@ -192,11 +192,13 @@ final class ClusterScenario {
 
   private void agree(MetadataChange change) {
     ChangeResult result = metadata.apply(change);
-    if (result instanceof ChangeResult.Applied applied && !applied.metadata().equals(metadata)) {
-      metadata = applied.metadata();
-      tellNodes();
-    } else if (result instanceof ChangeResult.Refused refused) {
-      output.add("refused: " + refused.sentence());
+    switch (result) {
+      case ChangeResult.Applied applied when !applied.metadata().equals(metadata) -> {
+        metadata = applied.metadata();
+        tellNodes();
+      }
+      case ChangeResult.Refused refused -> output.add("refused: " + refused.sentence());
+      case ChangeResult.Applied _ -> {}
     }
   }
 

@@ -87,10 +87,10 @@ class CutPauseTest {
     replica.step(
         input,
         effect -> {
-          if (effect instanceof Effect.Append append) {
-            recordEnds.add(append.record().endOffset());
-          } else if (effect instanceof Effect.Paused paused) {
-            bounds.add(paused.bound().bound().offset());
+          switch (effect) {
+            case Effect.Append append -> recordEnds.add(append.record().endOffset());
+            case Effect.Paused paused -> bounds.add(paused.bound().bound().offset());
+            default -> {}
           }
         });
   }

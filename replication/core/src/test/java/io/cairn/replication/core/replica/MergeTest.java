@@ -90,11 +90,15 @@ class MergeTest {
       nowNanos += TICK_NANOS;
       step(new Input.Tick(nowNanos));
       for (Effect effect : List.copyOf(effects)) {
-        if (effect instanceof Effect.ReadKeys read) {
-          step(new Input.KeysRead(read, stored));
-          maybeAnswerSlice();
-        } else if (effect instanceof Effect.ProposeKeys propose) {
-          return propose.change();
+        switch (effect) {
+          case Effect.ReadKeys read -> {
+            step(new Input.KeysRead(read, stored));
+            maybeAnswerSlice();
+          }
+          case Effect.ProposeKeys propose -> {
+            return propose.change();
+          }
+          default -> {}
         }
       }
     }

@@ -36,13 +36,13 @@ class ReplacementTest {
     leader.step(
         input,
         effect -> {
-          if (effect instanceof Effect.Append append) {
-            first = append.record();
-          } else if (effect instanceof Effect.ProposeIsr proposal) {
-            proposed.add(proposal.change().isr().stream().map(ProcessId::nodeId).toList());
-          } else if (effect instanceof Effect.Send send
-              && send.message() instanceof PeerMessage.Append append) {
-            round = append.round();
+          switch (effect) {
+            case Effect.Append append -> first = append.record();
+            case Effect.ProposeIsr proposal ->
+                proposed.add(proposal.change().isr().stream().map(ProcessId::nodeId).toList());
+            case Effect.Send send when send.message() instanceof PeerMessage.Append append ->
+                round = append.round();
+            default -> {}
           }
         });
   }

@@ -216,12 +216,14 @@ final class Scenario {
   }
 
   static String text(WriteResult result) {
-    if (result instanceof WriteResult.Confirmed confirmed) {
-      return "confirmed at " + confirmed.offset() + (confirmed.duplicate() ? ", again" : "");
-    } else if (result instanceof WriteResult.Refused refused) {
-      return "refused " + refused.reason();
-    }
-    return "unknown " + ((WriteResult.Unknown) result).reason();
+    return switch (result) {
+      case WriteResult.Confirmed confirmed ->
+          "confirmed at " + confirmed.offset() + (confirmed.duplicate() ? ", again" : "");
+      case WriteResult.Refused refused -> "refused " + refused.reason();
+      case WriteResult.Unknown unknown -> "unknown " + unknown.reason();
+      case WriteResult.BelowLevel _, WriteResult.NotMet _, WriteResult.LookAgain _ ->
+          throw new AssertionError("no scenario expects " + result);
+    };
   }
 
   static String text(LogRecord record) {

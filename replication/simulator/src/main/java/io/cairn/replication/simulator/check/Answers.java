@@ -87,19 +87,23 @@ final class Answers {
   }
 
   void onInput(Input input) {
-    if (input instanceof Input.Propose propose) {
-      for (Proposal proposal : propose.proposals()) {
-        Attempt attempt = new Attempt(proposal);
-        writes.put(proposal.context(), attempt);
-        if (!attempt.proposed.isEmpty()) {
-          notAppended.add(attempt);
+    switch (input) {
+      case Input.Propose propose -> {
+        for (Proposal proposal : propose.proposals()) {
+          Attempt attempt = new Attempt(proposal);
+          writes.put(proposal.context(), attempt);
+          if (!attempt.proposed.isEmpty()) {
+            notAppended.add(attempt);
+          }
         }
       }
-    } else if (input instanceof Input.Read read) {
-      for (ReadBarrier barrier : read.barriers()) {
-        reads.add(barrier.context());
-        pauses += barrier.kind() == ReadBarrier.Kind.PAUSE ? 1 : 0;
+      case Input.Read read -> {
+        for (ReadBarrier barrier : read.barriers()) {
+          reads.add(barrier.context());
+          pauses += barrier.kind() == ReadBarrier.Kind.PAUSE ? 1 : 0;
+        }
       }
+      default -> {}
     }
   }
 
@@ -172,27 +176,28 @@ final class Answers {
     // waited. The log then holds the earlier attempt at the offset noted for this one.
     boolean ofAnOffer =
         !attempt.operations().isEmpty() && cutOff.wasCutOff(attempt.operations().get(0));
-    if (result instanceof WriteResult.Refused
-        || result instanceof WriteResult.NotMet
-        || result instanceof WriteResult.LookAgain) {
-      Failure.require(
-          ofAnOffer || attempt.offset == NOT_APPENDED,
-          "a write was refused, but it is in the log at offset {}",
-          attempt.offset);
-    } else if (result instanceof WriteResult.Confirmed done) {
-      if (done.duplicate()) {
-        Failure.require(
-            ofAnOffer || attempt.offset == NOT_APPENDED,
-            "a write was confirmed as a repetition, but this attempt is in the log at offset {}",
-            attempt.offset);
-      } else {
-        Failure.require(
-            attempt.offset == done.offset(),
-            "a write was confirmed as the first attempt, at offset {}, but this attempt is at {} (-1: not"
-                + " in the log)",
-            done.offset(),
-            attempt.offset);
+    switch (result) {
+      case WriteResult.Refused _, WriteResult.NotMet _, WriteResult.LookAgain _ ->
+          Failure.require(
+              ofAnOffer || attempt.offset == NOT_APPENDED,
+              "a write was refused, but it is in the log at offset {}",
+              attempt.offset);
+      case WriteResult.Confirmed done -> {
+        if (done.duplicate()) {
+          Failure.require(
+              ofAnOffer || attempt.offset == NOT_APPENDED,
+              "a write was confirmed as a repetition, but this attempt is in the log at offset {}",
+              attempt.offset);
+        } else {
+          Failure.require(
+              attempt.offset == done.offset(),
+              "a write was confirmed as the first attempt, at offset {}, but this attempt is at {} (-1: not"
+                  + " in the log)",
+              done.offset(),
+              attempt.offset);
+        }
       }
+      case WriteResult.BelowLevel _, WriteResult.Unknown _ -> {}
     }
     notAppended.remove(attempt);
   }

@@ -49,14 +49,18 @@ final class Bounds {
   }
 
   void onInput(Input input) {
-    if (input instanceof Input.LogDurable durable) {
-      while (isBelow(unsynced, durable.durableEndOffset())) {
-        unsynced.remove();
+    switch (input) {
+      case Input.LogDurable durable -> {
+        while (isBelow(unsynced, durable.durableEndOffset())) {
+          unsynced.remove();
+        }
       }
-    } else if (input instanceof Input.Applied applied) {
-      while (isBelow(unapplied, applied.appliedOffset())) {
-        forget(unapplied.remove());
+      case Input.Applied applied -> {
+        while (isBelow(unapplied, applied.appliedOffset())) {
+          forget(unapplied.remove());
+        }
       }
+      default -> {}
     }
   }
 

@@ -131,55 +131,64 @@ public final class ReplicaChecks {
   }
 
   public void onEffect(Effect effect) {
-    if (effect instanceof Effect.Append append) {
-      truth.onAppend(append.record());
-      shard.onAppend(append.record());
-      bounds.onAppend(append.record());
-      if (machine.leads()) {
-        cluster.expiries.onAppended(machine.setup.shard(), truth, append.record());
-        answers.onAppend(append.record());
+    switch (effect) {
+      case Effect.Append append -> {
+        truth.onAppend(append.record());
+        shard.onAppend(append.record());
+        bounds.onAppend(append.record());
+        if (machine.leads()) {
+          cluster.expiries.onAppended(machine.setup.shard(), truth, append.record());
+          answers.onAppend(append.record());
+        }
       }
-    } else if (effect instanceof Effect.CutLog cut) {
-      if (!hasReportedDoubt && machine.status().epoch() >= shard.forcedEpoch()) {
-        shard.givenUp.requireNoneIn(cut.lost());
+      case Effect.CutLog cut -> {
+        if (!hasReportedDoubt && machine.status().epoch() >= shard.forcedEpoch()) {
+          shard.givenUp.requireNoneIn(cut.lost());
+        }
+        hasReportedDoubt = false;
+        shard.onCut(truth, cut.endOffset());
+        truth.onCut(cut.endOffset());
+        cluster.cutOff.onLost(cut.lost());
+        world.count(Event.CUTS);
+        bounds.onCut(cut.endOffset());
       }
-      hasReportedDoubt = false;
-      shard.onCut(truth, cut.endOffset());
-      truth.onCut(cut.endOffset());
-      cluster.cutOff.onLost(cut.lost());
-      world.count(Event.CUTS);
-      bounds.onCut(cut.endOffset());
-    } else if (effect instanceof Effect.Send send) {
-      if (send.message() instanceof PeerMessage.Ack ack) {
-        Failure.require(
-            ack.durableEndOffset() <= truth.forcedEndOffset(),
-            "I1: a follower acknowledged the log up to {}, but has forced it only up to {}",
-            ack.durableEndOffset(),
-            truth.forcedEndOffset());
-        truth.onReported();
+      case Effect.Send send -> {
+        if (send.message() instanceof PeerMessage.Ack ack) {
+          Failure.require(
+              ack.durableEndOffset() <= truth.forcedEndOffset(),
+              "I1: a follower acknowledged the log up to {}, but has forced it only up to {}",
+              ack.durableEndOffset(),
+              truth.forcedEndOffset());
+          truth.onReported();
+        }
+        if (send.message() instanceof PeerMessage.OfferAnswer answer && isOfTheCluster()) {
+          onOfferAnswered(send.to(), answer);
+        }
       }
-      if (send.message() instanceof PeerMessage.OfferAnswer answer && isOfTheCluster()) {
-        onOfferAnswered(send.to(), answer);
+      case Effect.Rebuild rebuild -> cluster.cutOff.onLost(rebuild.lost());
+      case Effect.Withdrawn withdrawn -> cluster.cutOff.onLost(withdrawn.lost());
+      case Effect.InDoubt _ -> hasReportedDoubt = true;
+      case Effect.OfferSettled settled -> {
+        world.countIf(!settled.outOfReach().isEmpty(), Event.OFFERS_OUT_OF_REACH);
+        settled.placed().forEach(write -> world.count(Event.OFFERS_PLACED));
+        settled.superseded().forEach(write -> world.count(Event.OFFERS_SUPERSEDED));
       }
-    } else if (effect instanceof Effect.Rebuild rebuild) {
-      cluster.cutOff.onLost(rebuild.lost());
-    } else if (effect instanceof Effect.Withdrawn withdrawn) {
-      cluster.cutOff.onLost(withdrawn.lost());
-    } else if (effect instanceof Effect.InDoubt) {
-      hasReportedDoubt = true;
-    } else if (effect instanceof Effect.OfferSettled settled) {
-      world.countIf(!settled.outOfReach().isEmpty(), Event.OFFERS_OUT_OF_REACH);
-      settled.placed().forEach(write -> world.count(Event.OFFERS_PLACED));
-      settled.superseded().forEach(write -> world.count(Event.OFFERS_SUPERSEDED));
-    } else if (effect instanceof Effect.CompleteWrite complete) {
-      onWriteAnswered(complete.proposal(), complete.result());
-    } else if (effect instanceof Effect.CompleteRead complete) {
-      answers.onReadAnswered(complete.barrier());
-    } else if (effect instanceof Effect.Paused paused) {
-      answers.onReadAnswered(paused.barrier());
-    } else if (effect instanceof Effect.FailRead fail) {
-      answers.onReadAnswered(fail.barrier());
-      world.countIf(fail.reason() == WriteResult.Refusal.OVERLOADED, Event.OVERLOADS);
+      case Effect.CompleteWrite complete -> onWriteAnswered(complete.proposal(), complete.result());
+      case Effect.CompleteRead complete -> answers.onReadAnswered(complete.barrier());
+      case Effect.Paused paused -> answers.onReadAnswered(paused.barrier());
+      case Effect.FailRead fail -> {
+        answers.onReadAnswered(fail.barrier());
+        world.countIf(fail.reason() == WriteResult.Refusal.OVERLOADED, Event.OVERLOADS);
+      }
+      case Effect.TrimLog _,
+          Effect.ReadLog _,
+          Effect.Apply _,
+          Effect.SendToShard _,
+          Effect.ReadKeys _,
+          Effect.ProposeIsr _,
+          Effect.Resign _,
+          Effect.ProposeKeys _,
+          Effect.Halt _ -> {}
     }
   }
 
@@ -198,19 +207,23 @@ public final class ReplicaChecks {
 
   private void onWriteAnswered(Proposal proposal, WriteResult result) {
     answers.onWriteAnswered(proposal, result);
-    if (result instanceof WriteResult.Refused refused) {
-      world.countIf(refused.reason() == WriteResult.Refusal.OVERLOADED, Event.OVERLOADS);
-    } else if (result instanceof WriteResult.Confirmed done) {
-      boolean strong = proposal.consistency() == Consistency.STRONG;
-      onDone(done.offset(), strong);
-      truth.checkIsThere(proposal, done.offset());
-    } else if (result instanceof WriteResult.BelowLevel done) {
-      onDone(done.offset(), true);
-      truth.checkIsThere(proposal, done.offset());
-    } else if (result instanceof WriteResult.NotMet
-        && proposal.clientId() != Operation.NO_CLIENT
-        && !Operation.isSystemDelete(proposal.operation())) {
-      truth.checkIsNotThere(proposal);
+    switch (result) {
+      case WriteResult.Refused refused ->
+          world.countIf(refused.reason() == WriteResult.Refusal.OVERLOADED, Event.OVERLOADS);
+      case WriteResult.Confirmed done -> {
+        boolean strong = proposal.consistency() == Consistency.STRONG;
+        onDone(done.offset(), strong);
+        truth.checkIsThere(proposal, done.offset());
+      }
+      case WriteResult.BelowLevel done -> {
+        onDone(done.offset(), true);
+        truth.checkIsThere(proposal, done.offset());
+      }
+      case WriteResult.NotMet _
+          when proposal.clientId() != Operation.NO_CLIENT
+              && !Operation.isSystemDelete(proposal.operation()) ->
+          truth.checkIsNotThere(proposal);
+      case WriteResult.NotMet _, WriteResult.LookAgain _, WriteResult.Unknown _ -> {}
     }
   }
 

@@ -60,35 +60,38 @@ final class Moves {
   void onAgreed(MetadataChange change, int shards) {
     long now = service.seconds();
     for (MetadataChange part : Authority.partsOf(change)) {
-      if (now < aftermathUntil
-          && (part instanceof IsrChange.Transfer || part instanceof ReplicaChange.AddReplica)) {
-        Failure.require(
-            ++aftermathMoves <= 2 * Placement.DEFAULT_FACTOR * shards,
-            "placement does not settle: {} moves",
-            aftermathMoves);
-      } else if (part instanceof IsrChange.Transfer move) {
-        mostLeadersAnHour = Math.max(mostLeadersAnHour, count(leaders, HOUR_SECONDS));
-        Failure.require(
-            leaders.size() <= shards, "{} leaders have moved in an hour", leaders.size());
-        Deque<Long> times = byLeader.computeIfAbsent(move.shard(), shard -> new ArrayDeque<>());
-        if (count(times, Service.DAY_SECONDS) > MOST_A_DAY_PER_LEADER) {
-          throw new Failure(
-              "the leader of shard " + move.shard() + " oscillates, at seconds " + times);
+      switch (part) {
+        case IsrChange.Transfer _, ReplicaChange.AddReplica _ when now < aftermathUntil ->
+            Failure.require(
+                ++aftermathMoves <= 2 * Placement.DEFAULT_FACTOR * shards,
+                "placement does not settle: {} moves",
+                aftermathMoves);
+        case IsrChange.Transfer move -> {
+          mostLeadersAnHour = Math.max(mostLeadersAnHour, count(leaders, HOUR_SECONDS));
+          Failure.require(
+              leaders.size() <= shards, "{} leaders have moved in an hour", leaders.size());
+          Deque<Long> times = byLeader.computeIfAbsent(move.shard(), shard -> new ArrayDeque<>());
+          if (count(times, Service.DAY_SECONDS) > MOST_A_DAY_PER_LEADER) {
+            throw new Failure(
+                "the leader of shard " + move.shard() + " oscillates, at seconds " + times);
+          }
         }
-      } else if (part instanceof ReplicaChange.AddReplica move) {
-        replicas.removeIf(copy -> now - copy.seconds >= HOUR_SECONDS);
-        replicas.add(new Copy(now, Math.min(1, shards * service.dataShare(move.shard()))));
-        mostReplicasAnHour = Math.max(mostReplicasAnHour, replicas.size());
-        Failure.require(
-            replicas.stream().mapToDouble(Copy::weight).sum() <= 3 + shards / 4,
-            "{} replicas have moved in an hour",
-            replicas.size());
-        Long left = leftAt.get(List.of(move.shard(), move.adding()));
-        Failure.require(
-            left == null || now - left > Service.DAY_SECONDS,
-            "a replica of shard {} oscillates",
-            move.shard());
-        leftAt.put(List.of(move.shard(), move.removing()), now);
+        case ReplicaChange.AddReplica move -> {
+          replicas.removeIf(copy -> now - copy.seconds >= HOUR_SECONDS);
+          replicas.add(new Copy(now, Math.min(1, shards * service.dataShare(move.shard()))));
+          mostReplicasAnHour = Math.max(mostReplicasAnHour, replicas.size());
+          Failure.require(
+              replicas.stream().mapToDouble(Copy::weight).sum() <= 3 + shards / 4,
+              "{} replicas have moved in an hour",
+              replicas.size());
+          Long left = leftAt.get(List.of(move.shard(), move.adding()));
+          Failure.require(
+              left == null || now - left > Service.DAY_SECONDS,
+              "a replica of shard {} oscillates",
+              move.shard());
+          leftAt.put(List.of(move.shard(), move.removing()), now);
+        }
+        default -> {}
       }
     }
   }

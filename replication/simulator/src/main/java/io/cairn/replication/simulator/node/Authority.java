@@ -208,38 +208,40 @@ public final class Authority {
         return result; // no operator would remove the last replica with an intact disk
       }
     }
-    if (result instanceof ChangeResult.Applied applied
-        && applied.metadata().version() > metadata.version()) {
-      if (change instanceof Register register) {
-        cluster.second.onRegistered(register, metadata.nodes().get(register.process().nodeId()));
+    switch (result) {
+      case ChangeResult.Applied applied when applied.metadata().version() > metadata.version() -> {
+        if (change instanceof Register register) {
+          cluster.second.onRegistered(register, metadata.nodes().get(register.process().nodeId()));
+        }
+        metadata = applied.metadata();
+        recent.add(0, metadata);
+        recent.subList(Math.min(RECENT_VERSIONS, recent.size()), recent.size()).clear();
+        world.log(() -> "agreed " + change + ": " + Descriptions.metadata(metadata));
+        cluster.truth.onMetadata(metadata);
+        world.countIf(
+            change instanceof MergeChange.PlanMerge merge && merge.plan() == null,
+            Event.MERGES_GIVEN_UP);
+        world.countIf(partsOf(change).size() > 1, Event.SHARD_BATCHES);
+        if (change instanceof ForceLeader force) {
+          world.count(Event.FORCED_LEADERS);
+          NodeDisk disk = cluster.node(force.target()).disk();
+          Folder folder = disk.folders.get(force.shard());
+          cluster
+              .truth
+              .shard(force.shard())
+              .onForced(
+                  folder == null
+                      ? new FolderTruth(cluster.truth.shard(force.shard()))
+                      : folder.truth);
+        }
+        controller.onMetadata(metadata);
+        listeners.get().forEach(this::tell);
+        onAgreed.accept(change);
       }
-      metadata = applied.metadata();
-      recent.add(0, metadata);
-      recent.subList(Math.min(RECENT_VERSIONS, recent.size()), recent.size()).clear();
-      world.log(() -> "agreed " + change + ": " + Descriptions.metadata(metadata));
-      cluster.truth.onMetadata(metadata);
-      world.countIf(
-          change instanceof MergeChange.PlanMerge merge && merge.plan() == null,
-          Event.MERGES_GIVEN_UP);
-      world.countIf(partsOf(change).size() > 1, Event.SHARD_BATCHES);
-      if (change instanceof ForceLeader force) {
-        world.count(Event.FORCED_LEADERS);
-        NodeDisk disk = cluster.node(force.target()).disk();
-        Folder folder = disk.folders.get(force.shard());
-        cluster
-            .truth
-            .shard(force.shard())
-            .onForced(
-                folder == null
-                    ? new FolderTruth(cluster.truth.shard(force.shard()))
-                    : folder.truth);
-      }
-      controller.onMetadata(metadata);
-      listeners.get().forEach(this::tell);
-      onAgreed.accept(change);
-    } else if (result instanceof ChangeResult.Refused refused
-        && !(change instanceof AlterIsr || change instanceof IsrBatch)) {
-      world.log(() -> "refused " + change + ": " + refused.refusal());
+      case ChangeResult.Refused refused
+          when !(change instanceof AlterIsr || change instanceof IsrBatch) ->
+          world.log(() -> "refused " + change + ": " + refused.refusal());
+      case ChangeResult.Applied _, ChangeResult.Refused _ -> {}
     }
     return result;
   }
@@ -295,13 +297,13 @@ public final class Authority {
     /** The operator creates the shards that the run needs. A move may be late or lost. */
     @Override
     public void propose(MetadataChange change, Consumer<@Nullable ChangeResult> then) {
-      if (change instanceof NodeChange
-          || change instanceof IsrChange.Elect
-          || change instanceof IsrBatch) {
-        then.accept(apply(change));
-      } else if (!(change instanceof ReplicaChange.CreateShards)) {
-        Consumer<ChangeResult> answer = answerOrNull(world::schedule, then);
-        world.network.deliver(() -> onProposal(change, answer));
+      switch (change) {
+        case NodeChange _, IsrChange.Elect _, IsrBatch _ -> then.accept(apply(change));
+        case ReplicaChange.CreateShards _ -> {}
+        default -> {
+          Consumer<ChangeResult> answer = answerOrNull(world::schedule, then);
+          world.network.deliver(() -> onProposal(change, answer));
+        }
       }
     }
 

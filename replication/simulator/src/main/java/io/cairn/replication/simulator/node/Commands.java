@@ -100,20 +100,24 @@ final class Commands implements CommitNode {
 
   private Response respond(Command command, Reply reply) {
     KeySelection.Range first = KeySelection.Range.only(command.decidingKey());
-    if (reply instanceof Reply.Answer answer) {
-      return requests.response(null, first, Map.of()).with(answer);
-    } else if (reply instanceof Reply.Unconfirmed unconfirmed) {
-      return requests.response(unconfirmed.result(), first, Map.of());
-    } else if (reply instanceof Reply.Problem problem) {
-      return switch (problem.kind()) {
-        case INVALID_TRANSACTION -> Response.TOO_LARGE;
-        case TRANSACTION_PENDING, NOT_ENOUGH_REPLICAS, NOT_SERVING, OVERLOADED, DISK_FULL ->
-            requests.refusal(WriteResult.Refusal.LOCKED, first.start());
-        case NOT_A_NUMBER, ANSWER_TOO_LARGE, INVALID_WRITE_ID, UNAUTHENTICATED, PERMISSION_DENIED ->
-            throw new Failure("a valid command was refused: " + problem);
-      };
-    }
-    throw ((Reply.Broken) reply).cause();
+    return switch (reply) {
+      case Reply.Answer answer -> requests.response(null, first, Map.of()).with(answer);
+      case Reply.Unconfirmed unconfirmed ->
+          requests.response(unconfirmed.result(), first, Map.of());
+      case Reply.Problem problem ->
+          switch (problem.kind()) {
+            case INVALID_TRANSACTION -> Response.TOO_LARGE;
+            case TRANSACTION_PENDING, NOT_ENOUGH_REPLICAS, NOT_SERVING, OVERLOADED, DISK_FULL ->
+                requests.refusal(WriteResult.Refusal.LOCKED, first.start());
+            case NOT_A_NUMBER,
+                ANSWER_TOO_LARGE,
+                INVALID_WRITE_ID,
+                UNAUTHENTICATED,
+                PERMISSION_DENIED ->
+                throw new Failure("a valid command was refused: " + problem);
+          };
+      case Reply.Broken broken -> throw broken.cause();
+    };
   }
 
   // For coordinator and participant

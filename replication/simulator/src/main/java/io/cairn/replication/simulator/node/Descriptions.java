@@ -20,51 +20,45 @@ final class Descriptions {
   private Descriptions() {}
 
   static String input(Input input) {
-    if (input instanceof Input.Recovered recovered) {
-      return "recovered " + operations(recovered.record());
-    } else if (input instanceof Input.Propose propose) {
-      return propose.proposals().stream()
-          .map(Descriptions::proposal)
-          .collect(Collectors.joining(", ", "propose ", ""));
-    } else if (input instanceof Input.Read read) {
-      return read.barriers().stream()
-          .map(barrier -> barrier.kind() + " " + barrier.offset())
-          .collect(Collectors.joining(", ", "read ", ""));
-    } else if (input instanceof Input.MetadataChanged changed) {
-      return "metadata " + metadata(changed.metadata());
-    } else if (input instanceof Input.Received received) {
-      return "from " + received.from() + ": " + message(received.message());
-    } else if (input instanceof Input.KeysRead keys) {
-      return "read " + keys.operations().size() + " keys of " + keys.read().range();
-    } else if (input instanceof Input.Inherited) {
-      return "inherits write ids and clock";
-    } else if (input instanceof Input.LogRead read) {
-      return "log read for " + read.to() + " from " + read.fromOffset() + ": " + read.records();
-    }
-    return input.toString();
+    return switch (input) {
+      case Input.Recovered recovered -> "recovered " + operations(recovered.record());
+      case Input.Propose propose ->
+          propose.proposals().stream()
+              .map(Descriptions::proposal)
+              .collect(Collectors.joining(", ", "propose ", ""));
+      case Input.Read read ->
+          read.barriers().stream()
+              .map(barrier -> barrier.kind() + " " + barrier.offset())
+              .collect(Collectors.joining(", ", "read ", ""));
+      case Input.MetadataChanged changed -> "metadata " + metadata(changed.metadata());
+      case Input.Received received ->
+          "from " + received.from() + ": " + message(received.message());
+      case Input.KeysRead keys ->
+          "read " + keys.operations().size() + " keys of " + keys.read().range();
+      case Input.Inherited _ -> "inherits write ids and clock";
+      case Input.LogRead read ->
+          "log read for " + read.to() + " from " + read.fromOffset() + ": " + read.records();
+      default -> input.toString();
+    };
   }
 
   static String effect(Effect effect) {
-    if (effect instanceof Effect.Append append) {
-      return "append " + operations(append.record());
-    } else if (effect instanceof Effect.Apply apply) {
-      return "apply " + apply.record();
-    } else if (effect instanceof Effect.CompleteWrite complete) {
-      return proposal(complete.proposal()) + ": " + complete.result();
-    } else if (effect instanceof Effect.CompleteRead complete) {
-      return "read answered " + complete.barrier().kind() + " " + complete.barrier().offset();
-    } else if (effect instanceof Effect.FailRead fail) {
-      return "read failed " + fail.reason();
-    } else if (effect instanceof Effect.Send send) {
-      return "to " + send.to() + ": " + message(send.message());
-    } else if (effect instanceof Effect.SendToShard send) {
-      return "to shard " + send.shard() + " of " + send.to() + ": " + message(send.message());
-    } else if (effect instanceof Effect.ProposeIsr propose) {
-      return "propose ISR " + propose.change().isr() + " at " + propose.change().expectedVersion();
-    } else if (effect instanceof Effect.ReadLog read) {
-      return "read log for " + read.to() + " from " + read.fromOffset();
-    }
-    return effect.toString();
+    return switch (effect) {
+      case Effect.Append append -> "append " + operations(append.record());
+      case Effect.Apply apply -> "apply " + apply.record();
+      case Effect.CompleteWrite complete ->
+          proposal(complete.proposal()) + ": " + complete.result();
+      case Effect.CompleteRead complete ->
+          "read answered " + complete.barrier().kind() + " " + complete.barrier().offset();
+      case Effect.FailRead fail -> "read failed " + fail.reason();
+      case Effect.Send send -> "to " + send.to() + ": " + message(send.message());
+      case Effect.SendToShard send ->
+          "to shard " + send.shard() + " of " + send.to() + ": " + message(send.message());
+      case Effect.ProposeIsr propose ->
+          "propose ISR " + propose.change().isr() + " at " + propose.change().expectedVersion();
+      case Effect.ReadLog read -> "read log for " + read.to() + " from " + read.fromOffset();
+      default -> effect.toString();
+    };
   }
 
   private static String message(PeerMessage message) {

@@ -95,11 +95,14 @@ final class MetadataAgent implements QuorumView {
                 cluster.environment.zone(self.nodeId()),
                 false),
             result -> {
-              if (result instanceof ChangeResult.Applied applied) {
-                process.onMetadata(applied.metadata());
-              } else if (result instanceof ChangeResult.Refused refused
-                  && registration.onRefused(refused.refusal()) == Registration.Standing.REFUSED) {
-                process.onRefused();
+              switch (result) {
+                case null -> {} // the quorum gave no answer
+                case ChangeResult.Applied applied -> process.onMetadata(applied.metadata());
+                case ChangeResult.Refused refused -> {
+                  if (registration.onRefused(refused.refusal()) == Registration.Standing.REFUSED) {
+                    process.onRefused();
+                  }
+                }
               }
             });
   }

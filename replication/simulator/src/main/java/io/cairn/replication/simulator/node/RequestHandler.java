@@ -44,14 +44,11 @@ final class RequestHandler {
   }
 
   void receive(Request request, Consumer<Response> client) {
-    if (request instanceof Request.Write write) {
-      later(() -> write(write, client));
-    } else if (request instanceof Request.Get get) {
-      later(() -> reads.get(get, client, null));
-    } else if (request instanceof Request.Scan scan) {
-      reads.scan(scan, client);
-    } else if (request instanceof Request.Run run) {
-      later(() -> replica.commands().run(run, client));
+    switch (request) {
+      case Request.Write write -> later(() -> write(write, client));
+      case Request.Get get -> later(() -> reads.get(get, client, null));
+      case Request.Scan scan -> reads.scan(scan, client);
+      case Request.Run run -> later(() -> replica.commands().run(run, client));
     }
   }
 

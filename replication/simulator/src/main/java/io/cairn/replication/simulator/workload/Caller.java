@@ -210,24 +210,25 @@ final class Caller {
 
     private void onResponse(Request sent, Response response) {
       WriteResult result = response.result();
-      if (result instanceof WriteResult.Refused refused) {
-        onRefused(sent, response, refused.reason());
-      } else if (result instanceof WriteResult.Unknown unknown
-          && unknown.reason() != WriteResult.UnknownReason.OUTSIDE_RETRY_WINDOW) {
-        maybeUnderWay = true;
-        backOff(sent, response, this::attempt);
-      } else if (result instanceof WriteResult.Unknown) {
-        done.accept(null, true);
-      } else {
-        Failure.require(
-            !(result instanceof WriteResult.Confirmed confirmed)
-                || confirmed.offset() >= seenOffset
-                || client == Operation.NO_CLIENT
-                || world.hasHappened(Event.FORCED_LEADERS),
-            "a write lies before its seen offset {}, where a retry may not find it",
-            seenOffset);
-        advance(response);
-        done.accept(response, maybeUnderWay);
+      switch (result) {
+        case WriteResult.Refused refused -> onRefused(sent, response, refused.reason());
+        case WriteResult.Unknown unknown
+            when unknown.reason() != WriteResult.UnknownReason.OUTSIDE_RETRY_WINDOW -> {
+          maybeUnderWay = true;
+          backOff(sent, response, this::attempt);
+        }
+        case WriteResult.Unknown _ -> done.accept(null, true);
+        case null, default -> {
+          Failure.require(
+              !(result instanceof WriteResult.Confirmed confirmed)
+                  || confirmed.offset() >= seenOffset
+                  || client == Operation.NO_CLIENT
+                  || world.hasHappened(Event.FORCED_LEADERS),
+              "a write lies before its seen offset {}, where a retry may not find it",
+              seenOffset);
+          advance(response);
+          done.accept(response, maybeUnderWay);
+        }
       }
     }
 

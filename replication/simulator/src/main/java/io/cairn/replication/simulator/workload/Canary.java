@@ -212,20 +212,22 @@ public final class Canary {
   /** Completes the operations in the history if the response is a success. */
   private boolean succeeds(Request request, Response response) {
     Reply.Answer answer = response.answer();
-    if (request instanceof Request.Run run && answer != null && answer.done()) {
-      List<Long> versions = answer.versions(run.command());
-      for (int i = 0; i < versions.size(); i++) {
-        history.onWritten(
-            response, Keys.text(run.command().writes().get(i).key()), versions.get(i));
+    switch (request) {
+      case Request.Run run when answer != null && answer.done() -> {
+        List<Long> versions = answer.versions(run.command());
+        for (int i = 0; i < versions.size(); i++) {
+          history.onWritten(
+              response, Keys.text(run.command().writes().get(i).key()), versions.get(i));
+        }
+        world.countIf(answer.written().size() > 1, Event.TRANSACTIONS_OVER_SHARDS);
       }
-      world.countIf(answer.written().size() > 1, Event.TRANSACTIONS_OVER_SHARDS);
-    } else if (request instanceof Request.Write
-        && response.result() instanceof WriteResult.Confirmed done) {
-      history.onWritten(response, Keys.text(request.firstKey()), done.offset());
-    } else if (request instanceof Request.Get && response.result() == null) {
-      history.onRead(response, response.values());
-    } else {
-      return false;
+      case Request.Write _ when response.result() instanceof WriteResult.Confirmed done ->
+          history.onWritten(response, Keys.text(request.firstKey()), done.offset());
+      case Request.Get _ when response.result() == null ->
+          history.onRead(response, response.values());
+      default -> {
+        return false;
+      }
     }
     return true;
   }

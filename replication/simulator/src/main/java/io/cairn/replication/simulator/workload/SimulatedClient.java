@@ -257,7 +257,11 @@ public final class SimulatedClient {
       history.begin(key, Action.write(value), level);
       operation =
           Operation.put(
-              Keys.bytes(key), Keys.bytes(value), -drawTtlMillis(value), client, sequence);
+              Keys.bytes(key),
+              Keys.bytes(value),
+              Operation.expiresAfter(drawTtlMillis(value)),
+              client,
+              sequence);
     } else if (kind <= (shape.has(Trait.MERGING) ? 99 : 95)) {
       history.begin(key, Action.delete(), level);
       operation = Operation.delete(Keys.bytes(key), client, sequence);

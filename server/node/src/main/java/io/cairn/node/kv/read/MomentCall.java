@@ -169,17 +169,34 @@ final class MomentCall implements StreamObserver<OpenMomentRequest> {
                     throw failure;
                   }));
       holds.add(call);
-      call.nextStep();
-      await(1, range, leaders);
+      awaitTurn(call, range, leaders);
     }
-    holds.forEach(RelayedHold::nextStep);
-    List<Answer> paused = await(holds.size(), range, leaders);
-    holds.forEach(RelayedHold::nextStep);
-    await(holds.size(), range, leaders);
+    List<Answer> paused = pauseWrites(range, leaders);
+    resumeWrites(range, leaders);
     return OpenMomentResponse.newBuilder()
         .setMoment(moment)
         .addAllParts(parts(range, paused))
         .build();
+  }
+
+  /** Step 1: waits until this leader lets the scan pause its shards. */
+  private void awaitTurn(RelayedHold hold, ScanRange range, Set<Integer> leaders)
+      throws InterruptedException {
+    hold.nextStep();
+    await(1, range, leaders);
+  }
+
+  /** Step 2: all leaders pause their writes, and answer with the ends of their logs. */
+  private List<Answer> pauseWrites(ScanRange range, Set<Integer> leaders)
+      throws InterruptedException {
+    holds.forEach(RelayedHold::nextStep);
+    return await(holds.size(), range, leaders);
+  }
+
+  /** Step 3: all leaders resume their writes, and answer once their cursors are open. */
+  private void resumeWrites(ScanRange range, Set<Integer> leaders) throws InterruptedException {
+    holds.forEach(RelayedHold::nextStep);
+    await(holds.size(), range, leaders);
   }
 
   private SortedSet<Integer> leadersOf(ScanRange range) {

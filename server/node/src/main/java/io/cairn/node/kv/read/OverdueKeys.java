@@ -95,28 +95,34 @@ record OverdueKeys(Shard shard, ReplyLane lane, Executor readers, Answers answer
         lane,
         guard,
         result -> {
-          if (result instanceof WriteResult.NotMet decided && decided.epoch() == overdue.epoch()) {
-            List<PendingTail.Entry> left =
-                IntStream.range(0, look.count())
-                    .mapToObj(look::found)
-                    .filter(Objects::nonNull)
-                    .toList();
-            if (left.stream().anyMatch(entry -> entry.isDue(overdue.millis()))) {
-              // A transaction has read it.
-              then.accept(answers.of(WriteResult.Refusal.LOCKED, shard));
-            } else if (!left.isEmpty() && overdue.endOffset() == UNPROVEN) {
-              // It may have been renewed in time, so the read must look again.
-              then.accept(answers.of(WriteResult.Refusal.NOT_SERVING, shard));
-            } else {
-              awaitCommit(decided, then);
+          switch (result) {
+            case WriteResult.NotMet decided when decided.epoch() == overdue.epoch() -> {
+              List<PendingTail.Entry> left =
+                  IntStream.range(0, look.count())
+                      .mapToObj(look::found)
+                      .filter(Objects::nonNull)
+                      .toList();
+              if (left.stream().anyMatch(entry -> entry.isDue(overdue.millis()))) {
+                // A transaction has read it.
+                then.accept(answers.of(WriteResult.Refusal.LOCKED, shard));
+              } else if (!left.isEmpty() && overdue.endOffset() == UNPROVEN) {
+                // It may have been renewed in time, so the read must look again.
+                then.accept(answers.of(WriteResult.Refusal.NOT_SERVING, shard));
+              } else {
+                awaitCommit(decided, then);
+              }
             }
-          } else if (result instanceof WriteResult.LookAgain) {
-            // Smaller looks take less time, so that a busy store no longer overtakes them.
-            deleteInHalves(keys, overdue, then);
-          } else if (result instanceof WriteResult.Refused refused) {
-            then.accept(answers.of(forARead(refused.reason()), shard));
-          } else {
-            then.accept(answers.of(WriteResult.Refusal.NOT_SERVING, shard));
+            case WriteResult.LookAgain _ -> {
+              // Smaller looks take less time, so that a busy store no longer overtakes them.
+              deleteInHalves(keys, overdue, then);
+            }
+            case WriteResult.Refused refused ->
+                then.accept(answers.of(forARead(refused.reason()), shard));
+            case WriteResult.NotMet _,
+                WriteResult.Confirmed _,
+                WriteResult.BelowLevel _,
+                WriteResult.Unknown _ ->
+                then.accept(answers.of(WriteResult.Refusal.NOT_SERVING, shard));
           }
         });
   }

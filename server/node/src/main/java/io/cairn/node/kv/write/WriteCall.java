@@ -28,6 +28,9 @@ import java.util.concurrent.RejectedExecutionException;
 /**
  * A put or delete of one key. The thread that read the request from the network also encodes it and
  * sends the answer. The call holds its share of the node's memory budget until it is answered.
+ *
+ * <p>{@link #propose} hands the write to the shard, whose {@code ReplicaDriver} runs it through the
+ * replica. The result comes back in {@link #onWriteResult}.
  */
 public abstract class WriteCall<R> extends PendingWrite {
   private static final WriteId NO_ID = WriteId.getDefaultInstance();
@@ -61,7 +64,7 @@ public abstract class WriteCall<R> extends PendingWrite {
         Operation.put(
             new KeySource(request.getKey()),
             new KeySource(request.getValue()),
-            -request.getTtlMillis(),
+            Operation.expiresAfter(request.getTtlMillis()),
             id.getClientId(),
             id.getSequence());
     Shard shard = shardOf(around, operation, request.getKey(), request.getValue());

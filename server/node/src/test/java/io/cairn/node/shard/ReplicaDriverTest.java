@@ -21,7 +21,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(60)
-class ReplicaThreadTest {
+class ReplicaDriverTest {
 
   @RegisterExtension final TestStores stores = new TestStores();
   @TempDir Path directory;

@@ -13,6 +13,7 @@ import io.cairn.replication.core.replica.PeerMessage;
 import io.cairn.replication.core.replica.Proposal;
 import io.cairn.replication.core.replica.ReadBarrier;
 import io.cairn.replication.core.replica.Replica;
+import io.cairn.replication.core.replica.ReplicaEvent;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.ReplicaStatus.Role;
 import io.cairn.replication.core.replica.WriteDelay;
@@ -36,9 +37,9 @@ import org.slf4j.LoggerFactory;
  * <p>The queue needs no limit of its own. Calls hold a share of the node's bytes in flight, and
  * log, store and flush have at most one report each under way.
  */
-final class ReplicaThread extends Worker<Object> implements WriteDelay.Listener {
-  private static final Logger LOG = LoggerFactory.getLogger(ReplicaThread.class);
-  private static final Object TICK = new Object();
+final class ReplicaDriver extends Worker<ReplicaEvent> implements WriteDelay.Listener {
+  private static final Logger LOG = LoggerFactory.getLogger(ReplicaDriver.class);
+  private static final ReplicaEvent TICK = new ReplicaEvent.TickDue();
   private static final long PROMPT_NANOS = Shards.TICK_MILLIS * 1_000_000L;
 
   /** Ticks are this far apart only if the process or the ticker has stood still. */
@@ -81,8 +82,8 @@ final class ReplicaThread extends Worker<Object> implements WriteDelay.Listener 
   /** When this replica last confirmed a write. */
   private long confirmedNanos = System.nanoTime() - PROMPT_NANOS;
 
-  /** The item that is being handled, which is the cause of the answers that it brings. */
-  private @Nullable Object current;
+  /** The input that is being handled, which is the cause of the answers that it brings. */
+  private @Nullable Input current;
 
   private long turnNanos;
   private long tickedNanos = System.nanoTime();
@@ -93,7 +94,7 @@ final class ReplicaThread extends Worker<Object> implements WriteDelay.Listener 
    * @param logReads reads the log for followers that are behind
    * @param keyReads reads the store for a merge
    */
-  ReplicaThread(
+  ReplicaDriver(
       RunningReplica.Surroundings around,
       Replica replica,
       ShardLog log,
@@ -133,33 +134,21 @@ final class ReplicaThread extends Worker<Object> implements WriteDelay.Listener 
   }
 
   @Override
-  protected void work(List<Object> items) {
+  protected void work(List<ReplicaEvent> events) {
     long began = System.nanoTime();
     turnNanos = began;
-    for (int i = 0; i < items.size(); i++) {
-      Object item = items.get(i);
-      current = item;
-      if (item != TICK) {
-        rest.onInput(item);
-      }
-      if (item instanceof Proposal proposal) {
-        admit(proposal);
-      } else if (item instanceof ReadBarrier barrier) {
-        admit(barrier);
-      } else if (item instanceof Runnable task) {
-        task.run();
-      } else if (item instanceof Input.LogDurable durable) {
-        pacing.onDurable(durable, began);
-      } else if (item == TICK) {
-        onTick();
-      } else {
-        if (item instanceof Input.MetadataChanged || item instanceof Input.Committed) {
-          applyRule.onChange();
+    for (int i = 0; i < events.size(); i++) {
+      switch (events.get(i)) {
+        case Proposal proposal -> admit(proposal);
+        case ReadBarrier barrier -> admit(barrier);
+        case Input input -> onInput(input);
+        case ReplicaEvent.TickDue _ -> onTick();
+        case ReplicaEvent.Task(Runnable action) -> {
+          rest.disturb();
+          action.run();
         }
-        replica.step((Input) item, effects);
       }
     }
-    current = null;
     if (began - tickedNanos > STALE_TICK_NANOS && !(reads.isEmpty() && proposals.isEmpty())) {
       onTick(); // keys expire by the last tick, and no call may see a time that is long past
     }
@@ -168,7 +157,7 @@ final class ReplicaThread extends Worker<Object> implements WriteDelay.Listener 
       reads = new ArrayList<>();
     }
     if (!proposals.isEmpty()) {
-      PendingCall first = (PendingCall) proposals.get(0).context();
+      PendingWrite first = PendingWrite.of(proposals.getFirst());
       metrics.queued(System.nanoTime() - first.beganNanos());
       replica.step(new Input.Propose(proposals, links.wallMillis(), System.nanoTime()), effects);
       proposals = new ArrayList<>();
@@ -184,8 +173,23 @@ final class ReplicaThread extends Worker<Object> implements WriteDelay.Listener 
     workedNanos = worked;
   }
 
+  private void onInput(Input input) {
+    rest.onInput(input);
+    current = input;
+    switch (input) {
+      case Input.LogDurable durable -> pacing.onDurable(durable, turnNanos);
+      case Input.MetadataChanged _, Input.Committed _ -> {
+        applyRule.onChange();
+        replica.step(input, effects);
+      }
+      default -> replica.step(input, effects);
+    }
+    current = null;
+  }
+
   private void admit(Proposal proposal) {
-    PendingWrite write = (PendingWrite) proposal.context();
+    rest.disturb();
+    PendingWrite write = PendingWrite.of(proposal);
     write.onTaken(stalls, replica.status().logEndOffset(), turnNanos);
     Limit limit =
         queue.enterOrRefuse(write, proposal.consistency(), proposal.recordBytes(), turnNanos);
@@ -199,7 +203,8 @@ final class ReplicaThread extends Worker<Object> implements WriteDelay.Listener 
   }
 
   private void admit(ReadBarrier barrier) {
-    PendingCall read = (PendingCall) barrier.context();
+    rest.disturb();
+    PendingCall read = PendingRead.at(barrier);
     boolean hasRead = barrier.kind() == ReadBarrier.Kind.COMMITTED;
     read.onTaken(stalls, hasRead ? barrier.offset() : replica.status().logEndOffset(), turnNanos);
     if (barrier.keys() != null) { // a get names its keys only if a transaction has locked them
@@ -292,7 +297,7 @@ final class ReplicaThread extends Worker<Object> implements WriteDelay.Listener 
    * is told that its result is unknown.
    */
   @Override
-  protected void end(List<Object> undone) {
+  protected void end(List<ReplicaEvent> undone) {
     FailStop.Failure failure = failStop.failureOrNull();
     if (failure != null || !undone.isEmpty()) {
       if (replica.status().role() != Role.HALTED) {
@@ -300,11 +305,13 @@ final class ReplicaThread extends Worker<Object> implements WriteDelay.Listener 
             new Input.DiskFailed(failure == null ? "the shard is closed" : failure.reason()),
             this::carryOutAfterEnd);
       }
-      for (Object item : undone) {
-        if (item instanceof Proposal proposal) {
-          replica.step(new Input.Propose(List.of(proposal), 0, 0), this::carryOutAfterEnd);
-        } else if (item instanceof ReadBarrier barrier) {
-          replica.step(new Input.Read(List.of(barrier)), this::carryOutAfterEnd);
+      for (ReplicaEvent event : undone) {
+        switch (event) {
+          case Proposal proposal ->
+              replica.step(new Input.Propose(List.of(proposal), 0, 0), this::carryOutAfterEnd);
+          case ReadBarrier barrier ->
+              replica.step(new Input.Read(List.of(barrier)), this::carryOutAfterEnd);
+          case Input _, ReplicaEvent.TickDue _, ReplicaEvent.Task _ -> {}
         }
       }
     }
@@ -324,8 +331,7 @@ final class ReplicaThread extends Worker<Object> implements WriteDelay.Listener 
   private void carryOut(Effect effect) {
     switch (effect) {
       case Effect.CompleteWrite complete -> onCompleteWrite(complete);
-      case Effect.CompleteRead complete ->
-          answerUnpaced((PendingRead) complete.barrier().context());
+      case Effect.CompleteRead complete -> answerUnpaced(PendingRead.at(complete.barrier()));
       case Effect.Send send -> sends.add(send);
       case Effect.ForLog forLog -> {
         pacing.onForLog(forLog);
@@ -360,7 +366,7 @@ final class ReplicaThread extends Worker<Object> implements WriteDelay.Listener 
   }
 
   private void onCompleteWrite(Effect.CompleteWrite complete) {
-    PendingWrite write = (PendingWrite) complete.proposal().context();
+    PendingWrite write = PendingWrite.of(complete.proposal());
     write.settle(complete.result());
     noteSettled(write);
     hasConfirmed |= complete.result() instanceof WriteResult.Confirmed;
@@ -372,7 +378,7 @@ final class ReplicaThread extends Worker<Object> implements WriteDelay.Listener 
 
   @Override
   public void onDelayed(Proposal proposal, WriteDelay delay) {
-    PendingCall write = (PendingCall) proposal.context();
+    PendingCall write = PendingWrite.of(proposal);
     Limit limit =
         switch (delay) {
           case PAUSE -> {
@@ -393,7 +399,7 @@ final class ReplicaThread extends Worker<Object> implements WriteDelay.Listener 
 
   @Override
   public void onResumed(Proposal proposal) {
-    ((PendingCall) proposal.context()).onResumed(replica.status().logEndOffset(), turnNanos);
+    PendingWrite.of(proposal).onResumed(replica.status().logEndOffset(), turnNanos);
   }
 
   private void countRefusal(WriteResult.Refusal reason, Proposal proposal) {
@@ -412,13 +418,13 @@ final class ReplicaThread extends Worker<Object> implements WriteDelay.Listener 
   }
 
   private void onPaused(Effect.Paused paused) {
-    PendingPause pause = (PendingPause) paused.barrier().context();
+    PendingPause pause = (PendingPause) PendingRead.at(paused.barrier());
     pause.settle(paused.bound());
     answerUnpaced(pause);
   }
 
   private void onFailRead(Effect.FailRead fail) {
-    PendingRead read = (PendingRead) fail.barrier().context();
+    PendingRead read = PendingRead.at(fail.barrier());
     if (fail.reason() == WriteResult.Refusal.OVERLOADED) {
       metrics.limits().onRefusal(Limit.MAX_WAITING_READS);
     }
@@ -428,13 +434,12 @@ final class ReplicaThread extends Worker<Object> implements WriteDelay.Listener 
 
   private void noteSettled(PendingCall call) {
     call.onSettled(turnNanos);
-    if (current instanceof Input.LogDurable) {
-      call.endsBy(Stage.FSYNC, Breakdown.NO_PEER);
-    } else if (current instanceof Input.Applied) {
-      call.endsBy(Stage.BACKPRESSURE, Breakdown.NO_PEER);
-    } else if (current instanceof Input.Received received
-        && received.message() instanceof PeerMessage.Ack) {
-      call.endsBy(Stage.FOLLOWER, received.from().nodeId());
+    switch (current) {
+      case Input.LogDurable _ -> call.endsBy(Stage.FSYNC, Breakdown.NO_PEER);
+      case Input.Applied _ -> call.endsBy(Stage.BACKPRESSURE, Breakdown.NO_PEER);
+      case Input.Received received when received.message() instanceof PeerMessage.Ack ->
+          call.endsBy(Stage.FOLLOWER, received.from().nodeId());
+      case null, default -> {}
     }
   }
 
