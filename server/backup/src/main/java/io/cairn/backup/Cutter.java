@@ -1,6 +1,5 @@
 package io.cairn.backup;
 
-import io.cairn.api.Capability;
 import io.cairn.api.Positions;
 import io.cairn.replication.core.position.Cut;
 import io.cairn.replication.core.position.Frontier;
@@ -167,7 +166,6 @@ public final class Cutter implements AutoCloseable {
   private static CutDroppedException dropped(int nodeId, Status status) {
     String node = "node " + nodeId;
     return switch (status.getCode()) {
-      case UNIMPLEMENTED -> new CutDroppedException(Capability.CUTS.refusal(node), true);
       case UNAUTHENTICATED, PERMISSION_DENIED ->
           new CutDroppedException(String.valueOf(status.getDescription()), true);
       default ->

@@ -361,15 +361,7 @@ public final class Restore implements AutoCloseable {
       throw refusal("Another cluster has taken the place of the one in the plan.");
     }
     checkEmpty();
-    boolean isNoted = note.begin(selection);
-    if (!isNoted) {
-      listener.say(
-          "This cluster's release cannot remember the cut of an interrupted restore. If that happens: "
-              + howToRepeat());
-    } else if (!note.isLeased()) {
-      listener.say(
-          "This cluster's release cannot stop an earlier restore of these keys: make sure that none is running.");
-    }
+    note.begin(selection);
     checkEmpty(); // again, because an earlier restore could write until now
     if (request.replace && !continues) {
       for (Range range : destination.ranges()) {
@@ -388,9 +380,7 @@ public final class Restore implements AutoCloseable {
     if (!isSameCluster()) {
       throw new IOException("Another cluster has taken the place of the one in the plan");
     }
-    if (isNoted) {
-      note.end();
-    }
+    note.end();
     return written;
   }
 

@@ -1,11 +1,9 @@
 package io.cairn.backup;
 
 import com.google.common.base.Ascii;
-import io.cairn.api.Failure;
 import io.cairn.api.KeyRanges;
 import io.cairn.api.Positions;
 import io.cairn.client.CairnClient;
-import io.cairn.client.CairnException;
 import io.cairn.client.Txn;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection.Range;
@@ -37,13 +35,11 @@ final class RestoreNote {
   /** The notes when the restore was planned. */
   private final BackupStatus planned;
 
-  private boolean isLeased;
-
   RestoreNote(CairnClient client, Restore.Request request) {
     this.client = client;
     this.request = request;
     keys = Positions.toWire(request.moved(request.keys()));
-    planned = send(client, BackupsRequest.newBuilder()).orElse(BackupStatus.getDefaultInstance());
+    planned = client.backups(BackupsRequest.getDefaultInstance());
   }
 
   /** Returns the unfinished restore that includes all these keys, unless the time differs. */
@@ -62,10 +58,9 @@ final class RestoreNote {
   /**
    * Takes the lease, and returns when no earlier restore of these keys can write any more.
    *
-   * @return false if the cluster is of an earlier release, which keeps no notes
    * @throws BackupException if another restore has begun since the plan
    */
-  boolean begin(Selection selection) throws InterruptedException {
+  void begin(Selection selection) throws InterruptedException {
     UnfinishedRestore.Builder note =
         UnfinishedRestore.newBuilder()
             .setKeys(keys)
@@ -73,31 +68,23 @@ final class RestoreNote {
             .setCut(selection.cut().number())
             .setCutTimeMillis(selection.cut().timeMillis())
             .setOptions(Ascii.truncate(options(), MAX_OPTIONS_CHARS, "..."));
-    BackupsRequest.Builder call = BackupsRequest.newBuilder().setBeginRestore(note).setLease(lease);
-    if (planned.hasStamp()) {
-      call.setPlannedStamp(planned.getStamp());
-    }
-    BackupStatus status = send(client, call).orElse(null);
-    if (status == null) {
-      return false;
-    }
-    isLeased = status.hasStamp();
-    if (isLeased && !isHeldIn(status)) {
+    BackupStatus status =
+        client.backups(
+            BackupsRequest.newBuilder()
+                .setBeginRestore(note)
+                .setLease(lease)
+                .setPlannedStamp(planned.getStamp())
+                .build());
+    if (!isHeldIn(status)) {
       throw new BackupException(
           "Another restore of these keys has begun since this one started. Nothing was written.");
     }
     TimeUnit.MILLISECONDS.sleep(status.getRevocationMillis());
-    return true;
   }
 
-  /** False if the cluster is of an earlier release, which grants no leases. */
-  boolean isLeased() {
-    return isLeased;
-  }
-
-  /** Returns the lease that fences the restore's writes; 0 if the cluster grants none. */
+  /** Returns the lease that fences the restore's writes. */
   long lease() {
-    return isLeased ? lease : 0;
+    return lease;
   }
 
   /** Returns an empty transaction that writes only while this restore holds its lease. */
@@ -107,7 +94,7 @@ final class RestoreNote {
 
   /** Throws a {@link BackupException} if this restore has lost its lease. */
   void checkLease() {
-    if (isLeased && !send(client, BackupsRequest.newBuilder()).map(this::isHeldIn).orElse(true)) {
+    if (!isHeldIn(client.backups(BackupsRequest.getDefaultInstance()))) {
       throw new BackupException(
           "Another restore has taken over some or all of these keys, or this restore was dismissed."
               + " It has stopped writing. `cairn cluster status` shows whether any keys are left"
@@ -122,18 +109,6 @@ final class RestoreNote {
   void end() {
     checkLease();
     client.backups(BackupsRequest.newBuilder().setEndRestore(keys).setLease(lease()).build());
-  }
-
-  /** Returns nothing if the cluster is of an earlier release, which keeps no notes. */
-  static Optional<BackupStatus> send(CairnClient client, BackupsRequest.Builder call) {
-    try {
-      return Optional.of(client.backups(call.build()));
-    } catch (CairnException failed) {
-      if (failed.reason() == Failure.UNIMPLEMENTED) {
-        return Optional.empty();
-      }
-      throw failed;
-    }
   }
 
   private String options() {

@@ -119,7 +119,7 @@ final class Source {
             .setAgeMillis(Duration.ofNanos(directory.clock().nanos() - cut.takenNanos).toMillis())
             .setIntervalMillis(interval.toMillis());
     try {
-      RestoreNote.send(client, BackupsRequest.newBuilder().setStoredCut(last));
+      client.backups(BackupsRequest.newBuilder().setStoredCut(last).build());
     } catch (CairnException failed) {
       directory
           .listener()
@@ -128,7 +128,6 @@ final class Source {
   }
 
   private BackupStatus notes() {
-    return RestoreNote.send(client, BackupsRequest.newBuilder())
-        .orElse(BackupStatus.getDefaultInstance());
+    return client.backups(BackupsRequest.getDefaultInstance());
   }
 }

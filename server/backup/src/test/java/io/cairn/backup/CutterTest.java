@@ -20,13 +20,8 @@ import io.cairn.v1.CutStep;
 import io.cairn.v1.SplitShard;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
-import io.grpc.InsecureServerCredentials;
 import io.grpc.ManagedChannel;
-import io.grpc.Server;
-import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.BlockingClientCall;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -98,28 +93,7 @@ class CutterTest {
     }
   }
 
-  @Test
-  void aNodeWithoutTheCallMustBeUpgraded() throws Exception {
-    Server old =
-        NettyServerBuilder.forAddress(
-                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                InsecureServerCredentials.create())
-            .build()
-            .start();
-    try (Cutter cutter = new Cutter(address -> channel("127.0.0.1:" + old.getPort()))) {
-      assertThatThrownBy(() -> cutter.take(client.describe()))
-          .hasMessageContaining("node 1 runs an older release")
-          .matches(dropped -> ((CutDroppedException) dropped).isLasting());
-    } finally {
-      old.shutdownNow();
-    }
-  }
-
   private long put(String key) {
     return client.put(key.getBytes(UTF_8), new byte[1]);
-  }
-
-  private static ManagedChannel channel(String address) {
-    return Grpc.newChannelBuilder(address, InsecureChannelCredentials.create()).build();
   }
 }

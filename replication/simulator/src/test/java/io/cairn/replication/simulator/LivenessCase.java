@@ -1,6 +1,5 @@
 package io.cairn.replication.simulator;
 
-import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.simulator.node.Parts;
 import io.cairn.replication.simulator.world.Bias;
 import io.cairn.replication.simulator.world.Chance;
@@ -57,32 +56,17 @@ record LivenessCase(
             : Bias.NONE.with(chance.coin() ? Trait.FIVE_REPLICAS : Trait.SPARE_NODES);
     bias = chance.perMille(150) ? bias.with(Trait.RESHAPING, Trait.MERGING) : bias;
     bias = chance.perMille(150) ? bias.with(Trait.READ_LEASE) : bias;
-    int older = chance.perMille(80) ? chance.between(1, nodes) : NodeMetadata.NONE;
-    LastingFault drawn = LastingFault.draw(chance, nodes);
-    // Beside a node of an earlier release only safety is promised, unless the fault is harmless.
-    LastingFault fault =
-        older == NodeMetadata.NONE || drawn.isHarmless()
-            ? drawn
-            : new LastingFault(
-                drawn.name(),
-                List.of(),
-                drawn.spared(),
-                0,
-                drawn.onlySlows(),
-                drawn.demand(),
-                drawn.strike());
+    if (chance.perMille(80)) {
+      var _ = chance.between(1, nodes); // unused draws, so that the pinned seeds keep their faults
+    }
+    LastingFault fault = LastingFault.draw(chance, nodes);
     // Most runs are short, and some outlast the longest quiet period.
     int watchSeconds = chance.perMille(10) ? 80 : chance.perMille(100) ? 20 : 3;
     return new LivenessCase(
         "seed " + seed + " (" + fault + ", " + bias.with() + ")",
         new LivenessSimulation.Setup(
             seed, bias, chance.between(1, nodes), chance.maybe(1, nodes), watchSeconds),
-        new Parts() {
-          @Override
-          public boolean reportsLinks(int nodeId) {
-            return nodeId != older;
-          }
-        },
+        new Parts(),
         simulation -> simulation.run(fault));
   }
 

@@ -1,6 +1,5 @@
 package io.cairn.cli.cluster;
 
-import io.cairn.api.Capability;
 import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.Table;
@@ -54,11 +53,6 @@ final class ClusterSetCommand extends ClusterChangeCommand {
 
   @Override
   int changeCluster() throws InterruptedException {
-    if (!Capability.of(cluster).contains(Capability.CLUSTER_CHANGES)) {
-      throw CliException.failed(
-          "`cluster set` needs a newer node. Upgrade the cluster first, or use `cluster"
-              + " set-min-insync` and `cluster set-read-lease`.");
-    }
     if (name == null || value == null) {
       Table table = new Table("setting", "value", "meaning");
       cluster

@@ -111,8 +111,6 @@ final class ClusterVerifyCommand extends ClientCommand {
         } else if (call.is(DIGEST_STATE_DAMAGED)) {
           isDamaged = true;
           parts.add(name + " is DAMAGED, and repairs it (" + call.answer().getDamage() + ")");
-        } else if (call.lacksShard()) {
-          parts.add(name + " runs an older release, which does not check it");
         } else {
           isComplete &= !node.getAlive();
           parts.add(

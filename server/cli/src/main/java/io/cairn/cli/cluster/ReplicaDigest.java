@@ -38,19 +38,8 @@ final class ReplicaDigest implements StreamObserver<DigestResponse>, AutoCloseab
     return call;
   }
 
-  /** Names a shard that does not exist, so that an earlier release refuses the request. */
   static ReplicaDigest askMetadata(int nodeId, Channel channel) {
-    return ask(
-        nodeId,
-        channel,
-        DigestRequest.newBuilder().setMetadata(true).setShard(Integer.MAX_VALUE).build());
-  }
-
-  /** True for the words with which release 0e0b1910 refuses a shard that it does not have. */
-  boolean lacksShard() {
-    Status status = failure;
-    return status != null
-        && String.valueOf(status.getDescription()).contains("The shard is being closed");
+    return ask(nodeId, channel, DigestRequest.newBuilder().setMetadata(true).build());
   }
 
   @Override
@@ -97,7 +86,6 @@ final class ReplicaDigest implements StreamObserver<DigestResponse>, AutoCloseab
       return "did not reach the same offset as the others";
     }
     return switch (status.getCode()) {
-      case UNIMPLEMENTED -> "runs an older release, which cannot verify: upgrade it";
       case DEADLINE_EXCEEDED -> "does not answer";
       default -> "cannot verify it now (" + status.getDescription() + ")";
     };

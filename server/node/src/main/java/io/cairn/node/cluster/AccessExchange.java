@@ -89,13 +89,11 @@ public final class AccessExchange {
         ask(
             nodeId,
             question,
-            (answer, status) -> {
+            (answer, _) -> {
               if (answer != null && answer.hasRefusal()) {
                 reason.set(FailureStatus.read(answer.getRefusal()));
               }
-              // An older release trusts the node that was called.
-              poll.onVote(
-                  nodeId, answer == null ? PeerCalls.isOlder(status) : !answer.hasRefusal());
+              poll.onVote(nodeId, answer != null && !answer.hasRefusal());
             });
       }
     }

@@ -27,7 +27,7 @@ final class ForcedLeaderRule {
       Map<Integer, AccessAnswer> answers) {
     AccessAnswer own = answers.get(target);
     if (own == null || !own.hasLogEndOffset()) {
-      return null; // it is no replica, which the quorum refuses, or runs an older release
+      return null; // it is no replica, which the quorum refuses, or runs release 0.7
     }
     String loss = lossOrNull(shard, target, own, answers);
     return loss != null

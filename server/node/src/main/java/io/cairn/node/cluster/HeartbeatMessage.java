@@ -49,7 +49,7 @@ record HeartbeatMessage(
                     new LogEnd(
                         end.getShard(), fromNode, end.getLastEpoch(), end.getDurableEndOffset()))
                 .toList(),
-            knownVersion(wire),
+            wire.getKnownVersion(),
             wire.getFirstStartsList().stream().map(start -> Key.of(start.toByteArray())).toList(),
             wire.getSuspectsList().stream()
                 .map(suspect ->
@@ -59,7 +59,7 @@ record HeartbeatMessage(
             new Usage(
                 new Placement.Disk(wire.getDiskTotalBytes(), wire.getDiskFreeBytes()),
                 wire.getBusy(),
-                wire.hasSaturated() ? wire.getSaturated() : wire.getBusy(),
+                wire.getSaturated(),
                 wire.getLogEndsList().stream()
                     .filter(end -> !usage(end).equals(Placement.ShardUsage.UNKNOWN))
                     .collect(
@@ -71,18 +71,6 @@ record HeartbeatMessage(
         heartbeat,
         new MetadataDigests.Digest(wire.getMetadataVersion(), wire.getMetadataCrc()),
         wire.hasAgreedMetadata() ? wire.getAgreedMetadata() : null);
-  }
-
-  /**
-   * A node of release 01994544 does not name the version. If it is a member of the metadata quorum,
-   * its digest does, because that is read before the log ends too. Any other counts as knowing
-   * every version: if its ends never counted, an old copy would always beat it.
-   */
-  private static long knownVersion(io.cairn.peer.v1.Heartbeat wire) {
-    if (wire.hasKnownVersion()) {
-      return wire.getKnownVersion();
-    }
-    return wire.getMetadataVersion() > 0 ? wire.getMetadataVersion() : Long.MAX_VALUE;
   }
 
   private static Placement.ShardUsage usage(io.cairn.peer.v1.LogEnd wire) {

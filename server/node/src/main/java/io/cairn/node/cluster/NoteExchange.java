@@ -29,8 +29,8 @@ import org.slf4j.LoggerFactory;
  * Carries out the {@link NoteRounds} for this node's {@link BackupNotes}, and answers the requests
  * about them.
  *
- * <p>The notes are no metadata, so older nodes need not understand them, and a cut each minute does
- * not disturb the quorum. All work is done on a thread that may wait for the disk.
+ * <p>The notes are no metadata, so that a cut each minute does not disturb the quorum. All work is
+ * done on a thread that may wait for the disk.
  */
 public final class NoteExchange {
   private static final Logger LOG = LoggerFactory.getLogger(NoteExchange.class);
@@ -171,10 +171,6 @@ public final class NoteExchange {
     return isSaved;
   }
 
-  /**
-   * An older release keeps no notes, but counts, so that backups and restores continue during an
-   * upgrade.
-   */
   private void exchange(int nodeId, boolean needsDisk, Consumer<Boolean> then) {
     if (!isTakenIn()) {
       then.accept(false);
@@ -191,7 +187,7 @@ public final class NoteExchange {
           if (theirs != null) {
             notes.merge(theirs.getNotesList());
           }
-          boolean counts = theirs == null ? PeerCalls.isOlder(status) : status.isOk() || !needsDisk;
+          boolean counts = theirs != null && (status.isOk() || !needsDisk);
           thread.execute(() -> then.accept(counts));
         });
   }

@@ -35,8 +35,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Asks the nodes that would have to carry out an operator's change whether their disks allow it,
  * which the metadata cannot tell. A node objects to leading a shard of which it has no store, and
- * to a split that does not fit on its disk. The {@link ForcedLeaderRule} compares their logs. Nodes
- * of older releases never object. Any thread.
+ * to a split that does not fit on its disk. The {@link ForcedLeaderRule} compares their logs. Any
+ * thread.
  *
  * @param reserveBytes the free space below which this node refuses puts
  * @param shards gives null until they are open
@@ -146,21 +146,13 @@ public record Objections(
           nodeId,
           TIMEOUT_MILLIS,
           (stub, observer) -> stub.checkAccess(question, observer),
-          (theirs, status) ->
-              answer.complete(
-                  theirs != null
-                      ? theirs
-                      : PeerCalls.isOlder(status) ? AccessAnswer.getDefaultInstance() : ifSilent));
+          (theirs, _) -> answer.complete(theirs != null ? theirs : ifSilent));
     }
     return answer.completeOnTimeout(ifSilent, TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  /** Any other refusal is that of an older release, which judges the missing caller instead. */
   private static String objectionIn(AccessAnswer answer) {
-    return answer.hasRefusal()
-            && FailureStatus.read(answer.getRefusal()).failure() == Failure.CHANGE_REFUSED
-        ? answer.getRefusal().getMessage()
-        : NONE;
+    return answer.hasRefusal() ? answer.getRefusal().getMessage() : NONE;
   }
 
   // Answering

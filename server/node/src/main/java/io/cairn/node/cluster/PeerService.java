@@ -1,6 +1,7 @@
 package io.cairn.node.cluster;
 
 import io.cairn.node.data.DataDirectory;
+import io.cairn.node.peer.OldPeers;
 import io.cairn.node.peer.PeerCodec;
 import io.cairn.node.quorum.QuorumAnswers;
 import io.cairn.node.snapshot.SnapshotSource;
@@ -80,7 +81,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
     }
     io.cairn.peer.v1.Release wire = hello.getRelease();
     if (wire.getOldestLevel() == 0 || wire.getNewestLevel() < wire.getOldestLevel()) {
-      return "node " + hello.getNodeId() + " runs an older version of Cairn: upgrade it.";
+      return "node " + hello.getNodeId() + " names no valid range of feature levels.";
     }
     Release release = new Release(wire.getVersion(), wire.getOldestLevel(), wire.getNewestLevel());
     int current = metadata.current().level();
@@ -90,8 +91,8 @@ final class PeerService extends PeerGrpc.PeerImplBase {
   }
 
   /**
-   * Like {@link #problemOrNull}, but does not check the sender's release. This is enough for a
-   * member that asks how the quorum was founded, because the answer reports the feature level.
+   * Like {@link #problemOrNull}, but does not check the sender's feature levels. This is enough for
+   * a member that asks how the quorum was founded, because the answer reports the feature level.
    */
   private @Nullable String identityProblemOrNull(Hello hello) {
     if (!hello.getClusterId().equals(clusterId)) {
@@ -123,7 +124,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
           + malformed.getMessage()
           + ".";
     }
-    return null;
+    return OldPeers.refusalOrNull(hello);
   }
 
   // Calls to the metadata quorum

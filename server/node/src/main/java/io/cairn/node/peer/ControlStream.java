@@ -65,8 +65,7 @@ final class ControlStream implements ClientResponseObserver<PeerMessage, Hello> 
   /** Drops the heartbeat if earlier ones still wait. */
   void sendHeartbeat(PeerMessage message) {
     if (isReady()) {
-      send(
-          peer.getTakesUnchanged() && Objects.equals(message, lastHeartbeat) ? UNCHANGED : message);
+      send(Objects.equals(message, lastHeartbeat) ? UNCHANGED : message);
       lastHeartbeat = message;
     }
   }

@@ -61,12 +61,8 @@ final class Outbox {
     }
   }
 
-  /**
-   * Passes messages on, in their order. Call it again when the stream becomes ready.
-   *
-   * @param inBatches false for a node that knows no batches
-   */
-  void drain(boolean inBatches, BooleanSupplier isReady, Consumer<PeerMessage> stream) {
+  /** Passes messages on, in their order. Call it again when the stream becomes ready. */
+  void drain(BooleanSupplier isReady, Consumer<PeerMessage> stream) {
     int first = 0;
     while (first < waiting.size()) {
       if (isReady.getAsBoolean()) {
@@ -74,7 +70,7 @@ final class Outbox {
       } else if (burstBytes >= BURST_BYTES) {
         break;
       }
-      int end = inBatches ? endOfBatch(first) : first + 1;
+      int end = endOfBatch(first);
       stream.accept(
           end == first + 1
               ? waiting.get(first)

@@ -21,13 +21,8 @@ public final class PeerCalls {
 
   private PeerCalls() {}
 
-  /** True if the call has failed because the node is of a release that lacks the method. */
-  public static boolean isOlder(Status status) {
-    return status.getCode() == Status.Code.UNIMPLEMENTED;
-  }
-
   /**
-   * Calls a node over its link. Without a link, the call fails at once.
+   * Calls a node over its link. Without a link, or if the node is too old, the call fails at once.
    *
    * @param network null for a standalone node
    */

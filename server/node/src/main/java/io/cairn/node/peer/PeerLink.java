@@ -59,6 +59,9 @@ final class PeerLink implements AutoCloseable {
   private final Dialer dialer;
   private final PeerNetwork.Listener listener;
 
+  /** True if the last greeting came from one of the {@link OldPeers}. */
+  private volatile boolean isTooOld;
+
   // Guarded by this
   private final LinkMeter meter;
   private @Nullable PeerSession session;
@@ -97,6 +100,11 @@ final class PeerLink implements AutoCloseable {
 
   PeerAddresses addresses() {
     return addresses;
+  }
+
+  /** Returns the channel for calls outside the streams; null if the node is too old to be asked. */
+  @Nullable ManagedChannel channelOrNull() {
+    return isTooOld ? null : addresses.connection().channel();
   }
 
   /** Returns 0 if the node has never answered, or is no member of the metadata quorum. */
@@ -248,6 +256,7 @@ final class PeerLink implements AutoCloseable {
     private final PeerConnection on = addresses.connection();
     private final PeerMessage greeting;
     private volatile boolean greeted;
+    private volatile boolean hasRefused;
     private @Nullable ClientCallStreamObserver<PeerMessage> requests;
     private @Nullable PeerSession opened; // guarded by the link
 
@@ -316,14 +325,20 @@ final class PeerLink implements AutoCloseable {
         requests().cancel("its greeting is malformed: " + malformed.getMessage(), null);
         return;
       }
+      String refusal = OldPeers.refusalOrNull(answer);
+      isTooOld = refusal != null;
+      if (refusal != null) {
+        hasRefused = true;
+        requests().cancel(refusal, null);
+        return;
+      }
       synchronized (PeerLink.this) {
         greeted = true;
         if (closed) {
           return;
         }
         ControlStream control = new ControlStream(newConnection.apply(at), answer, this);
-        opened =
-            new PeerSession(process, requests(), answer.getTakesBatches(), control, meter, backlog);
+        opened = new PeerSession(process, requests(), control, meter, backlog);
         session = opened;
         lastAnswer = answer;
         hasLoggedOutage = false;
@@ -340,7 +355,7 @@ final class PeerLink implements AutoCloseable {
       synchronized (PeerLink.this) {
         if (isOpen()) {
           dialer.onGreeted();
-          meter.onConnected(lastAnswer.getIncarnation(), lastAnswer.getTakesProbes());
+          meter.onConnected(lastAnswer.getIncarnation());
         }
       }
     }
@@ -362,6 +377,7 @@ final class PeerLink implements AutoCloseable {
       ended(
           handshake == null ? String.valueOf(failed.getMessage()) : handshake,
           handshake != null
+              || hasRefused
               || Status.fromThrowable(failed).getCode() == Status.Code.FAILED_PRECONDITION);
     }
 

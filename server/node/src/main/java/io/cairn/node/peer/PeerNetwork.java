@@ -32,7 +32,6 @@ import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -40,6 +39,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -236,7 +236,7 @@ public final class PeerNetwork implements LinkHost, AutoCloseable {
 
   /** Runs the task on a network thread if the process answers a call, and otherwise never. */
   public void ifRunning(ProcessId process, Runnable task) {
-    Consumer<OptionalLong> onAnswer =
+    LongConsumer onAnswer =
         _ -> {
           if (!isReplaced(process)) {
             task.run();
@@ -246,19 +246,16 @@ public final class PeerNetwork implements LinkHost, AutoCloseable {
   }
 
   /** See {@link ClockExchange.Host}. The callbacks run on a network thread, or at once. */
-  public void readClock(
-      int nodeId, long timeoutMillis, Consumer<OptionalLong> then, Runnable otherwise) {
+  public void readClock(int nodeId, long timeoutMillis, LongConsumer then, Runnable otherwise) {
     ClockQuestion question = ClockQuestion.newBuilder().setClusterId(hello.getClusterId()).build();
     PeerCalls.<ClockAnswer>call(
         this,
         nodeId,
         timeoutMillis,
         (stub, answer) -> stub.readClock(question, answer),
-        (answer, status) -> {
+        (answer, _) -> {
           if (answer != null && answer.getNodeId() == nodeId) {
-            then.accept(OptionalLong.of(answer.getWallMillis()));
-          } else if (PeerCalls.isOlder(status)) {
-            then.accept(OptionalLong.empty());
+            then.accept(answer.getWallMillis());
           } else {
             otherwise.run();
           }
@@ -268,7 +265,7 @@ public final class PeerNetwork implements LinkHost, AutoCloseable {
   /** The channel to a node, for calls outside the stream of messages; null if there is none. */
   @Nullable Channel channelOrNull(int nodeId) {
     PeerLink link = links.get(nodeId);
-    return link == null ? null : link.addresses().connection().channel();
+    return link == null ? null : link.channelOrNull();
   }
 
   @Override

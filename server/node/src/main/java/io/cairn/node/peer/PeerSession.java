@@ -25,7 +25,6 @@ final class PeerSession {
   final ProcessId peer;
   final ControlStream control;
   private final ClientCallStreamObserver<PeerMessage> records;
-  private final boolean takesBatches;
   private final LinkMeter meter;
   private final Outbox outbox;
   private final BooleanSupplier isReady;
@@ -40,13 +39,11 @@ final class PeerSession {
   PeerSession(
       ProcessId peer,
       ClientCallStreamObserver<PeerMessage> records,
-      boolean takesBatches,
       ControlStream control,
       LinkMeter meter,
       Account backlog) {
     this.peer = peer;
     this.records = records;
-    this.takesBatches = takesBatches;
     this.control = control;
     this.meter = meter;
     outbox = new Outbox(backlog);
@@ -84,7 +81,7 @@ final class PeerSession {
   }
 
   void drain() {
-    outbox.drain(takesBatches, isReady, write);
+    outbox.drain(isReady, write);
   }
 
   private void write(PeerMessage message) {
@@ -110,7 +107,7 @@ final class PeerSession {
 
   /** Sends all that still waits, and ends both streams. */
   void complete() {
-    outbox.drain(takesBatches, () -> true, write);
+    outbox.drain(() -> true, write);
     records.onCompleted();
     control.complete();
   }

@@ -2,7 +2,6 @@ package io.cairn.node.peer;
 
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.data.NodeIdentity;
-import io.cairn.peer.v1.PeerGrpc;
 import io.cairn.replication.core.metadata.IsrMember;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -48,12 +47,6 @@ public final class StrangerCheck implements ClientInterceptor, ServerInterceptor
 
   private static final Pattern HEADER =
       Pattern.compile("([0-9]{1,10}) ([0-9a-f]{32}) ([0-9a-f]{32}|" + NEW + "|" + NONE + ")");
-
-  /** An earlier release learns the feature level from these calls, and then stops by itself. */
-  private static final Set<String> OPEN_TO_EARLIER_RELEASES =
-      Set.of(
-          PeerGrpc.getAskFoundingMethod().getFullMethodName(),
-          PeerGrpc.getWatchMetadataMethod().getFullMethodName());
 
   /** The node's knowledge of its metadata quorum. */
   public interface Acquaintance {
@@ -121,14 +114,8 @@ public final class StrangerCheck implements ClientInterceptor, ServerInterceptor
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
     Sender self = self();
     Sender caller = Sender.ofOrNull(headers);
-    boolean accepts =
-        caller != null
-            ? accepts(self, caller)
-            : !self.hasId()
-                || OPEN_TO_EARLIER_RELEASES.contains(
-                    call.getMethodDescriptor().getFullMethodName());
-    if (!accepts) {
-      String problem = caller == null ? earlierRelease(self) : stranger(self, caller);
+    if (caller == null || !accepts(self, caller)) {
+      String problem = caller == null ? OldPeers.UNNAMED_REFUSAL : stranger(self, caller);
       if (logged.size() < MOST_LOGGED && logged.add(problem)) {
         LOG.warn("Another node is refused: {}", problem);
       }
@@ -165,13 +152,6 @@ public final class StrangerCheck implements ClientInterceptor, ServerInterceptor
         self.disk().nodeId(), self.cluster(), caller.disk().nodeId(), caller.cluster());
   }
 
-  private static String earlierRelease(Sender self) {
-    return "node "
-        + self.disk().nodeId()
-        + " is at feature level 2 or more, which the other node does not know: upgrade that node,"
-        + " or give it other addresses if it belongs to another cluster.";
-  }
-
   @Override
   public <Q, A> ClientCall<Q, A> interceptCall(
       MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
@@ -185,7 +165,7 @@ public final class StrangerCheck implements ClientInterceptor, ServerInterceptor
     };
   }
 
-  /** Checks who answers. An earlier release accepts every node with its cluster's name. */
+  /** Checks who answers. Releases 0.1 and 0.2 send no header, and accept any caller. */
   private final class Answer<A> extends SimpleForwardingClientCallListener<A> {
     private final Sender self;
     private final ClientCall<?, ?> call;
@@ -200,10 +180,10 @@ public final class StrangerCheck implements ClientInterceptor, ServerInterceptor
     @Override
     public void onHeaders(Metadata headers) {
       Sender other = Sender.ofOrNull(headers);
-      if (other == null && self.hasId()) {
+      if (other == null) {
         isRefused = true;
-        call.cancel(earlierRelease(self), null);
-      } else if (other != null && other.hasId() && self.cluster().equals(NONE)) {
+        call.cancel(OldPeers.UNNAMED_REFUSAL, null);
+      } else if (other.hasId() && self.cluster().equals(NONE)) {
         note(directory, other.cluster()); // it has accepted the call, so it knows this disk
       }
       super.onHeaders(headers);
@@ -219,7 +199,7 @@ public final class StrangerCheck implements ClientInterceptor, ServerInterceptor
     @Override
     public void onClose(Status status, Metadata trailers) {
       super.onClose(
-          isRefused ? Status.FAILED_PRECONDITION.withDescription(earlierRelease(self)) : status,
+          isRefused ? Status.FAILED_PRECONDITION.withDescription(OldPeers.UNNAMED_REFUSAL) : status,
           trailers);
     }
   }

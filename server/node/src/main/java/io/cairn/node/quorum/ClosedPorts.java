@@ -37,7 +37,7 @@ final class ClosedPorts {
 
   /**
    * Notes a member's answer on its peer port. A restarted member answers there long before it opens
-   * its metadata port. Releases up to 0.5 do not say that they are starting.
+   * its metadata port.
    */
   void onAnswer(int nodeId, FoundingAnswer answer) {
     if (answer.getStarting() || answer.getFounding() == Founding.FOUNDING_NOT_BEGUN) {

@@ -18,14 +18,8 @@ class OutboxTest {
   @Test
   void smallMessagesLeaveTogetherAndInOrder() {
     add(10, 10, Outbox.BATCH_BYTES, 10, Outbox.BATCH_BYTES / 2, Outbox.BATCH_BYTES / 2);
-    assertThat(drain(true)).containsExactly(List.of(0, 1), List.of(2), List.of(3, 4), List.of(5));
-    assertThat(drain(true)).isEmpty();
-  }
-
-  @Test
-  void anOlderNodeGetsThemOneByOne() {
-    add(10, 10);
-    assertThat(drain(false)).containsExactly(List.of(0), List.of(1));
+    assertThat(drain()).containsExactly(List.of(0, 1), List.of(2), List.of(3, 4), List.of(5));
+    assertThat(drain()).isEmpty();
   }
 
   @Test
@@ -33,12 +27,12 @@ class OutboxTest {
     isReady = false;
     add(Outbox.BURST_BYTES, Outbox.BURST_BYTES, 10, 0);
 
-    assertThat(drain(false)).containsExactly(List.of(0));
-    assertThat(drain(false)).isEmpty();
+    assertThat(drain()).containsExactly(List.of(0));
+    assertThat(drain()).isEmpty();
     assertThat(outbox.isCongested()).isTrue();
 
     isReady = true;
-    assertThat(drain(false)).containsExactly(List.of(1), List.of(3));
+    assertThat(drain()).containsExactly(List.of(1), List.of(3));
     assertThat(outbox.isCongested()).isFalse();
   }
 
@@ -52,7 +46,7 @@ class OutboxTest {
     backlog.tryTake(backlog.most());
     add(Outbox.BURST_BYTES, Outbox.BURST_BYTES / 2, 0);
 
-    assertThat(drain(false)).containsExactly(List.of(0), List.of(2));
+    assertThat(drain()).containsExactly(List.of(0), List.of(2));
     assertThat(backlog.used()).hasValue(backlog.most());
   }
 
@@ -65,10 +59,9 @@ class OutboxTest {
   }
 
   /** Returns the shards in each message that leaves. */
-  private List<List<Integer>> drain(boolean inBatches) {
+  private List<List<Integer>> drain() {
     List<List<Integer>> sent = new ArrayList<>();
     outbox.drain(
-        inBatches,
         () -> isReady,
         message ->
             sent.add(

@@ -29,7 +29,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class PeerLinkTest {
   private final AtomicInteger streams = new AtomicInteger();
@@ -191,13 +191,51 @@ class PeerLinkTest {
   }
 
   @ParameterizedTest
-  @ValueSource(booleans = {true, false})
-  void onlyANodeThatKnowsTheMarkGetsItForAnUnchangedHeartbeat(boolean knows) throws IOException {
+  @CsvSource({
+    "'', false",
+    "0.1.0-SNAPSHOT, false",
+    "0.6.0+22a0f22d, false",
+    "0.7.0+5fdcfb8b, true",
+    "0.10.0, true"
+  })
+  void onlyANodeOfThePreviousReleaseOrLaterIsConnectedAndAsked(String version, boolean isAccepted)
+      throws IOException {
     String name = InProcessServerBuilder.generateName();
-    Hello hello =
-        PeerCodec.hello("test", new ProcessId(2, new UUID(1, 2), 3))
-            .setTakesUnchanged(knows)
-            .build();
+    Hello.Builder answer = PeerCodec.hello("test", new ProcessId(2, new UUID(1, 2), 3));
+    answer.getReleaseBuilder().setVersion(version);
+    OtherNode other = new OtherNode(List.of(answer.build()));
+    Server server = InProcessServerBuilder.forName(name).addService(other).build().start();
+    NodeThread timer = new NodeThread("timer", new FailStop(failure -> {}));
+    try (PeerLink link =
+        new PeerLink(
+            2,
+            List.of("two:7401"),
+            address -> connectionTo(name),
+            timer,
+            Hello.newBuilder().setNodeId(1).build(),
+            timer,
+            Account.fixed(128 << 20),
+            new Listener())) {
+      link.connect();
+      PeerMessage message = PeerMessage.newBuilder().setShard(7).build();
+      await().until(() -> link.send(null, message) || !link.addresses().problems().isEmpty());
+
+      assertThat(link.send(null, message)).isEqualTo(isAccepted);
+      assertThat(link.channelOrNull() != null).isEqualTo(isAccepted);
+      assertThat(link.addresses().problems())
+          .hasSize(isAccepted ? 0 : 1)
+          .allMatch(
+              problem -> problem.contains("before 0.7") && problem.contains("Stop all nodes"));
+    } finally {
+      timer.shutdownNow();
+      server.shutdownNow();
+    }
+  }
+
+  @Test
+  void anUnchangedHeartbeatIsSentAsAMark() throws IOException {
+    String name = InProcessServerBuilder.generateName();
+    Hello hello = PeerCodec.hello("test", new ProcessId(2, new UUID(1, 2), 3)).build();
     OtherNode other = new OtherNode(List.of(hello));
     Server server =
         InProcessServerBuilder.forName(name).directExecutor().addService(other).build().start();
@@ -225,7 +263,7 @@ class PeerLinkTest {
             });
       }
 
-      assertThat(other.heard).startsWith(first, knows ? mark : first).contains(second);
+      assertThat(other.heard).startsWith(first, mark).contains(second);
     } finally {
       timer.shutdownNow();
       server.shutdownNow();

@@ -33,12 +33,11 @@ class PeerSessionTest {
   PeerSessionTest() {
     ControlStream control = new ControlStream(null, Hello.getDefaultInstance(), null);
     control.beforeStart(urgent);
-    meter.onConnected(1, true);
+    meter.onConnected(1);
     session =
         new PeerSession(
             new ProcessId(2, new UUID(1, 2), 3),
             new Recorder(),
-            true,
             control,
             meter,
             Account.fixed(128 << 20));

@@ -21,8 +21,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * A node has the id a or b, is a member of a quorum without an id (none), is new, or runs an
- * earlier release (old).
+ * A node has the id a or b, is a member of a quorum without an id (none), is new, or runs release
+ * 0.1 or 0.2 (old).
  */
 class StrangerCheckTest {
   @TempDir Path directory;
@@ -39,10 +39,10 @@ class StrangerCheckTest {
     "none, a,    false, another cluster, ''",
     "a,    none, true,  '',              a",
     "a,    none, false, another cluster, a",
-    "old,  none, false, '',              ''",
-    "none, old,  false, '',              ''",
-    "old,  a,    true,  upgrade,         ''",
-    "a,    old,  true,  upgrade,         a",
+    "old,  none, false, Stop all nodes,  ''",
+    "none, old,  false, Stop all nodes,  ''",
+    "old,  a,    true,  Stop all nodes,  ''",
+    "a,    old,  true,  Stop all nodes,  a",
   })
   void aCallPassesOnlyWithinACluster(
       String caller, String callee, boolean isKnown, String refusal, String idAfterwards)

@@ -3,11 +3,10 @@ package io.cairn.replication.core.cluster;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.QuorumView;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListSet;
-import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,12 +25,8 @@ public final class ClockExchange {
   /** The node's calls. */
   @FunctionalInterface
   public interface Host {
-    /**
-     * Asks a node for its wall clock, and calls one of the two callbacks.
-     *
-     * @param then gets no time if the node is of an older release
-     */
-    void readClock(int nodeId, long timeoutMillis, Consumer<OptionalLong> then, Runnable otherwise);
+    /** Asks a node for its wall clock in milliseconds, and calls one of the two callbacks. */
+    void readClock(int nodeId, long timeoutMillis, LongConsumer then, Runnable otherwise);
   }
 
   private final ClusterClock clock;
@@ -40,8 +35,6 @@ public final class ClockExchange {
   private final QuorumView quorum;
   private final Host host;
   private final Set<Integer> asked = new ConcurrentSkipListSet<>();
-
-  /** Includes nodes of older releases, which do not tell their time. */
   private final Set<Integer> answered = new ConcurrentSkipListSet<>();
 
   private @Nullable Long patientUntilMillis;
@@ -105,8 +98,8 @@ public final class ClockExchange {
     host.readClock(
         nodeId,
         TIMEOUT_MILLIS,
-        theirs -> {
-          theirs.ifPresent(wallMillis -> clock.onAnswer(nodeId, wallMillis, askedMillis));
+        wallMillis -> {
+          clock.onAnswer(nodeId, wallMillis, askedMillis);
           answered.add(nodeId);
           asked.remove(nodeId);
         },

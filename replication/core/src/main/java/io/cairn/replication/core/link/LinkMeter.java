@@ -46,7 +46,6 @@ public final class LinkMeter {
 
   private long incarnation;
   private boolean connected;
-  private boolean takesProbes;
   private long now;
 
   /** The tick of the first probe since the last echo, or {@link #NONE}. */
@@ -62,12 +61,9 @@ public final class LinkMeter {
 
   /**
    * @param peerIncarnation differs if the peer has restarted, so that the network was not at fault
-   * @param peerTakesProbes false for a peer of an earlier release, which is up while it is
-   *     connected
    */
-  public void onConnected(long peerIncarnation, boolean peerTakesProbes) {
+  public void onConnected(long peerIncarnation) {
     connected = true;
-    takesProbes = peerTakesProbes;
     probedAt = NONE;
     markedAt = NONE;
     heardAt = now;
@@ -93,7 +89,7 @@ public final class LinkMeter {
 
   /** Returns true if the caller may send a probe, whose echo is then expected. */
   public boolean maybeProbe() {
-    if (!connected || !takesProbes) {
+    if (!connected) {
       return false;
     }
     probedAt = Math.min(probedAt, now);
@@ -110,7 +106,7 @@ public final class LinkMeter {
 
   /** Like {@link #maybeProbe}, for a marker. Only one is under way at a time. */
   public boolean maybeMark() {
-    if (!connected || !takesProbes || markedAt != NONE) {
+    if (!connected || markedAt != NONE) {
       return false;
     }
     markedAt = now;
@@ -171,8 +167,7 @@ public final class LinkMeter {
     State state;
     if (!connected || now - probedAt >= timeoutTicks + 2 * roundTripMicros / TICK_MICROS) {
       state = State.UNREACHABLE;
-    } else if (takesProbes
-        && now - heardAt >= Math.max(Timeouts.UNHEARD_TICKS, UNHEARD_TIMEOUTS * timeoutTicks)) {
+    } else if (now - heardAt >= Math.max(Timeouts.UNHEARD_TICKS, UNHEARD_TIMEOUTS * timeoutTicks)) {
       state = State.UNHEARD;
     } else {
       state = reachesMetadata ? State.UP : State.METADATA_UNREACHABLE;

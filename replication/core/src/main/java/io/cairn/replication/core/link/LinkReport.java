@@ -59,7 +59,7 @@ public record LinkReport(
   /**
    * The link from the reporter to one peer.
    *
-   * @param roundTripMicros 0 if it is not measured, as for a peer of release 0.4 or earlier
+   * @param roundTripMicros 0 until the first probe is echoed
    * @param losses how often a probe had to be retransmitted, or the connection broke, in the last
    *     15 seconds
    * @param backlogged true if records have waited for the link in the last seconds

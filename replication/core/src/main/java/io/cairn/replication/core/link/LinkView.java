@@ -237,7 +237,7 @@ public final class LinkView {
     }
     Entry entry = entries.get(peer);
     if (entry == null) {
-      return out.roundTripMicros() == 0; // a node of an earlier release
+      return out.roundTripMicros() == 0; // the link is too new to be measured or reported
     }
     return !isOverdue(peer) && entry.byPeer.containsKey(self) && !doubted.contains(peer);
   }

@@ -1,6 +1,7 @@
 package io.cairn.replication.core.metadata;
 
 import io.cairn.replication.core.Invariant;
+import java.util.regex.Pattern;
 
 /**
  * The version of Cairn that a process runs, and the {@linkplain FeatureLevel feature levels} that
@@ -14,12 +15,23 @@ public record Release(String version, int oldestLevel, int newestLevel) {
   /** The release of a node that registered before releases were recorded. */
   public static final Release UNKNOWN = new Release("", 1, 1);
 
+  /** The oldest release whose nodes run side by side with this one's. */
+  public static final String PREVIOUS = "0.7";
+
+  /** Release 0.1 names no version. */
+  private static final Pattern BEFORE_PREVIOUS = Pattern.compile("|0\\.[0-6]\\..*");
+
   public Release {
     Invariant.check(
         0 < oldestLevel && oldestLevel <= newestLevel,
         "a release knows levels from the oldest to the newest",
         oldestLevel,
         newestLevel);
+  }
+
+  /** True if a node that reports this version is older than {@link #PREVIOUS}. */
+  public static boolean isBeforePrevious(String version) {
+    return BEFORE_PREVIOUS.matcher(version).matches();
   }
 
   /**

@@ -13,7 +13,7 @@ class LinkMeterTest {
 
   @BeforeEach
   void connect() {
-    meter.onConnected(1, true);
+    meter.onConnected(1);
     echoes(16, 300);
   }
 
@@ -56,18 +56,6 @@ class LinkMeterTest {
     meter.onHeard();
     meter.maybeProbe();
     meter.tick(20);
-    assertThat(link().state()).isEqualTo(State.UNREACHABLE);
-  }
-
-  @Test
-  void aPeerOfAnEarlierReleaseIsUpWhileItIsConnected() {
-    meter.onConnected(2, false);
-    assertThat(meter.maybeProbe()).isFalse();
-    assertThat(meter.maybeMark()).isFalse();
-    meter.tick(1_000);
-    assertThat(link()).isEqualTo(new Link(2, State.UP, 0, 0, false));
-
-    meter.onDisconnected();
     assertThat(link().state()).isEqualTo(State.UNREACHABLE);
   }
 

@@ -82,7 +82,7 @@ public class Parts {
     return health.report();
   }
 
-  /** False for a node of an earlier release, which neither measures nor judges links. */
+  /** False for a node that neither measures nor judges links. */
   public boolean reportsLinks(int nodeId) {
     return true;
   }

@@ -95,7 +95,7 @@ final class PeerLink {
 
     private void onOpen(SimulatedProcess listener) {
       dialer.onGreeted();
-      meter.onConnected(listener.self().incarnation(), listener.cluster.parts.reportsLinks(peer));
+      meter.onConnected(listener.self().incarnation());
     }
 
     boolean hasFailed() {

@@ -3,8 +3,7 @@ package io.cairn.replication.simulator.node;
 import io.cairn.replication.core.cluster.ClockExchange;
 import io.cairn.replication.core.cluster.ClusterClock;
 import io.cairn.replication.simulator.world.Shape;
-import java.util.OptionalLong;
-import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 
 /**
  * The time of day in one process. If the run {@linkplain Shape#comparesClocks compares clocks}, it
@@ -57,8 +56,7 @@ final class SimulatedClock implements ClockExchange.Host {
   }
 
   @Override
-  public void readClock(
-      int nodeId, long timeoutMillis, Consumer<OptionalLong> then, Runnable otherwise) {
+  public void readClock(int nodeId, long timeoutMillis, LongConsumer then, Runnable otherwise) {
     process.<Long>call(
         nodeId,
         timeoutMillis,
@@ -67,7 +65,7 @@ final class SimulatedClock implements ClockExchange.Host {
           if (wallMillis == null) {
             otherwise.run();
           } else {
-            then.accept(OptionalLong.of(wallMillis));
+            then.accept(wallMillis);
           }
         });
   }

@@ -348,7 +348,6 @@ public final class Commits implements AutoCloseable {
         .addAllOperations(written.withoutValues().stream().map(ByteString::copyFrom).toList());
   }
 
-  /** An older node sends nothing, which reads as {@link Written#UNKNOWN}. */
   private static Written fromWire(io.cairn.peer.v1.Written written) {
     return new Written(
         written.getShard(),
