@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -91,19 +92,55 @@ public record Written(int shard, long epoch, long offset, List<byte[]> operation
   }
 
   /**
+   * True if the command may have logged these operations, which have its write id. False proves
+   * that the id was reused.
+   *
+   * <p>True is no proof of a retry, because the log has results and not requests. It has an
+   * increment as a put of the sum, and 5 + 1 leaves the same bytes as 4 + 2 once the previous value
+   * is gone. It has a time to live as a deadline, without the clock reading that was added to it.
+   *
+   * @param planned the result of {@link Judgement#plan}
+   */
+  boolean mayBeResultOf(Command command, List<byte[]> planned) {
+    // Of a command over several shards, this record has only the deciding shard's writes.
+    boolean mayBePart = Operation.isSystem(operations.getFirst()) && !command.keepsValue();
+    List<Long> versions = versions(command.writes(), List.of(this));
+    return IntStream.range(0, planned.size())
+        .allMatch(i ->
+            versions.get(i) == UNKNOWN_VERSION
+                ? mayBePart
+                : mayBeResultOf(
+                    command.writes().get(i),
+                    planned.get(i),
+                    operations.get((int) (versions.get(i) - offset))));
+  }
+
+  private static boolean mayBeResultOf(Write write, byte[] planned, byte[] logged) {
+    return switch (write.kind()) {
+      case PUT, DELETE -> isSame(logged, planned);
+      case INCREMENT ->
+          !Operation.isDelete(logged) && StoredNumber.sumOrNull(Operation.value(logged), 0) != null;
+      case SET_EXPIRY, EXTEND_EXPIRY ->
+          !Operation.isDelete(logged) && Operation.isExpiring(logged) == (write.ttlMillis() != 0);
+      case CLEAR -> true;
+    };
+  }
+
+  /**
    * True if these operations include the same put or delete. Only the time of its expiry may
    * differ.
    */
   public boolean has(byte[] operation) {
-    Key key = Operation.key(operation);
+    return operations.stream().anyMatch(logged -> isSame(logged, operation));
+  }
+
+  private static boolean isSame(byte[] logged, byte[] operation) {
     boolean keepsExpiry = Operation.expiry(operation) == Long.MAX_VALUE; // see Judgement.plan
-    return operations.stream()
-        .anyMatch(logged ->
-            Operation.changesOneKey(logged)
-                && Operation.key(logged).equals(key)
-                && Operation.isDelete(logged) == Operation.isDelete(operation)
-                && (keepsExpiry || Operation.isExpiring(logged) == Operation.isExpiring(operation))
-                && Operation.value(logged).equals(Operation.value(operation)));
+    return Operation.changesOneKey(logged)
+        && Operation.key(logged).equals(Operation.key(operation))
+        && Operation.isDelete(logged) == Operation.isDelete(operation)
+        && (keepsExpiry || Operation.isExpiring(logged) == Operation.isExpiring(operation))
+        && Operation.value(logged).equals(Operation.value(operation));
   }
 
   /**
