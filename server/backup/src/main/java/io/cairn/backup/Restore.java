@@ -10,7 +10,7 @@ import io.cairn.backup.files.BadFileException;
 import io.cairn.backup.files.Gap;
 import io.cairn.backup.files.Origin;
 import io.cairn.backup.files.StoredCut;
-import io.cairn.backup.migration.Migration;
+import io.cairn.backup.legacy.Migration;
 import io.cairn.client.CairnClient;
 import io.cairn.replication.core.position.Frontier.Span;
 import io.cairn.replication.core.record.Key;

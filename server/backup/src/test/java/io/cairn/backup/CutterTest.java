@@ -18,8 +18,6 @@ import io.cairn.v1.CutRequest;
 import io.cairn.v1.CutResponse;
 import io.cairn.v1.CutStep;
 import io.cairn.v1.SplitShard;
-import io.grpc.Grpc;
-import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.BlockingClientCall;
 import java.nio.file.Path;

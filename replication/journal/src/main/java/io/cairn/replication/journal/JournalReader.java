@@ -6,6 +6,7 @@ import io.cairn.replication.core.log.ReplicaLog.LogFailedException;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.OperationCursor;
 import io.cairn.replication.journal.SegmentInfo.Seal;
+import io.cairn.replication.journal.legacy.PlainJournal;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -204,7 +205,7 @@ final class JournalReader {
    * gap. Changes nothing.
    */
   static void visit(Path directory, Visitor visitor) throws IOException {
-    PlainJournal.visit(directory, visitor);
+    PlainJournal.visit(directory, entries -> visitCopies(entries, visitor));
     Path queue = directory.resolve(SharedJournal.QUEUE);
     try {
       Manifest manifest = ManifestFile.readOrNull(queue);

@@ -8,6 +8,7 @@ import io.cairn.replication.core.log.ReplicaLog.LogFullException;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.record.Operation.ByteSource;
+import io.cairn.replication.journal.legacy.PlainJournal;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

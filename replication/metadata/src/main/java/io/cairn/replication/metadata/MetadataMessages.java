@@ -30,10 +30,10 @@ import java.util.TreeSet;
 import java.util.UUID;
 
 /** Converts {@link ClusterMetadata} to its message and back. */
-final class MetadataMessages {
+public final class MetadataMessages {
   private MetadataMessages() {}
 
-  static Metadata toMessage(ClusterMetadata metadata) {
+  public static Metadata toMessage(ClusterMetadata metadata) {
     Metadata.Builder message =
         Metadata.newBuilder()
             .setVersion(metadata.version())
@@ -54,7 +54,7 @@ final class MetadataMessages {
     return message.build();
   }
 
-  static ClusterMetadata fromMessage(Metadata message) {
+  public static ClusterMetadata fromMessage(Metadata message) {
     SortedMap<Integer, NodeMetadata> nodes = new TreeMap<>();
     message.getNodesList().forEach(node -> nodes.put(node.getProcess().getNodeId(), node(node)));
     SortedMap<Integer, ShardMetadata> shards = new TreeMap<>();
@@ -74,14 +74,15 @@ final class MetadataMessages {
             message.getMergedShardsList().stream().map(MetadataMessages::merged).toList()));
   }
 
-  static MetadataFormatException hashedShards() {
+  /** Returns the refusal of metadata that has the hashed shards of release 0.1. */
+  public static MetadataFormatException hashedShards() {
     return new MetadataFormatException(
         "an earlier release has spread these keys over shards by their hashes: stop all nodes, and"
             + " copy the keys into a new directory with cairn migrate",
         null);
   }
 
-  /** Release 149962e accepted any number. Today's largest one also means all replicas. */
+  /** Release 0.1 accepted any number. Today's largest one also means all replicas. */
   static int firstMinInsyncReplicas(int replicas) {
     return Math.min(replicas, ClusterSetting.MIN_INSYNC_REPLICAS.max());
   }

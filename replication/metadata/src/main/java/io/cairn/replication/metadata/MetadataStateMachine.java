@@ -3,6 +3,7 @@ package io.cairn.replication.metadata;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.MetadataChange;
+import io.cairn.replication.metadata.legacy.FirstRules;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;

@@ -1,13 +1,10 @@
 package io.cairn.replication.metadata;
 
-import com.google.protobuf.ByteString;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.MetadataChange;
-import io.cairn.replication.core.metadata.ReplicaChange.CreateShard;
-import io.cairn.replication.core.record.Key;
-import io.cairn.replication.metadata.v1.ClusterMetadataMessage;
-import io.cairn.replication.metadata.v1.Metadata;
+import io.cairn.replication.metadata.legacy.FirstRules;
+import io.cairn.replication.metadata.legacy.HashedShards;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,7 +30,7 @@ public final class QuorumFiles {
    * Returns the newest metadata that the member knew. Its last changes may not have been agreed.
    *
    * @param directory the member's directory; the metadata is empty if there is none
-   * @param hashed true for a cluster of release 149962e with hashed shards. They have no ranges, so
+   * @param hashed true for a cluster of release 0.1 with hashed shards. They have no ranges, so
    *     their first keys in the result mean nothing.
    * @throws IOException if a file is damaged; the message is for people
    */
@@ -77,13 +74,16 @@ public final class QuorumFiles {
     }
     try {
       if (snapshot != null) {
-        metadata = hashed ? readHashed(snapshot) : MetadataFile.read(snapshot);
+        metadata =
+            hashed
+                ? HashedShards.decode(MetadataFile.content(snapshot))
+                : MetadataFile.read(snapshot);
       }
       Iterable<MetadataChange> log =
           changes(group.resolve("current"), snapshots.end().getIndex(), onlyAgreed);
       boolean overruled = FirstRules.wereOverruled(log);
       for (MetadataChange logged : log) {
-        MetadataChange change = hashed && !overruled ? withRange(logged) : logged;
+        MetadataChange change = hashed && !overruled ? HashedShards.withRange(logged) : logged;
         ChangeResult result =
             overruled ? metadata.apply(change) : FirstRules.apply(metadata, change);
         if (result instanceof ChangeResult.Applied applied) {
@@ -111,28 +111,6 @@ public final class QuorumFiles {
             .map(entry -> entry.getStateMachineLogEntry().getLogData().toByteArray())
             .map(MetadataCodec::decodeChange)
             .iterator();
-  }
-
-  private static ClusterMetadata readHashed(Path snapshot) throws IOException {
-    ClusterMetadataMessage.Builder message =
-        ClusterMetadataMessage.parseFrom(MetadataFile.content(snapshot)).toBuilder();
-    Metadata.Builder metadata = message.getMetadataBuilder();
-    metadata
-        .getShardsBuilderList()
-        .forEach(shard -> shard.setStart(ByteString.copyFrom(start(shard.getShard()))));
-    return MetadataCodec.decodeMetadata(message.build().toByteArray());
-  }
-
-  private static MetadataChange withRange(MetadataChange change) {
-    return change instanceof CreateShard create
-        ? new CreateShard(
-            create.shard(), Key.of(start(create.shard())), create.replicas(), create.lastEpoch())
-        : change;
-  }
-
-  /** A first key of its own for each hashed shard, which today's rules require. */
-  private static byte[] start(int shard) {
-    return new byte[shard];
   }
 
   private static boolean isGroup(Path folder) {

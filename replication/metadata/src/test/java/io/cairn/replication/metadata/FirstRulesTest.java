@@ -11,6 +11,7 @@ import io.cairn.replication.core.metadata.NodeChange.Register;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.Release;
 import io.cairn.replication.core.metadata.ReplicaChange.CreateShard;
+import io.cairn.replication.metadata.legacy.FirstRules;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -27,8 +28,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The recording has random histories that the classes of release 149962e have judged and encoded:
- * each change, then the metadata after it, or no bytes if nothing changed.
+ * The recording has random histories that the classes of release 0.1 have judged and encoded: each
+ * change, then the metadata after it, or no bytes if nothing changed.
  */
 class FirstRulesTest {
   private static final int HISTORIES = 20;
@@ -56,7 +57,7 @@ class FirstRulesTest {
         .hasMessageContaining("cairn migrate");
   }
 
-  /** Release 01994544 knows level 1 only, and has judged the old log by its own rules. */
+  /** Release 0.2 knows level 1 only, and has judged the old log by its own rules. */
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
   void aLogIsReplayedAsByTheReleaseThatTookItOver(int newestLevel, @TempDir Path directory)

@@ -1,6 +1,6 @@
 package io.cairn.cli.node;
 
-import io.cairn.backup.migration.Migration;
+import io.cairn.backup.legacy.Migration;
 import io.cairn.cli.shell.BaseCommand;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.Progress;

@@ -175,7 +175,7 @@ final class ConfigFile {
     return texts;
   }
 
-  /** Returns the value as releases up to 01994544 read it, if that differs from its text. */
+  /** Returns the value as releases up to 0.2 read it, if that differs from its text. */
   @Nullable String formerTextOrNull(Setting setting) {
     String former = yamlValues.get(setting.key());
     return former == null || former.equals(texts.get(setting.key())) ? null : former;

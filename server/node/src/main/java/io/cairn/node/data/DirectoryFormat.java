@@ -1,12 +1,11 @@
 package io.cairn.node.data;
 
+import io.cairn.node.legacy.FirstDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /** Reads what kind of data a directory has, without opening or changing it. */
 public final class DirectoryFormat {
@@ -15,8 +14,6 @@ public final class DirectoryFormat {
 
   /** The folder that exists in a migration's new directory until that is complete. */
   public static final String UNFINISHED = "unfinished-migration";
-
-  private static final Pattern SHARDS = Pattern.compile("(?m)^shards=(\\d{1,3})$");
 
   private DirectoryFormat() {}
 
@@ -33,14 +30,9 @@ public final class DirectoryFormat {
     return IdentityFile.exists(directory);
   }
 
-  /**
-   * Returns the number of shards over which release 149962e has spread the keys by their hashes; 0
-   * if the shards are ranges, as a single one always is.
-   */
+  /** See {@link FirstDirectory#hashedShards}. */
   public static int hashedShards(Path directory) throws IOException {
-    Matcher shards = SHARDS.matcher(hasIdentity(directory) ? IdentityFile.read(directory) : "");
-    int count = shards.find() ? Integer.parseInt(shards.group(1)) : 0;
-    return count > 1 ? count : 0;
+    return hasIdentity(directory) ? FirstDirectory.hashedShards(IdentityFile.read(directory)) : 0;
   }
 
   /** Returns the {@link CommittedEnds} by shard; none if their file is damaged. */

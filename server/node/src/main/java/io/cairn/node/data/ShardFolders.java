@@ -99,7 +99,7 @@ public final class ShardFolders {
 
   /** Insists on a shard's folder, although the list of shards is lost. */
   synchronized void expect(int shard) {
-    // A folder of release 149962e has data, but no owner.
+    // A folder of release 0.1 has data, but no owner.
     if (numbers.add(shard)
         || (Files.notExists(log(shard)) && Files.notExists(folder(shard).resolve("store")))) {
       ends.put(shard, 0);

@@ -1,6 +1,7 @@
 package io.cairn.node.data;
 
 import io.cairn.files.DurableFiles;
+import io.cairn.node.legacy.FirstDirectory;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -13,7 +14,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,11 +53,8 @@ record Starts(long current, Set<Long> earlier) {
     if (unreadable != null && earlier.isEmpty()) {
       throw unreadable;
     }
-    // Release 149962e counted its starts from 1. The metadata's log may name any of them.
-    String counted = textOf(directory.resolve("incarnation")).trim();
-    if (counted.matches("[0-9]{1,7}")) {
-      LongStream.rangeClosed(1, Long.parseLong(counted)).forEach(earlier::add);
-    }
+    FirstDirectory.incarnations(textOf(directory.resolve(FirstDirectory.START_COUNT)))
+        .forEach(earlier::add);
     return new Starts(
         new SecureRandom().nextLong() >>> 1 | 1, Collections.unmodifiableSet(earlier));
   }

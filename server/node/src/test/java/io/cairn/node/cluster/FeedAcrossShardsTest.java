@@ -185,7 +185,7 @@ class FeedAcrossShardsTest {
     }
   }
 
-  /** Returns the cursor as release 01994544 wrote it. */
+  /** Returns the cursor as release 0.2 wrote it. */
   private static byte[] withoutRanges(byte[] cursor) throws InvalidProtocolBufferException {
     FeedCursor.Builder old = FeedCursor.parseFrom(cursor).toBuilder();
     for (FeedPlace.Builder place : old.getPlacesBuilderList()) {

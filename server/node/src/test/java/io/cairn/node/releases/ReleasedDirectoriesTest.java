@@ -54,7 +54,7 @@ class ReleasedDirectoriesTest {
   @Test
   void theOldestLevelIsKnownForGoodSoThatReleasesCanBeSkipped() throws IOException {
     assertThat(CairnVersion.release().oldestLevel()).isEqualTo(1);
-    // The metadata's first rules tell release 01994544 from all later ones by this.
+    // The metadata's first rules tell release 0.2 from all later ones by this.
     assertThat(CairnVersion.release().newestLevel()).isGreaterThan(1);
     assertThat(killed())
         .contains("149962e", "01994544", "0e0b1910", "7654fa73", "7aa37406", "22a0f22d");

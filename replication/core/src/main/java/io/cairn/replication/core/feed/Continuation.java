@@ -159,7 +159,7 @@ public final class Continuation {
     all.values().stream().filter(p -> isNamed(p.shard())).forEach(p -> own.put(p.shard(), p));
     Frontier frontier = new Cursor(0, List.copyOf(own.values())).frontierOrNull(watched);
     if (frontier == null) {
-      // Release 01994544 let a place pass a merge that brought watched keys.
+      // Release 0.2 let a place pass a merge that brought watched keys.
       return cursor.namesKeys() || own.keySet().stream().noneMatch(metadata::isMerged)
           ? FeedRefusal.invalid("The cursor has two places for some of the keys.")
           : FeedRefusal.gone(own.firstKey());

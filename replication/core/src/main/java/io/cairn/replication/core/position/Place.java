@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * of them have the same committed log.
  *
  * @param keys the keys that the place stands for, watched or not. {@link #UNNAMED} if a node of
- *     release 01994544 made it.
+ *     release 0.2 made it.
  * @param bound the feed has sent every change below its offset. Its epoch is that of the record
  *     before the offset; 0 at the start of the log.
  * @param crc the CRC of the record before the offset, which depends on all earlier records. It

@@ -292,7 +292,7 @@ public final class WatchPlan<N> {
 
   /**
    * False if a watched shard descends from no shard of the cursor. No more can be checked if nodes
-   * of release 01994544 made the places.
+   * of release 0.2 made the places.
    */
   private boolean mayCover(Shards map) {
     if (cursor().namesKeys() || map.keyChanges() < keyChanges) {

@@ -158,7 +158,7 @@ class ContinuationProperties {
               .anyMatch(keys -> watched.overlaps(KeySelection.of(List.of(keys))));
     }
 
-    /** Continues from the saved cursor, which may be as release 01994544 wrote it. */
+    /** Continues from the saved cursor, which may be as release 0.2 wrote it. */
     private void restart() {
       Saved from = saved;
       if (from == null) {

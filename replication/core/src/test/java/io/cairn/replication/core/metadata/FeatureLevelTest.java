@@ -55,7 +55,7 @@ class FeatureLevelTest {
     assertThat(ledAfterAFailure(OLD)).containsOnly(entry(2, 12L), entry(3, 12L));
   }
 
-  /** A node of release 01994544 applies the same change, and must come to the same leaders. */
+  /** A node of release 0.2 applies the same change, and must come to the same leaders. */
   @Test
   void atLevelOneTheyGoToTheFirstReplica() {
     assertThat(ledAfterAFailure(Release.UNKNOWN)).containsOnly(entry(2, 24L));

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/** The cases that ContinuationProperties lacks: messages on their way, and nodes of 01994544. */
+/** The cases that ContinuationProperties lacks: messages on their way, and nodes of 0.2. */
 class WatchPlanTest {
   private static final Key M = Key.of(new byte[] {'m'});
   private static final Range LEFT = new Range(Key.EMPTY, M);

@@ -1,4 +1,4 @@
-package io.cairn.backup.migration;
+package io.cairn.backup.legacy;
 
 import io.cairn.files.DurableFiles;
 import io.cairn.node.data.DataDirectory;

@@ -1,4 +1,4 @@
-package io.cairn.replication.journal;
+package io.cairn.replication.journal.legacy;
 
 import io.cairn.files.DurableFiles;
 import java.io.IOException;
@@ -14,8 +14,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the journal of release 01994544: two plain files with groups of entries, which were reused
- * from their beginning.
+ * Reads the journal of release 0.2: two plain files with groups of entries, which were reused from
+ * their beginning.
  *
  * <pre>
  *   group, at a multiple of 4096:
@@ -23,13 +23,21 @@ import org.jspecify.annotations.Nullable;
  *      8 i32 number         0 for the first group of the generation, then 1, ...
  *     12 i32 length         bytes of all entries
  *     16 i32 CRC32C         of the 16 bytes before and of all entries
- *     20 entries        see {@link JournalReader}
+ *     20 entries        as in today's journal
  * </pre>
  */
-final class PlainJournal {
+public final class PlainJournal {
   private static final String PREFIX = "journal-";
   private static final int GROUP_HEADER_BYTES = 20;
+  private static final int PAGE_BYTES = 4096;
   private static final int CRC_POSITION = 16;
+
+  /** Receives the groups of a journal. */
+  @FunctionalInterface
+  public interface Visitor {
+    /** Gets the entries of one group, between the buffer's position and its limit. */
+    void onEntries(ByteBuffer entries) throws IOException;
+  }
 
   private PlainJournal() {}
 
@@ -41,7 +49,7 @@ final class PlainJournal {
   }
 
   /** Visits the entries of all files in the directory of a journal, in the order of writing. */
-  static void visit(Path directory, JournalReader.Visitor visitor) throws IOException {
+  public static void visit(Path directory, Visitor visitor) throws IOException {
     record Found(Path path, long generation) {}
     List<Found> files = new ArrayList<>();
     for (Path path : filesIn(directory)) {
@@ -58,7 +66,7 @@ final class PlainJournal {
     }
   }
 
-  static List<Path> filesIn(Path directory) throws IOException {
+  public static List<Path> filesIn(Path directory) throws IOException {
     return Files.isDirectory(directory)
         ? DurableFiles.list(directory).stream()
             .filter(path -> path.getFileName().toString().startsWith(PREFIX))
@@ -66,8 +74,7 @@ final class PlainJournal {
         : List.of();
   }
 
-  private static void visitFile(Path path, long generation, JournalReader.Visitor visitor)
-      throws IOException {
+  private static void visitFile(Path path, long generation, Visitor visitor) throws IOException {
     try (FileChannel channel = DurableFiles.open(path)) {
       long at = 0;
       for (int number = 0; ; number++) {
@@ -76,8 +83,8 @@ final class PlainJournal {
           return; // the rest is older, or was never acknowledged
         }
         int groupEnd = group.limit();
-        JournalReader.visitCopies(group.position(GROUP_HEADER_BYTES), visitor);
-        at = (at + groupEnd + Disk.PAGE_BYTES - 1) / Disk.PAGE_BYTES * Disk.PAGE_BYTES;
+        visitor.onEntries(group.position(GROUP_HEADER_BYTES));
+        at = (at + groupEnd + PAGE_BYTES - 1) / PAGE_BYTES * PAGE_BYTES;
       }
     }
   }

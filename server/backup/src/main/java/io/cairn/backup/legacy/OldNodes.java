@@ -1,4 +1,4 @@
-package io.cairn.backup.migration;
+package io.cairn.backup.legacy;
 
 import io.cairn.backup.stopped.StoppedNode;
 import io.cairn.backup.stopped.StoppedReplica;

@@ -1,4 +1,4 @@
-package io.cairn.backup.migration;
+package io.cairn.backup.legacy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

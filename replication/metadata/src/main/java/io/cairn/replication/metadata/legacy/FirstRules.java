@@ -1,4 +1,4 @@
-package io.cairn.replication.metadata;
+package io.cairn.replication.metadata.legacy;
 
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ChangeResult.Applied;
@@ -11,24 +11,25 @@ import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.Release;
 import io.cairn.replication.core.metadata.ReplicaChange.CreateShard;
 import io.cairn.replication.core.record.Key;
+import io.cairn.replication.metadata.MetadataMessages;
 import io.cairn.replication.metadata.v1.Metadata;
 import io.cairn.replication.metadata.v1.Node;
 import io.cairn.replication.metadata.v1.Shard;
 
 /**
- * Judges the changes that release 149962e left in the quorum's log as that release did.
+ * Judges the changes that release 0.1 left in the quorum's log as that release did.
  *
  * <p>The log has changes, not their results, and each member replays it from its own last snapshot.
  * Under other rules the members would differ from each other, or agree on leaders and in-sync
- * replicas that never existed. Release 149962e is older than the feature levels, so no level tells
- * its changes apart. But its nodes named no release: its rules hold until a node registers that
- * names one.
+ * replicas that never existed. Release 0.1 is older than the feature levels, so no level tells its
+ * changes apart. But its nodes named no release: its rules hold until a node registers that names
+ * one.
  */
-final class FirstRules {
+public final class FirstRules {
   private FirstRules() {}
 
   /** Returns the result of a change, under the rules that held when it was made. */
-  static ChangeResult apply(ClusterMetadata before, MetadataChange change) {
+  public static ChangeResult apply(ClusterMetadata before, MetadataChange change) {
     boolean isFirstRelease =
         change instanceof Register register
             ? register.release().equals(Release.UNKNOWN)
@@ -37,16 +38,16 @@ final class FirstRules {
   }
 
   /** True if no node of a later release has registered. */
-  static boolean mayHold(ClusterMetadata metadata) {
+  public static boolean mayHold(ClusterMetadata metadata) {
     return metadata.nodes().values().stream()
         .allMatch(node -> node.release().equals(Release.UNKNOWN));
   }
 
   /**
-   * True if release 01994544, the only one that knows just level 1, took this log over. It judged
-   * all of it by the rules of level 1, and its own changes build on that result.
+   * True if release 0.2, the only one that knows just level 1, took this log over. It judged all of
+   * it by the rules of level 1, and its own changes build on that result.
    */
-  static boolean wereOverruled(Iterable<MetadataChange> log) {
+  public static boolean wereOverruled(Iterable<MetadataChange> log) {
     for (MetadataChange change : log) {
       if (change instanceof Register register && !register.release().equals(Release.UNKNOWN)) {
         return register.release().newestLevel() == 1;

@@ -1,4 +1,4 @@
-package io.cairn.backup.migration;
+package io.cairn.backup.legacy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The hashed shards that release 149962e has written become one shard. */
+/** The hashed shards that release 0.1 has written become one shard. */
 class MigrationTest {
   @TempDir Path folder;
 

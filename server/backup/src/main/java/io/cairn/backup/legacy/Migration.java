@@ -1,4 +1,4 @@
-package io.cairn.backup.migration;
+package io.cairn.backup.legacy;
 
 import com.google.common.io.Closer;
 import io.cairn.backup.stopped.StoppedNode;
@@ -36,8 +36,8 @@ import java.util.Set;
 import java.util.concurrent.CompletionException;
 
 /**
- * Copies the hashed shards of release 149962e into the directory of a standalone node with one
- * shard. That node can be the first of a cluster, and splits its shard as usual.
+ * Copies the hashed shards of release 0.1 into the directory of a standalone node with one shard.
+ * That node can be the first of a cluster, and splits its shard as usual.
  *
  * <p>The old directories are only read. Keys keep their versions and times, and the new log begins
  * above every old one, so no version falls.
@@ -222,7 +222,7 @@ public final class Migration {
     try (KeyValueStore from =
         source.openCopy(scratch, path -> RocksDbStore.open(path, storeOptions, resources))) {
       long total = from.estimateKeys();
-      // Release 01994544 could start on such a cluster, and then wrote every key to shard 0.
+      // Release 0.2 could start on such a cluster, and then wrote every key to shard 0.
       copy.copy(from, to, source.shard() == 0, keys -> listener.onKeys(keys, total));
     }
   }

@@ -1,4 +1,4 @@
-package io.cairn.backup.migration;
+package io.cairn.backup.legacy;
 
 import com.google.common.hash.Hashing;
 import com.google.common.primitives.Bytes;

@@ -1,4 +1,4 @@
 @NullMarked
-package io.cairn.backup.migration;
+package io.cairn.backup.legacy;
 
 import org.jspecify.annotations.NullMarked;
