@@ -222,7 +222,7 @@ class LibraryWallsTest {
             "io.cairn.replication..",
             "io.cairn.node..",
             "io.cairn.backup.stopped..",
-            "io.cairn.backup.migration..")
+            "io.cairn.backup.legacy..")
         .and()
         .doNotHaveSimpleName("NativeLibrary")
         .should()

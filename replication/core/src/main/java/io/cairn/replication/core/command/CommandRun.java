@@ -10,7 +10,6 @@ import io.cairn.replication.core.position.Bound;
 import io.cairn.replication.core.position.Frontier;
 import io.cairn.replication.core.position.Frontier.Span;
 import io.cairn.replication.core.record.Key;
-import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.replica.Consistency;
 import io.cairn.replication.core.replica.Guard;
 import io.cairn.replication.core.replica.Look;
@@ -327,23 +326,9 @@ public final class CommandRun {
       if (!earlier.isOf(stage.writeId().clientId(), stage.writeId().sequence())) {
         return repeated(offset, assumed);
       }
-      boolean isOfAnother =
-          !Operation.isSystem(earlier.operations().get(0))
-              && (Written.versions(command.writes(), List.of(earlier))
-                      .contains(Written.UNKNOWN_VERSION)
-                  || !hasValuesOf(earlier));
-      return isOfAnother ? Problem.ID_IS_TAKEN : repeated(offset, earlier);
-    }
-
-    /** Only the values of puts are the same in every attempt. */
-    private boolean hasValuesOf(Written earlier) {
-      return IntStream.range(0, planned.size())
-          .filter(i ->
-              switch (command.writes().get(i).kind()) {
-                case PUT, DELETE -> true;
-                case INCREMENT, CLEAR, SET_EXPIRY, EXTEND_EXPIRY -> false;
-              })
-          .allMatch(i -> earlier.has(planned.get(i)));
+      return earlier.mayBeResultOf(command, planned)
+          ? repeated(offset, earlier)
+          : Problem.ID_IS_TAKEN;
     }
 
     private Answer repeated(long offset, Written earlier) {

@@ -23,9 +23,6 @@ public final class FeatureLevel {
   /** The level from which a cluster has a random id. */
   public static final int CLUSTER_ID = 2;
 
-  /** The level from which the part of a transaction may ask another node to keep an expiry. */
-  public static final int KEPT_EXPIRY = 2;
-
   /** The level from which a node writes its journal, which is a Chronicle queue. */
   public static final int JOURNAL_QUEUE = 2;
 

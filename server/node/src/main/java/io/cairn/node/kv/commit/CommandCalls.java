@@ -4,7 +4,6 @@ import static io.cairn.node.kv.commit.CommandCodec.key;
 import static io.cairn.node.trace.Stage.KEY_LOCK;
 
 import com.google.protobuf.MessageLite;
-import io.cairn.api.Capability;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.node.config.NodeConfig;
@@ -27,7 +26,6 @@ import io.cairn.replication.core.command.Reply;
 import io.cairn.replication.core.command.Reply.Answer;
 import io.cairn.replication.core.command.Stage;
 import io.cairn.replication.core.command.StoredNumber;
-import io.cairn.replication.core.metadata.FeatureLevel;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
@@ -220,13 +218,6 @@ public final class CommandCalls {
     Call<TxnResponse> call = new Call<>(command, bytes, caller, this::respondToTxn);
     if (layout.isInOneShard(command)) {
       call.run(request.getWriteId());
-    } else if (mayBeMisread(request, call.metadata().level(), call.metadata().nodes().size())) {
-      call.fail(
-          FailureStatus.ofRead(
-              Failure.UNIMPLEMENTED,
-              "A transaction over several shards can keep a key's expiry only from feature level "
-                  + FeatureLevel.KEPT_EXPIRY
-                  + ". Finish the upgrade of the cluster first."));
     } else {
       commits.begin(
           call.shard,
@@ -239,13 +230,6 @@ public final class CommandCalls {
             commits.run(call::flush); // with the other answers of this round
           });
     }
-  }
-
-  /** True if a part may go to a node that would skip one of its fields. */
-  static boolean mayBeMisread(TxnRequest request, int level, int nodes) {
-    return level < FeatureLevel.KEPT_EXPIRY
-        && nodes > 1
-        && Capability.neededByOrNull(request) == Capability.KEPT_EXPIRY;
   }
 
   private void respondToTxn(Call<TxnResponse> call, Answer answer) {
