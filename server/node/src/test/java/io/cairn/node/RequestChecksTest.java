@@ -2,6 +2,7 @@ package io.cairn.node;
 
 import static io.cairn.node.TestNodes.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.assertj.core.api.Assertions.tuple;
 
@@ -241,6 +242,15 @@ class RequestChecksTest extends ClassNodeTest {
     refused(
         Failure.INVALID_RANGE,
         () -> kv.keys(KeysRequest.newBuilder().setRange(both).build()).next());
+  }
+
+  @Test
+  void theFormerChangesOfSettingsNameTheirSuccessor() throws Exception {
+    for (int field : List.of(6, 8)) {
+      ChangeRequest former = ChangeRequest.parseFrom(new byte[] {(byte) (field << 3 | 2), 0});
+      assertThatThrownBy(() -> ClusterGrpc.newBlockingStub(channel).change(former))
+          .hasMessageContaining("use set_setting");
+    }
   }
 
   @Test

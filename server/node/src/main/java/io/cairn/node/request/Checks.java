@@ -306,6 +306,12 @@ public record Checks(NodeConfig.Limits limits) {
   }
 
   public @Nullable FailureStatus change(ChangeRequest request) {
+    if (request.getUnknownFields().hasField(6) || request.getUnknownFields().hasField(8)) {
+      return FailureStatus.ofRead(
+          Failure.INVALID_OPERATION,
+          "set_min_insync_replicas and set_read_lease are gone: use set_setting, or `cairn cluster"
+              + " set`.");
+    }
     return first(
         bound("The key to split at", request.getSplitShard().getAt()),
         UnknownFields.problemWithinOrNull(request));

@@ -55,7 +55,7 @@ class ForwardedRightsTest {
   private static final Request WATCH =
       new Request(ChangeFeedGrpc.getWatchMethod(), "ranges {prefix: 'KEY'} snapshot: true");
   private static final Request CHANGE =
-      new Request(ClusterGrpc.getChangeMethod(), "set_read_lease {millis: 300}");
+      new Request(ClusterGrpc.getChangeMethod(), "set_setting {name: 'read-lease' value: '300ms'}");
   private static final List<Request> REQUESTS =
       List.of(
           new Request(KvGrpc.getClearMethod(), "range {prefix: 'KEY'}"),
