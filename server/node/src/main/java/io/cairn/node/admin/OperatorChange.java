@@ -101,14 +101,6 @@ final class OperatorChange {
                   .toList()
               : List.of();
       case REMOVE_NODE -> List.of(new NodeChange.Remove(request.getRemoveNode().getNodeId()));
-      case SET_MIN_INSYNC_REPLICAS ->
-          List.of(
-              new ChangeSetting(
-                  ClusterSetting.MIN_INSYNC_REPLICAS,
-                  request.getSetMinInsyncReplicas().getReplicas()));
-      case SET_READ_LEASE ->
-          List.of(
-              new ChangeSetting(ClusterSetting.READ_LEASE, request.getSetReadLease().getMillis()));
       case SET_SETTING -> List.of(setting(request.getSetSetting()));
       case RAISE_LEVEL -> List.of(new FeatureLevel.Raise(request.getRaiseLevel().getLevel(), true));
       case CANCEL_ADDING ->
