@@ -2,6 +2,9 @@ package io.cairn.node.metrics;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
+import io.grpc.netty.shaded.io.netty.channel.embedded.EmbeddedChannel;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpRequest;
 import io.cairn.fuzz.FuzzTarget;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -17,14 +20,16 @@ public final class HttpTargets {
         FuzzTarget.of(
                 "http",
                 HttpTargets::read,
-                "GET /metrics?a=%20 HTTP/1.1\r\nHost: localhost:1\r\n\r\n".getBytes(UTF_8))
-            .refusing(IOException.class));
+                "GET /metrics?a=%20 HTTP/1.1\r\nHost: localhost:1\r\n\r\n".getBytes(UTF_8)));
   }
 
-  private static void read(byte[] input) throws IOException {
-    RequestHead head = RequestHead.readOrNull(new ByteArrayInputStream(input));
-    if (head != null) {
+  private static void read(byte[] input) {
+    EmbeddedChannel channel = new EmbeddedChannel(RequestHead.newCodec());
+    channel.writeInbound(Unpooled.wrappedBuffer(input));
+    if (channel.inboundMessages().peek() instanceof HttpRequest request
+        && RequestHead.ofOrNull(request) instanceof RequestHead head) {
       Objects.requireNonNull(head.uri().getPath());
     }
+    channel.finishAndReleaseAll();
   }
 }

@@ -1,5 +1,8 @@
 package io.cairn.node.flow;
 
+import io.grpc.netty.shaded.io.netty.channel.MaxMessagesRecvByteBufAllocator;
+import io.grpc.netty.shaded.io.netty.util.AttributeKey;
+import java.util.concurrent.TimeUnit;
 import io.cairn.files.ConnectionTable;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelFactory;
@@ -10,34 +13,88 @@ import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Connection;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2ConnectionHandler;
 import org.jspecify.annotations.Nullable;
 
-/** Holds the connections of a gRPC port to the limit of a {@link ConnectionTable}. */
+/** Holds the connections of a port to the limit of a {@link ConnectionTable}. */
+@SuppressWarnings("FutureReturnValueIgnored") // the listeners handle the futures
 public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
 
-  private final ConnectionTable table;
+  /** Set on an HTTP/1 connection when its only request has arrived. It is never idle again. */
+  public static final AttributeKey<Boolean> HAS_REQUEST = AttributeKey.valueOf("cairn.hasRequest");
 
-  private ConnectionLimit(ConnectionTable table) {
+  private static final long RETRY_MILLIS = 2;
+
+  private final ConnectionTable table;
+  private final boolean queues;
+
+  private ConnectionLimit(ConnectionTable table, boolean queues) {
     this.table = table;
+    this.queues = queues;
   }
 
+  /** Returns ports that refuse a new connection if they are full and none is idle. */
   public static ChannelFactory<ServerChannel> of(
       ChannelFactory<? extends ServerChannel> unlimited, ConnectionTable table) {
     return () -> {
       ServerChannel listening = unlimited.newChannel();
-      listening.pipeline().addFirst(new ConnectionLimit(table));
+      listening.pipeline().addFirst(new ConnectionLimit(table, false));
+      return listening;
+    };
+  }
+
+  /**
+   * Returns ports on which such a connection waits for its turn instead, with later ones behind it
+   * in the backlog. For short connections that share the event loop of their port.
+   */
+  public static ChannelFactory<ServerChannel> queueing(
+      ChannelFactory<? extends ServerChannel> unlimited, ConnectionTable table) {
+    return () -> {
+      ServerChannel listening = unlimited.newChannel();
+      MaxMessagesRecvByteBufAllocator accepts = listening.config().getRecvByteBufAllocator();
+      accepts.maxMessagesPerRead(1);
+      listening.pipeline().addFirst(new ConnectionLimit(table, true));
       return listening;
     };
   }
 
   @Override
-  @SuppressWarnings("FutureReturnValueIgnored") // addListener returns the same future
   public void channelRead(ChannelHandlerContext context, Object message) {
     Accepted accepted = new Accepted(context.channel(), (Channel) message);
-    if (table.admit(accepted, System.nanoTime())) {
-      accepted.channel.closeFuture().addListener(closed -> table.onClosed(accepted));
-      context.fireChannelRead(message);
-    } else {
-      accepted.channel.unsafe().closeForcibly(); // close() needs an event loop, which it lacks yet
+    if (queues) {
+      context.channel().config().setAutoRead(false);
+      // After the reads of this pass, so that a connection whose request is there is not idle.
+      admitInTurn(context, accepted, 0);
+    } else if (!admit(context, accepted)) {
+      accepted.refuse();
     }
+  }
+
+  private void admitInTurn(ChannelHandlerContext context, Accepted accepted, long delayMillis) {
+    Runnable attempt =
+        () -> {
+          if (!context.channel().isOpen()) {
+            accepted.refuse();
+          } else if (admit(context, accepted)) {
+            context.channel().config().setAutoRead(true);
+          } else {
+            admitInTurn(context, accepted, RETRY_MILLIS);
+          }
+        };
+    context
+        .executor()
+        .schedule(attempt, delayMillis, TimeUnit.MILLISECONDS)
+        .addListener(attempted -> {
+          if (attempted.isCancelled()) { // the event loop has shut down
+            accepted.refuse();
+          }
+        });
+  }
+
+  private boolean admit(ChannelHandlerContext context, Accepted accepted) {
+    if (!table.admit(accepted, System.nanoTime())) {
+      return false;
+    }
+    accepted.channel.closeFuture().addListener(_ -> table.onClosed(accepted));
+    context.fireChannelRead(accepted.channel);
+    return true;
   }
 
   /** Reads the counters of another event loop. A stale value only makes the choice less exact. */
@@ -46,18 +103,25 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     @Override
     public int lastCall() {
       Http2Connection http2 = http2OrNull();
-      return http2 == null ? 0 : http2.remote().lastStreamCreated();
+      if (http2 == null) {
+        return channel.hasAttr(HAS_REQUEST) ? 1 : 0;
+      }
+      return http2.remote().lastStreamCreated();
     }
 
     @Override
     public boolean hasOpenCall() {
       Http2Connection http2 = http2OrNull();
-      return http2 != null && http2.numActiveStreams() > 0;
+      return http2 == null ? channel.hasAttr(HAS_REQUEST) : http2.numActiveStreams() > 0;
     }
 
     private @Nullable Http2Connection http2OrNull() {
       Http2ConnectionHandler handler = channel.pipeline().get(Http2ConnectionHandler.class);
       return handler == null ? null : handler.connection();
+    }
+
+    void refuse() {
+      channel.unsafe().closeForcibly(); // close() needs an event loop, which it lacks yet
     }
 
     /** Passes by gRPC, which would wait for the caller. The port accepts no more until then. */

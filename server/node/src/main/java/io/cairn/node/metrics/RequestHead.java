@@ -1,11 +1,14 @@
 package io.cairn.node.metrics;
 
-import java.io.IOException;
-import java.io.InputStream;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.DefaultHttpHeaders;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpDecoderConfig;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpHeaderNames;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpHeaders;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpHeadersFactory;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpRequest;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpServerCodec;
 import java.net.URI;
 import java.net.URISyntaxException;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,30 +17,52 @@ import org.jspecify.annotations.Nullable;
  * @param uri has a path
  */
 record RequestHead(String method, URI uri, @Nullable String host) {
-  private static final int MOST_CHARS = 256 << 10;
-  private static final Pattern REQUEST = Pattern.compile("([A-Z]+) (\\S+) HTTP/1\\.[01]\r?\n");
-  private static final Pattern HOST = Pattern.compile("(?im)^host:[ \t]*(\\S+)");
+  /** For the request line, which may hold a key, and again for the headers with all cookies. */
+  private static final int MOST_BYTES = 256 << 10;
 
-  /** Reads up to the first empty line. Returns null if that is no request. */
-  static @Nullable RequestHead readOrNull(InputStream in) throws IOException {
-    StringBuilder head = new StringBuilder();
-    for (int lineEnds = 0; lineEnds < 2; ) {
-      int next = in.read();
-      if (next < 0 || head.length() == MOST_CHARS) {
-        throw new IOException("the request has no end");
-      }
-      head.append((char) next);
-      lineEnds = next == '\n' ? lineEnds + 1 : next == '\r' ? lineEnds : 0;
-    }
-    Matcher request = REQUEST.matcher(head);
-    Matcher host = HOST.matcher(head);
+  static HttpServerCodec newCodec() {
+    HttpDecoderConfig config =
+        new HttpDecoderConfig()
+            .setMaxInitialLineLength(MOST_BYTES)
+            .setMaxHeaderSize(MOST_BYTES)
+            .setHeadersFactory(new OnlyHost());
     try {
-      URI uri = request.lookingAt() ? new URI(request.group(2)) : null;
-      return uri == null || uri.isOpaque()
+      config.setStrictLineParsing(false); // probes written for netcat end their lines with LF
+    } catch (NoSuchMethodError _) {
+      // A program has brought an older gRPC, whose Netty always accepts LF.
+    }
+    return new HttpServerCodec(config);
+  }
+
+  /** Returns null if the request is malformed. */
+  static @Nullable RequestHead ofOrNull(HttpRequest request) {
+    try {
+      URI uri = new URI(request.uri());
+      return request.decoderResult().isFailure() || uri.isOpaque()
           ? null
-          : new RequestHead(request.group(1), uri, host.find() ? host.group(1) : null);
-    } catch (URISyntaxException malformed) {
+          : new RequestHead(
+              request.method().name(), uri, request.headers().get(HttpHeaderNames.HOST));
+    } catch (URISyntaxException _) {
       return null;
+    }
+  }
+
+  /** Drops the other headers, because as objects tiny ones take fifty times their size. */
+  private static final class OnlyHost implements HttpHeadersFactory {
+    @Override
+    public HttpHeaders newHeaders() {
+      return new DefaultHttpHeaders() {
+        @Override
+        public HttpHeaders add(CharSequence name, Object value) {
+          boolean isFirstHost = isEmpty() && HttpHeaderNames.HOST.contentEqualsIgnoreCase(name);
+          return isFirstHost ? super.add(name, value) : this;
+        }
+      };
+    }
+
+    @Override
+    public HttpHeaders newEmptyHeaders() {
+      return newHeaders();
     }
   }
 }

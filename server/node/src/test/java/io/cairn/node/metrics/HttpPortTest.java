@@ -3,6 +3,9 @@ package io.cairn.node.metrics;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
+import io.grpc.netty.shaded.io.netty.channel.embedded.EmbeddedChannel;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpRequest;
 import com.google.common.io.Closer;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -66,6 +69,47 @@ class HttpPortTest {
     assertThat(answerOf(send("HEAD /a HTTP/1.1\r\n\r\n"))).contains(" 200 ").endsWith("\r\n\r\n");
     assertThat(answerOf(send("hello\r\n\r\n"))).startsWith("HTTP/1.1 400");
     assertThat(answerOf(send("GET /% HTTP/1.1\r\n\r\n"))).startsWith("HTTP/1.1 400");
+  }
+
+  @Test
+  void aCallerThatHasClosedItsSideOrSendsMoreGetsOneAnswer() throws IOException {
+    Socket socket = send("GET /a HTTP/1.1\r\n\r\nGET /b HTTP/1.1\r\n\r\n");
+    socket.shutdownOutput();
+
+    assertThat(answerOf(socket)).containsOnlyOnce("HTTP/1.1").endsWith("/a at null");
+  }
+
+  @Test
+  void theHeadersHaveALimitAndOnlyTheHostIsKept() {
+    HttpRequest large = decode("a: bc\r\n".repeat(50_000) + "Host: here\r\nHost: there\r\n");
+
+    assertThat(large.headers().size()).isOne();
+    assertThat(RequestHead.ofOrNull(large)).extracting(RequestHead::host).isEqualTo("here");
+    assertThat(RequestHead.ofOrNull(decode("a: bc\r\n".repeat(60_000)))).isNull();
+  }
+
+  private static HttpRequest decode(String headers) {
+    EmbeddedChannel channel = new EmbeddedChannel(RequestHead.newCodec());
+    channel.writeInbound(Unpooled.copiedBuffer("GET / HTTP/1.1\r\n" + headers + "\r\n", UTF_8));
+    return channel.readInbound();
+  }
+
+  @Test
+  void aBurstIsAnsweredWhileOneConnectionIsFree() throws Exception {
+    for (int i = 0; i < 32; i++) {
+      send("GET /slow HTTP/1.1\r\n\r\n");
+      arrived.acquire();
+    }
+    List<Socket> burst = new ArrayList<>();
+    for (int i = 0; i < 50; i++) {
+      burst.add(send("GET /a HTTP/1.1\r\n\r\n"));
+    }
+
+    mayAnswer.release();
+
+    for (Socket caller : burst) {
+      assertThat(answerOf(caller)).contains(" 200 ");
+    }
   }
 
   @Test
