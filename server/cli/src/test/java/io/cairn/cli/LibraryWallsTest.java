@@ -183,6 +183,7 @@ class LibraryWallsTest {
   @Test
   void onlyTheFilesOfBackupsCallTheAwsSdkAndLz4() {
     onlyIn("io.cairn.backup.files..", "software.amazon..").check(PRODUCT);
+    onlyIn("io.cairn.backup.files..", "org.apache.hc..").check(PRODUCT);
     onlyIn("io.cairn.backup.files..", "net.jpountz..").check(PRODUCT);
   }
 

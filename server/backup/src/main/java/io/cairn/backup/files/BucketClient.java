@@ -1,5 +1,7 @@
 package io.cairn.backup.files;
 
+import java.net.ProxySelector;
+import org.apache.hc.client5.http.impl.routing.SystemDefaultRoutePlanner;
 import com.google.common.base.Throwables;
 import java.io.IOException;
 import java.io.InputStream;
@@ -30,8 +32,8 @@ import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.http.SdkHttpClient;
-import software.amazon.awssdk.http.urlconnection.ProxyConfiguration;
-import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
+import software.amazon.awssdk.http.apache5.ProxyConfiguration;
+import software.amazon.awssdk.http.apache5.Apache5HttpClient;
 import software.amazon.awssdk.profiles.Profile;
 import software.amazon.awssdk.profiles.ProfileFile;
 import software.amazon.awssdk.profiles.ProfileFileSystemSetting;
@@ -84,7 +86,7 @@ final class BucketClient {
             .serviceConfiguration(service ->
                 service.pathStyleAccessEnabled(isPathStyle).chunkedEncodingEnabled(isAmazon))
             .overrideConfiguration(configuration ->
-                configuration.retryStrategy(retries()).addExecutionInterceptor(new WholeAnswers()));
+                configuration.retryStrategy(retries()).addExecutionInterceptor(new WholeLists()));
     if (endpoint != null) {
       // Other vendors lack trailing checksums, and the region of an EC2 machine is not theirs.
       builder
@@ -121,24 +123,26 @@ final class BucketClient {
     return environment.getOrDefault(name, "");
   }
 
-  private SdkHttpClient.Builder<UrlConnectionHttpClient.Builder> http() throws IOException {
+  private SdkHttpClient.Builder<Apache5HttpClient.Builder> http() throws IOException {
     URI endpoint = address.endpoint();
     boolean isRemote = endpoint == null || !LOOPBACK.contains(endpoint.getHost());
     ProxyConfiguration proxy =
         ProxyConfiguration.builder()
-            .useEnvironmentVariablesValues(isRemote)
+            .useEnvironmentVariableValues(isRemote)
             .useSystemPropertyValues(isRemote)
             .build();
-    UrlConnectionHttpClient.Builder http =
-        UrlConnectionHttpClient.builder().proxyConfiguration(proxy);
+    Apache5HttpClient.Builder http =
+        Apache5HttpClient.builder().proxyConfiguration(proxy);
+    if (proxy.host() == null) { // the SDK does not read all of Java's settings, such as https.proxyHost
+      http.httpRoutePlanner(new SystemDefaultRoutePlanner(ProxySelector.getDefault()));
+    }
     Optional<String> authorities = setting("ca", "ca_bundle", "AWS_CA_BUNDLE");
     boolean isTls = endpoint == null || endpoint.getScheme().equals("https");
-    TrustManager[] trust =
-        authorities.isPresent() && isTls ? trustAlso(Path.of(authorities.get())) : null;
-    if (trust != null) {
+    if (authorities.isPresent() && isTls) {
+      TrustManager[] trust = trustAlso(Path.of(authorities.get()));
       http.tlsTrustManagersProvider(() -> trust);
     }
-    return defaults -> new EarlyRefusals(http.buildWithDefaults(defaults), proxy, trust);
+    return defaults -> new BrokenPuts(http.buildWithDefaults(defaults));
   }
 
   /** Java's own authorities stay trusted, because the file may have been named for another tool. */

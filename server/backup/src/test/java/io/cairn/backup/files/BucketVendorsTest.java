@@ -3,6 +3,7 @@ package io.cairn.backup.files;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.Properties;
 import io.cairn.backup.files.FakeBucket.Conditions;
 import io.cairn.backup.files.FakeBucket.Quirk;
 import io.cairn.backup.files.RefusingBucket.Manner;
@@ -140,6 +141,28 @@ class BucketVendorsTest {
         Target target = Target.open(bucket.address() + "&ca=" + pem, environment)) {
       assertThatThrownBy(() -> target.create(Run.partName(RUN, 1), new byte[8 << 20]))
           .hasMessageContaining("cannot be written: AccessDenied");
+    }
+  }
+
+  @Test
+  void javasProxySettingsApply() throws IOException {
+    try (FakeBucket bucket = new FakeBucket(Conditions.HONOURED);
+        FakeBucket proxy = new FakeBucket(Conditions.HONOURED)) {
+      Map<String, String> settings =
+          Map.of(
+              "http.proxyHost", "127.0.0.1",
+              "http.proxyPort", proxy.address().replaceFirst(".*:(\\d+).*", "$1"),
+              "http.nonProxyHosts", "");
+      Properties before = (Properties) System.getProperties().clone();
+      settings.forEach(System::setProperty);
+      try (Target target = Target.open(bucket.address(), environment)) {
+        target.create(Run.partName(RUN, 1), new byte[1]);
+      } finally {
+        System.setProperties(before);
+      }
+
+      assertThat(proxy.objects()).hasSize(1);
+      assertThat(bucket.objects()).isEmpty();
     }
   }
 
