@@ -9,7 +9,7 @@ import io.cairn.cli.rows.Notation;
 import io.cairn.cli.rows.ReadOptions;
 import io.cairn.cli.rows.RowFormat;
 import io.cairn.cli.rows.RowReader;
-import io.cairn.cli.rows.TextInput;
+import io.cairn.cli.rows.RowInput;
 import io.cairn.cli.shell.DurationConverter;
 import io.cairn.client.internal.Endpoints;
 import io.cairn.client.tls.Pem;
@@ -113,7 +113,7 @@ final class TextTargets {
   private static void readRows(RowFormat format, byte[] file) throws IOException {
     RowReader rows =
         new ReadOptions(format, Notation.PLAIN, null, null, null, List.of(), 1_000)
-            .open(TextInput.open(new ByteArrayInputStream(file), null), _ -> {});
+            .open(RowInput.open(new ByteArrayInputStream(file), null), _ -> {});
     for (int number = 0; number <= file.length; number++) {
       try {
         if (rows.nextOrNull() == null) {

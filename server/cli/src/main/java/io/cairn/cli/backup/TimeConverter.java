@@ -1,6 +1,6 @@
 package io.cairn.cli.backup;
 
-import io.cairn.cli.rows.Text;
+import io.cairn.cli.rows.Timestamps;
 import java.time.DateTimeException;
 import java.time.Instant;
 import picocli.CommandLine.ITypeConverter;
@@ -13,7 +13,7 @@ final class TimeConverter implements ITypeConverter<Instant> {
   @Override
   public Instant convert(String text) {
     try {
-      return Text.parseTime(text);
+      return Timestamps.parse(text);
     } catch (DateTimeException malformed) {
       throw new TypeConversionException(
           "'"

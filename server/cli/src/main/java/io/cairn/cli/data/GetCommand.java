@@ -1,8 +1,8 @@
 package io.cairn.cli.data;
 
+import io.cairn.api.StrictUtf8;
 import io.cairn.api.Printable;
 import io.cairn.cli.rows.Notation;
-import io.cairn.cli.rows.Text;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.Json;
 import io.cairn.cli.shell.ReadLevelOption;
@@ -74,7 +74,7 @@ public final class GetCommand extends KeyCommand {
   }
 
   private void printForPeople(byte[] value) {
-    String text = Text.decodeOrNull(value);
+    String text = StrictUtf8.decodeOrNull(value);
     if (text == null) {
       shell().out().write(Notation.ESCAPED.write(value));
     } else {

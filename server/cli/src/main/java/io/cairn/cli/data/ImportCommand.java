@@ -1,10 +1,11 @@
 package io.cairn.cli.data;
 
+import com.google.common.io.CountingInputStream;
 import io.cairn.cli.rows.ReadOptions;
 import io.cairn.cli.rows.RowFormat;
 import io.cairn.cli.rows.RowLimit;
 import io.cairn.cli.rows.RowReader;
-import io.cairn.cli.rows.TextInput;
+import io.cairn.cli.rows.RowInput;
 import io.cairn.cli.rows.WrongFileException;
 import io.cairn.cli.shell.BulkCommand;
 import io.cairn.cli.shell.BytesOption;
@@ -172,7 +173,8 @@ public final class ImportCommand extends BulkCommand {
                 : Files.newInputStream(Path.of(file));
         Progress progress = new Progress(shell(), "import")) {
       BadRows badRows = new BadRows(shell(), progress, MAX_MESSAGES);
-      TextInput text = TextInput.open(in, encodingOrNull());
+      CountingInputStream counted = new CountingInputStream(in);
+      RowInput text = RowInput.open(counted, encodingOrNull());
       long askedMillis = System.currentTimeMillis();
       DescribeResponse cluster = client.describe();
       long aheadMillis =
@@ -184,7 +186,7 @@ public final class ImportCommand extends BulkCommand {
               client,
               consistency.level,
               inFlight,
-              () -> progress.update(run.confirmedRows(), text.bytesRead(), totalBytes));
+              () -> progress.update(run.confirmedRows(), counted.getCount(), totalBytes));
       progress.erase();
       badRows.tellHowManyMore();
       tell(summary, progress.nanos());

@@ -6,8 +6,7 @@ import io.cairn.cli.rows.BadRowException;
 import io.cairn.cli.rows.LineReader;
 import io.cairn.cli.rows.Notation;
 import io.cairn.cli.rows.RowLimit;
-import io.cairn.cli.rows.Text;
-import io.cairn.cli.rows.TextInput;
+import io.cairn.cli.rows.RowInput;
 import io.cairn.cli.rows.WrongFileException;
 import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.ClientCommand;
@@ -68,7 +67,7 @@ public final class TxnCommand extends ClientCommand {
 
   private void readInput(Limits limits) {
     try {
-      addAll(new LineReader(TextInput.open(shell().in(), null), RowLimit.maxBytes(limits)), limits);
+      addAll(new LineReader(RowInput.open(shell().in(), null), RowLimit.maxBytes(limits)), limits);
     } catch (WrongFileException wrong) {
       throw CliException.usage("stdin " + wrong.getMessage());
     } catch (IOException failed) {
@@ -78,7 +77,7 @@ public final class TxnCommand extends ClientCommand {
 
   private void addAll(LineReader lines, Limits limits) throws IOException {
     try {
-      for (byte[] line = lines.nextOrNull(); line != null; line = lines.nextOrNull()) {
+      for (String line = lines.nextOrNull(); line != null; line = lines.nextOrNull()) {
         add(line);
         checkSize(limits);
       }
@@ -101,11 +100,7 @@ public final class TxnCommand extends ClientCommand {
     }
   }
 
-  private void add(byte[] line) throws BadRowException {
-    String text = Text.decodeOrNull(line);
-    if (text == null) {
-      throw new BadRowException("not well-formed UTF-8");
-    }
+  private void add(String text) throws BadRowException {
     String[] words = text.stripTrailing().split(" ", 3);
     if (words[0].isEmpty() && words.length == 1) {
       return;
@@ -123,13 +118,13 @@ public final class TxnCommand extends ClientCommand {
           "'clear' is not followed by a prefix; 'clear-all' deletes every key");
     }
     if (key.length == 0) {
-      throw new BadRowException("'" + Text.excerpt(words[0]) + "' is not followed by a key");
+      throw new BadRowException("'" + BadRowException.excerpt(words[0]) + "' is not followed by a key");
     }
     WriteOption[] options = ttl.with();
     switch (words[0]) {
       case "if" -> {
         txn.check(key, condition(rest));
-        conditions.add(Text.excerpt(text.strip()));
+        conditions.add(BadRowException.excerpt(text.strip()));
       }
       case "put" -> {
         // The value may end with spaces.
@@ -146,14 +141,14 @@ public final class TxnCommand extends ClientCommand {
       }
       default ->
           throw new BadRowException(
-              "'" + Text.excerpt(words[0]) + "' is none of if, clear, put, delete, increment, get");
+              "'" + BadRowException.excerpt(words[0]) + "' is none of if, clear, put, delete, increment, get");
     }
   }
 
   private static byte[] alone(byte[] key, @Nullable String rest) throws BadRowException {
     if (rest != null) {
       throw new BadRowException(
-          "'" + Text.excerpt(rest) + "' is unexpected here; a space in a key is written \\x20");
+          "'" + BadRowException.excerpt(rest) + "' is unexpected here; a space in a key is written \\x20");
     }
     return key;
   }
@@ -186,7 +181,7 @@ public final class TxnCommand extends ClientCommand {
     try {
       return Long.parseLong(text);
     } catch (NumberFormatException e) {
-      throw new BadRowException("'" + Text.excerpt(text) + "' is not a whole number");
+      throw new BadRowException("'" + BadRowException.excerpt(text) + "' is not a whole number");
     }
   }
 

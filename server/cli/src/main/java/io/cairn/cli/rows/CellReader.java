@@ -18,11 +18,11 @@ interface CellReader {
     return new CellReader() {
       @Override
       public @Nullable List<String> nextOrNull() throws IOException, BadRowException {
-        byte[] line = lines.nextOrNull();
+        String line = lines.nextOrNull();
         if (line == null) {
           return null;
         }
-        String[] cells = Text.decode(line).split("\t", RowLimit.MAX_COLUMNS + 1);
+        String[] cells = line.split("\t", RowLimit.MAX_COLUMNS + 1);
         RowLimit.checkColumns(cells.length);
         return List.of(cells);
       }

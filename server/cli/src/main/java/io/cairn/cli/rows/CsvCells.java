@@ -19,10 +19,7 @@ import org.apache.commons.csv.CSVParser;
 import org.apache.commons.csv.CSVRecord;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reads cells as in RFC 4180. The parser gets one character for each byte, so bytes that are not
- * UTF-8 spoil only their own row.
- */
+/** Reads cells as in RFC 4180. */
 final class CsvCells implements CellReader {
 
   /** The delimiters that are found without an option. */
@@ -34,7 +31,7 @@ final class CsvCells implements CellReader {
   private static final Pattern QUOTED_CELL =
       Pattern.compile("(?<![^,;\t|\r\n]) ?\"[^\"]*+(?:\"\"[^\"]*+)*+(?:\"|\\z)");
 
-  private final TextInput text;
+  private final RowInput text;
   private final int maxRowBytes;
   private final CSVParser parser;
   private final Iterator<CSVRecord> records;
@@ -43,7 +40,7 @@ final class CsvCells implements CellReader {
   /**
    * @param delimiter if a space follows it, spaces around cells are ignored
    */
-  CsvCells(TextInput text, String delimiter, int maxRowBytes) throws IOException {
+  CsvCells(RowInput text, String delimiter, int maxRowBytes) throws IOException {
     this.text = text;
     this.maxRowBytes = maxRowBytes;
     CSVFormat format =
@@ -52,7 +49,7 @@ final class CsvCells implements CellReader {
             .setDelimiter(delimiter.charAt(0))
             .setIgnoreSurroundingSpaces(delimiter.length() > 1)
             .get();
-    this.parser = format.parse(new InputStreamReader(text, ISO_8859_1));
+    this.parser = format.parse(text);
     this.records = parser.iterator();
   }
 
@@ -66,7 +63,7 @@ final class CsvCells implements CellReader {
     if (named.lookingAt() && !named.group(1).equals("\"")) {
       return named.group(1);
     }
-    String unmarked = start.replace("\357\273\277", "");
+    String unmarked = start.replace(ByteOrderMarks.MARK, "");
     List<String> rows =
         QUOTED_CELL.matcher(unmarked).replaceAll(CsvCells::oneLetter).lines().toList();
     List<Candidate> candidates =
@@ -142,11 +139,7 @@ final class CsvCells implements CellReader {
     }
     CSVRecord record = records.next();
     RowLimit.checkColumns(record.size());
-    List<String> cells = new ArrayList<>();
-    for (String cell : record) {
-      cells.add(Text.decode(cell.getBytes(ISO_8859_1)));
-    }
-    return cells;
+    return record.toList();
   }
 
   @Override

@@ -19,19 +19,19 @@ final class JsonDocumentRows implements RowReader {
   private static final Pattern DOCUMENT = Pattern.compile("\\s*+(\\[|\\{[ \t]*+[\r\n])");
   private static final Pattern PLACE = Pattern.compile(" at line \\d+ column \\d+");
 
-  private final TextInput text;
+  private final RowInput text;
   private final int maxRowBytes;
   private final JsonReader json;
   private boolean inArray;
   private long number;
 
-  JsonDocumentRows(TextInput text, int maxRowBytes) {
+  JsonDocumentRows(RowInput text, int maxRowBytes) {
     this.text = text;
     this.maxRowBytes = maxRowBytes;
-    this.json = new JsonReader(new InputStreamReader(text, StandardCharsets.UTF_8.newDecoder()));
+    this.json = new JsonReader(text);
   }
 
-  static boolean isDocument(TextInput text) throws IOException {
+  static boolean isDocument(RowInput text) throws IOException {
     if (text.start().isBlank()) {
       text.readWholeStart();
     }
@@ -53,8 +53,6 @@ final class JsonDocumentRows implements RowReader {
       }
       Matcher place = PLACE.matcher(json.toString());
       throw new WrongFileException("is not valid JSON" + (place.find() ? place.group() : "") + ".");
-    } catch (CharacterCodingException e) {
-      throw new WrongFileException("is not UTF-8; " + TextInput.NOT_UTF_8 + ".");
     }
   }
 

@@ -1,5 +1,6 @@
 package io.cairn.cli.rows;
 
+import io.cairn.api.StrictUtf8;
 import com.google.gson.Strictness;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonToken;
@@ -75,7 +76,7 @@ public final class JsonLinesCodec {
         default ->
             throw new BadRowException(
                 "unknown field \""
-                    + Printable.line(Text.excerpt(name))
+                    + Printable.line(BadRowException.excerpt(name))
                     + "\"; a row has \"key\" and \"value\"");
       }
     }
@@ -91,7 +92,7 @@ public final class JsonLinesCodec {
       return 0;
     }
     try {
-      return Math.max(1, Text.parseTime(json.nextString()).toEpochMilli());
+      return Math.max(1, Timestamps.parse(json.nextString()).toEpochMilli());
     } catch (DateTimeException | ArithmeticException | IllegalStateException e) {
       throw new BadRowException(
           "\"expires\" is not a time with its zone, such as \"2026-12-24T17:30:00Z\"");
@@ -134,7 +135,7 @@ public final class JsonLinesCodec {
         throw new BadRowException("\"" + name + "\" is not base64");
       }
     }
-    byte[] bytes = Text.encodeOrNull(text);
+    byte[] bytes = StrictUtf8.encodeOrNull(text);
     if (bytes == null) {
       throw new BadRowException("\"" + name + "\" holds half a surrogate pair");
     }
@@ -169,7 +170,7 @@ public final class JsonLinesCodec {
 
   /** Writes a field as text, or under its base64 name when the bytes are not valid UTF-8. */
   public static void writeBytes(JsonWriter json, String name, byte[] bytes) throws IOException {
-    String text = Text.decodeOrNull(bytes);
+    String text = StrictUtf8.decodeOrNull(bytes);
     if (text != null) {
       json.name(name).value(text);
     } else {

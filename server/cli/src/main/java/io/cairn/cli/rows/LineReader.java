@@ -11,27 +11,27 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LineReader {
 
-  private static final int BUFFER_BYTES = 64 * 1024;
+  private static final int BUFFER_CHARS = 64 * 1024;
 
-  private final TextInput in;
+  private final RowInput in;
   private final char lineEnd;
   private final int maxLineBytes;
-  private final byte[] buffer = new byte[BUFFER_BYTES];
+  private final char[] buffer = new char[BUFFER_CHARS];
   private int position;
   private int limit;
-  private final ByteArrayOutputStream line = new ByteArrayOutputStream();
+  private final StringBuilder line = new StringBuilder();
   private long number;
 
   /** True if the rest of a line that was too long is still unread. */
   private boolean isWithinLine;
 
   /**
-   * @param maxLineBytes longer lines are skipped: {@link #nextOrNull} throws for them
+   * @param maxLineBytes lines with more characters are skipped: {@link #nextOrNull} throws for them
    */
-  public LineReader(TextInput in, int maxLineBytes) {
+  public LineReader(RowInput in, int maxLineBytes) {
     String start = in.start();
     int carriageReturn = start.indexOf('\r');
-    // A carriage return at the end may have its line feed in the next bytes.
+    // A carriage return at the end may have its line feed in the next read.
     boolean isOldMac =
         carriageReturn >= 0 && carriageReturn < start.length() - 1 && start.indexOf('\n') < 0;
     this.lineEnd = isOldMac ? '\r' : '\n';
@@ -45,7 +45,7 @@ public final class LineReader {
    *
    * @throws BadRowException when the line is longer than the limit, as soon as that is known
    */
-  public byte @Nullable [] nextOrNull() throws IOException, BadRowException {
+  public @Nullable String nextOrNull() throws IOException, BadRowException {
     while (isWithinLine && hasMore()) {
       position = endOfLine();
       isWithinLine = !passLineEnd();
@@ -54,23 +54,21 @@ public final class LineReader {
       return null;
     }
     number++;
-    line.reset();
+    line.setLength(0);
     do {
       int end = endOfLine();
-      if (end - position > maxLineBytes - line.size()) {
+      if (end - position > maxLineBytes - line.length()) {
         isWithinLine = true;
         throw new BadRowException(RowLimit.exceeded(maxLineBytes));
       }
-      line.write(buffer, position, end - position);
+      line.append(buffer, position, end - position);
       position = end;
     } while (!passLineEnd() && hasMore());
-    byte[] bytes = line.toByteArray();
-    return bytes.length > 0 && bytes[bytes.length - 1] == '\r'
-        ? Arrays.copyOf(bytes, bytes.length - 1)
-        : bytes;
+    boolean endsWithReturn = !line.isEmpty() && line.charAt(line.length() - 1) == '\r';
+    return line.substring(0, line.length() - (endsWithReturn ? 1 : 0));
   }
 
-  /** Returns the position of the next line end, or else the end of the buffered bytes. */
+  /** Returns the position of the next line end, or else the end of the buffered text. */
   private int endOfLine() {
     int end = position;
     while (end < limit && buffer[end] != lineEnd) {

@@ -9,8 +9,8 @@ record LineRows(LineReader lines, ReadOptions options) implements RowReader {
 
   @Override
   public @Nullable Row nextOrNull() throws IOException, BadRowException {
-    for (byte[] line = lines.nextOrNull(); line != null; line = lines.nextOrNull()) {
-      String text = Text.withoutMarks(Text.decode(line));
+    for (String line = lines.nextOrNull(); line != null; line = lines.nextOrNull()) {
+      String text = ByteOrderMarks.strip(line);
       RowWriter.refuseFailureMark(text);
       if (options.format() == RowFormat.JSONL && !text.isBlank()) {
         return JsonLinesCodec.decode(text);

@@ -58,7 +58,7 @@ public enum Notation {
     ByteArrayOutputStream out = new ByteArrayOutputStream(bytes.length + 8);
     boolean text = Utf8.isWellFormed(bytes);
     // Escaped, because a reader would skip a byte order mark at the beginning of a file.
-    int escapedEnd = Text.startsWithByteOrderMark(bytes) ? Text.BYTE_ORDER_MARK_BYTES : 0;
+    int escapedEnd = ByteOrderMarks.isAtStartOf(bytes) ? ByteOrderMarks.UTF_8_BYTES : 0;
     for (int i = 0; i < bytes.length; i++) {
       byte b = bytes[i];
       if (text && b < 0 && i >= escapedEnd) {

@@ -31,7 +31,7 @@ public record ReadOptions(
    * @param notes receives remarks about the file that do not stop the import
    * @throws WrongFileException if the file's start shows that it needs other options
    */
-  public RowReader open(TextInput text, Consumer<String> notes) throws IOException {
+  public RowReader open(RowInput text, Consumer<String> notes) throws IOException {
     return switch (format) {
       case TSV, CSV -> TableRows.open(text, this, notes);
       case JSONL ->

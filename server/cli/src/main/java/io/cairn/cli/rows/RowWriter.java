@@ -2,6 +2,7 @@ package io.cairn.cli.rows;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.cairn.api.StrictUtf8;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.HexFormat;
@@ -113,9 +114,9 @@ public final class RowWriter {
 
   /** True if CSV can hold the bytes as they are. */
   private static boolean isPlain(byte[] bytes) {
-    String text = Text.decodeOrNull(bytes);
+    String text = StrictUtf8.decodeOrNull(bytes);
     return text != null
-        && !Text.startsWithByteOrderMark(bytes)
+        && !ByteOrderMarks.isAtStartOf(bytes)
         && text.chars().noneMatch(c -> Character.isISOControl(c) && "\t\r\n".indexOf(c) < 0);
   }
 

@@ -27,7 +27,7 @@ final class TableRows implements RowReader {
   /** True from a byte order mark, where another file was appended, to that file's first row. */
   private boolean isAtJoin;
 
-  private TableRows(TextInput text, ReadOptions options, String delimiter) throws IOException {
+  private TableRows(RowInput text, ReadOptions options, String delimiter) throws IOException {
     this.options = options;
     this.delimiter = delimiter;
     this.hasSepLine = CsvCells.SEP_LINE.matcher(text.start()).lookingAt();
@@ -37,7 +37,7 @@ final class TableRows implements RowReader {
             : CellReader.ofTabs(new LineReader(text, options.maxRowBytes()));
   }
 
-  static TableRows open(TextInput text, ReadOptions options, Consumer<String> notes)
+  static TableRows open(RowInput text, ReadOptions options, Consumer<String> notes)
       throws IOException {
     String delimiter = options.format() == RowFormat.TSV ? "\t" : options.delimiter();
     if (delimiter == null) {
@@ -122,7 +122,7 @@ final class TableRows implements RowReader {
               + "'"
               + (header.isEmpty()
                   ? "; names need --header."
-                  : ", only " + Text.excerpt(header.toString()) + "."));
+                  : ", only " + BadRowException.excerpt(header.toString()) + "."));
     }
     return index < 0 ? Integer.parseInt(name) - 1 : index;
   }
@@ -130,7 +130,7 @@ final class TableRows implements RowReader {
   /** Returns the next row that is not blank, without empty cells after the second. */
   @Nullable List<String> cellsOrNull() throws IOException, BadRowException {
     for (List<String> row = cells.nextOrNull(); row != null; row = cells.nextOrNull()) {
-      if (row.get(0).startsWith(Text.BYTE_ORDER_MARK)) {
+      if (row.get(0).startsWith(ByteOrderMarks.MARK)) {
         isAtJoin = true;
         row = withoutMark(row);
       }
@@ -148,7 +148,7 @@ final class TableRows implements RowReader {
   }
 
   private List<String> withoutMark(List<String> row) throws WrongFileException {
-    String first = Text.withoutMarks(row.get(0));
+    String first = ByteOrderMarks.strip(row.get(0));
     if (options.hasQuotes() && first.startsWith("\"")) { // the mark hid the quote from the parser
       if (!TableStart.isQuoted(first)) {
         throw joined("a quoted delimiter");

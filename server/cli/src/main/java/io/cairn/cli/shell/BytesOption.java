@@ -1,8 +1,8 @@
 package io.cairn.cli.shell;
 
+import io.cairn.api.StrictUtf8;
 import io.cairn.cli.rows.BadRowException;
 import io.cairn.cli.rows.Notation;
-import io.cairn.cli.rows.Text;
 import java.util.Arrays;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -59,7 +59,7 @@ public final class BytesOption {
   public byte[] parse(String what, String argument) {
     // Java replaces bytes that are invalid in the locale's encoding by U+FFFD, so the original is
     // lost.
-    byte[] text = argument.indexOf(REPLACEMENT) >= 0 ? null : Text.encodeOrNull(argument);
+    byte[] text = argument.indexOf(REPLACEMENT) >= 0 ? null : StrictUtf8.encodeOrNull(argument);
     if (text == null) {
       throw CliException.usage(
           what

@@ -3,6 +3,7 @@ package io.cairn.cli.rows;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.cairn.api.StrictUtf8;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import net.jqwik.api.Arbitraries;
@@ -38,7 +39,7 @@ class RowCodecProperties {
     byte[] file =
         TestFiles.write(tsvOrJson ? RowFormat.TSV : RowFormat.JSONL, Notation.PLAIN, rows);
 
-    assertThat(Text.decodeOrNull(file)).isNotNull();
+    assertThat(StrictUtf8.decodeOrNull(file)).isNotNull();
     for (byte b : file) {
       assertThat(b >= 0 && b < ' ' && b != '\n' && b != '\t').isFalse();
     }
@@ -67,7 +68,7 @@ class RowCodecProperties {
     Arbitrary<byte[]> text =
         Arbitraries.strings()
             .ofMaxLength(20)
-            .filter(s -> Text.encodeOrNull(s) != null)
+            .filter(s -> StrictUtf8.encodeOrNull(s) != null)
             .map(s -> s.getBytes(StandardCharsets.UTF_8));
     Arbitrary<byte[]> tricky =
         Arbitraries.of(

@@ -83,7 +83,7 @@ class RowCodecTest {
   @ParameterizedTest
   @CsvSource({
     "1f8b08, gzip",
-    "504b0304, spreadsheet",
+    "504b03041400, spreadsheet",
     "53514c000001, binary",
     "fffe00d86100, UTF-16"
   })
@@ -92,6 +92,21 @@ class RowCodecTest {
             () -> TestFiles.read(RowFormat.TSV, Notation.PLAIN, HexFormat.of().parseHex(hex)))
         .isInstanceOf(WrongFileException.class)
         .hasMessageContaining(name);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"TSV, 0", "TSV, 3", "TSV, 40000", "CSV, 40000", "LINES, 40000", "JSONL, 9000"})
+  void bytesThatAreNotTextAreFoundByTheirLine(RowFormat format, int rowsBefore) throws Exception {
+    String row = format == RowFormat.JSONL ? "{\"key\":\"%s\",\"value\":\"\"}\n" : "%s\t1\n";
+    String good = row.replace("%s", "a");
+    String text = good.repeat(rowsBefore) + row.replace("%s", "ä") + good.repeat(9);
+
+    assertThat(TestFiles.read(format, Notation.PLAIN, bytes(text))).hasSize(rowsBefore + 10);
+    assertThatThrownBy(
+            () ->
+                TestFiles.read(format, Notation.PLAIN, text.getBytes(StandardCharsets.ISO_8859_1)))
+        .isInstanceOf(WrongFileException.class)
+        .hasMessageContainingAll("UTF-8 text in line " + (rowsBefore + 1) + ";", "--encoding");
   }
 
   @Test
@@ -131,7 +146,7 @@ class RowCodecTest {
         .isInstanceOf(BadRowException.class)
         .hasMessageContaining("100,000");
     assertThat(reader.number()).isEqualTo(2);
-    assertThat(next(reader)).asString(StandardCharsets.UTF_8).isEqualTo("next");
+    assertThat(next(reader)).isEqualTo("next");
     assertThat(reader.number()).isEqualTo(3);
     assertThat(reader.nextOrNull()).isNull();
   }
@@ -143,15 +158,15 @@ class RowCodecTest {
     assertThat(next(reader)).hasSize(100_000);
   }
 
-  private static byte[] next(LineReader reader) throws Exception {
-    byte[] line = reader.nextOrNull();
+  private static String next(LineReader reader) throws Exception {
+    String line = reader.nextOrNull();
     assertThat(line).isNotNull();
     return line;
   }
 
   private static LineReader reader(String text, int maxLineBytes) throws Exception {
     return new LineReader(
-        TextInput.open(new ByteArrayInputStream(bytes(text)), null), maxLineBytes);
+        RowInput.open(new ByteArrayInputStream(bytes(text)), null), maxLineBytes);
   }
 
   private static String encode(RowFormat format, String key, String value) throws Exception {

@@ -29,7 +29,7 @@ public final class TestFiles {
 
   static RowReader open(RowFormat format, Notation notation, InputStream file) throws IOException {
     return new ReadOptions(format, notation, null, null, null, List.of(), 100_000)
-        .open(TextInput.open(file, null), note -> {});
+        .open(RowInput.open(file, null), note -> {});
   }
 
   static List<Row> read(RowFormat format, Notation notation, byte[] file)

@@ -1,14 +1,13 @@
 package io.cairn.client;
 
+import io.cairn.api.StrictUtf8;
 import io.cairn.api.Failure;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 
-/** Converts strings to UTF-8 and back. Refuses input that the conversion would corrupt. */
+/** {@link StrictUtf8} with the client's exceptions. */
 final class Text {
-
-  private static final char REPLACEMENT = '\uFFFD';
 
   private Text() {}
 
@@ -19,19 +18,13 @@ final class Text {
    * @throws InvalidRequestException if the string has half a surrogate pair
    */
   static byte[] encode(String what, String text) {
-    for (int i = 0; i < text.length(); i++) {
-      char c = text.charAt(i);
-      if (Character.isSurrogate(c)) {
-        if (Character.isLowSurrogate(c)
-            || i + 1 == text.length()
-            || !Character.isLowSurrogate(text.charAt(i + 1))) {
-          throw notText(
-              "The " + what + " has half a surrogate pair at position " + i + ": it is not text.");
-        }
-        i++;
-      }
+    byte[] bytes = StrictUtf8.encodeOrNull(text);
+    if (bytes == null) {
+      throw notText(
+          "The %s has half a surrogate pair at position %s: it is not text."
+              .formatted(what, StrictUtf8.indexOfLoneSurrogate(text)));
     }
-    return text.getBytes(StandardCharsets.UTF_8);
+    return bytes;
   }
 
   /**
@@ -41,15 +34,11 @@ final class Text {
    * @throws InvalidRequestException if the bytes are not UTF-8
    */
   static String decode(String what, byte[] bytes) {
-    String text = new String(bytes, StandardCharsets.UTF_8);
-    if (text.indexOf(REPLACEMENT) < 0) {
-      return text;
-    }
-    try { // the character may be part of the text
-      return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
-    } catch (CharacterCodingException e) {
+    String text = StrictUtf8.decodeOrNull(bytes);
+    if (text == null) {
       throw notText("The store holds a " + what + " that is not UTF-8 text: read it as bytes.");
     }
+    return text;
   }
 
   private static CairnException notText(String message) {

@@ -1,5 +1,10 @@
 package io.cairn.node.config;
 
+import java.io.InputStream;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -29,8 +34,13 @@ public final class BoundedYaml {
 
   /** Bytes that are not text become U+FFFD, which is harmless in a comment. */
   public static String decode(byte[] bytes) {
-    boolean marked = bytes.length > 1 && (bytes[0] & bytes[1] & 0xfe) == 0xfe;
-    return new String(bytes, marked ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8);
+    InputStream file = new ByteArrayInputStream(bytes);
+    try {
+      return TextFiles.reader(file, StandardCharsets.UTF_8, CodingErrorAction.REPLACE)
+          .readAllAsString();
+    } catch (IOException impossible) {
+      throw new UncheckedIOException(impossible);
+    }
   }
 
   /**

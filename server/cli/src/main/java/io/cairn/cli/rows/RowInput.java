@@ -1,0 +1,140 @@
+package io.cairn.cli.rows;
+
+import io.cairn.node.config.TextFiles;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.io.Reader;
+import java.io.StringReader;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.Charset;
+import java.nio.charset.CodingErrorAction;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The text from which rows are parsed. Its start is read ahead, so a file of the wrong kind is
+ * refused before any of it is used. Does not close the file. For one thread.
+ */
+public final class RowInput extends Reader {
+
+  private static final int START_CHARS = 64 * 1024;
+
+  private final Reader rest;
+  private final Charset encoding;
+  private final char[] start = new char[START_CHARS];
+  private int position;
+  private int length;
+  private boolean ended;
+  private long lineFeeds;
+  private long maxRowBytes;
+  private long allowedChars = Long.MAX_VALUE;
+
+  private RowInput(Reader rest, Charset encoding) throws IOException {
+    this.rest = rest;
+    this.encoding = encoding;
+    // Only one line, because a pipe may deliver the next one much later.
+    while (lineFeeds == 0 && readAhead()) {}
+  }
+
+  /**
+   * @param encoding of a file without a byte order mark; null for UTF-8
+   * @throws WrongFileException if the file is not text in that encoding, also from later reads
+   */
+  public static RowInput open(InputStream file, @Nullable Charset encoding) throws IOException {
+    InputStreamReader text =
+        TextFiles.reader(
+            file, encoding == null ? StandardCharsets.UTF_8 : encoding, CodingErrorAction.REPORT);
+    RowInput input = new RowInput(text, Charset.forName(text.getEncoding()));
+    int zero = input.start().indexOf(0); // as in binary data, and in UTF-16 that is read as UTF-8
+    if (zero >= 0) {
+      throw input.notText(lineFeeds(input.start, 0, zero) + 1);
+    }
+    return input;
+  }
+
+  /** Returns what was read ahead and is not used yet. */
+  String start() {
+    return new String(start, position, length - position);
+  }
+
+  /** Returns a second input that has only what was read ahead. */
+  RowInput copyOfStart() throws IOException {
+    return new RowInput(new StringReader(start()), encoding);
+  }
+
+  /** True if what was read ahead does not end in the middle of a line. */
+  boolean startEndsWithLine() {
+    return ended || (length > 0 && start[length - 1] == '\n');
+  }
+
+  /** Reads ahead as far as it can, even if it has to wait for a pipe. */
+  void readWholeStart() throws IOException {
+    while (readAhead()) {}
+  }
+
+  private boolean readAhead() throws IOException {
+    if (ended || length == start.length) {
+      return false;
+    }
+    length += Math.max(0, readRest(start, length, start.length - length));
+    return !ended;
+  }
+
+  /** Lets reading fail after about this many more characters, for parsers without a limit. */
+  void allow(long rowBytes) {
+    maxRowBytes = rowBytes;
+    allowedChars = rowBytes + START_CHARS;
+  }
+
+  @Override
+  public int read(char[] buffer, int offset, int wanted) throws IOException {
+    if (position == length) {
+      return readRest(buffer, offset, wanted);
+    }
+    int count = Math.min(wanted, length - position);
+    System.arraycopy(start, position, buffer, offset, count);
+    position += count;
+    return count;
+  }
+
+  private int readRest(char[] buffer, int offset, int wanted) throws IOException {
+    if (allowedChars < 0) {
+      throw new WrongFileException(
+          "has a row that is "
+              + RowLimit.exceeded(maxRowBytes)
+              + "; a closing quote may be missing.");
+    }
+    // A read that fails leaves the text before the bad bytes here, but does not tell its length.
+    Arrays.fill(buffer, offset, offset + wanted, ' ');
+    try {
+      int count = ended ? -1 : rest.read(buffer, offset, wanted);
+      ended = count < 0;
+      lineFeeds += lineFeeds(buffer, offset, count);
+      allowedChars -= Math.max(0, count);
+      return count;
+    } catch (CharacterCodingException _) {
+      throw notText(lineFeeds + lineFeeds(buffer, offset, wanted) + 1);
+    }
+  }
+
+  private static int lineFeeds(char[] text, int offset, int count) {
+    int found = 0;
+    for (int i = offset; i < offset + count; i++) {
+      found += text[i] == '\n' ? 1 : 0;
+    }
+    return found;
+  }
+
+  private WrongFileException notText(long line) {
+    return new WrongFileException(
+        ("is not %s text in line %s; name its encoding, such as --encoding windows-1252 or"
+                + " --encoding UTF-16LE. If it is binary, unpack gzip or zip, or save a spreadsheet"
+                + " as CSV.")
+            .formatted(encoding, line));
+  }
+
+  @Override
+  public void close() {}
+}
