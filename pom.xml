@@ -91,7 +91,7 @@
     <tests.full.tags>cluster,slow,system</tests.full.tags>
     <excludedGroups>${tests.full.tags}</excludedGroups>
     <!-- What Chronicle Queue needs, and nothing a user has to type. -->
-    <jvm.flags>-XX:+IgnoreUnrecognizedVMOptions --add-exports=java.base/jdk.internal.ref=ALL-UNNAMED --add-exports=java.base/jdk.internal.util=ALL-UNNAMED --add-exports=java.base/sun.nio.ch=ALL-UNNAMED --add-opens=java.base/java.lang=ALL-UNNAMED --add-opens=java.base/java.lang.reflect=ALL-UNNAMED --add-opens=java.base/java.io=ALL-UNNAMED --add-opens=java.base/java.util=ALL-UNNAMED --add-opens=java.base/java.nio=ALL-UNNAMED --add-opens=java.base/sun.nio.ch=ALL-UNNAMED --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</jvm.flags>
+    <jvm.flags>--add-exports=java.base/jdk.internal.ref=ALL-UNNAMED --add-exports=java.base/jdk.internal.util=ALL-UNNAMED --add-exports=java.base/sun.nio.ch=ALL-UNNAMED --add-opens=java.base/java.lang=ALL-UNNAMED --add-opens=java.base/java.lang.reflect=ALL-UNNAMED --add-opens=java.base/java.io=ALL-UNNAMED --add-opens=java.base/java.util=ALL-UNNAMED --add-opens=java.base/java.nio=ALL-UNNAMED --add-opens=java.base/sun.nio.ch=ALL-UNNAMED --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</jvm.flags>
     <!-- What libraries do and nobody needs. project.build.directory, because Chronicle would make a folder target in the
          temporary folder, for tests of its own. Netty's search for lost buffers takes 2 % of the processor time. -->
     <library.flags>-Dchronicle.announcer.disable=true -Dchronicle.analytics.disable=true -Dchronicle.disk.monitor.disable=true -Dproject.build.directory=/dev/null -Dio.grpc.netty.shaded.io.netty.leakDetection.level=disabled</library.flags>

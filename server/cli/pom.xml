@@ -68,7 +68,7 @@
       <plugin>
         <artifactId>maven-clean-plugin</artifactId>
         <executions>
-          <!-- The application folder is made anew: no jar of an earlier build, no class data or SBOM of one. -->
+          <!-- The application folder is made anew: no jar of an earlier build, no AOT cache or SBOM of one. -->
           <execution>
             <id>old-application-folder</id>
             <phase>prepare-package</phase>
@@ -201,12 +201,12 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- The tests *IT start dozens of processes of the application. With the class data archive they start fast. -->
+        <!-- The tests *IT start dozens of processes of the application. With the AOT cache they start fast. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
         <executions>
           <execution>
-            <id>class-data-archive</id>
+            <id>aot-cache</id>
             <phase>pre-integration-test</phase>
             <goals><goal>exec</goal></goals>
             <configuration>
@@ -228,7 +228,7 @@
       <id>release</id>
       <properties>
         <runtime.platform>linux-x64</runtime.platform>
-        <runtime.modules>java.se,jdk.crypto.ec,jdk.httpserver,jdk.jfr,jdk.localedata,jdk.management,jdk.management.agent,jdk.naming.dns,jdk.net,jdk.unsupported,jdk.zipfs</runtime.modules>
+        <runtime.modules>java.se,jdk.httpserver,jdk.jfr,jdk.localedata,jdk.management,jdk.management.agent,jdk.naming.dns,jdk.net,jdk.unsupported,jdk.zipfs</runtime.modules>
       </properties>
       <build>
         <plugins>
@@ -252,7 +252,7 @@
                   <target>
                     <delete dir="${project.build.directory}/runtime"/>
                     <exec executable="${java.home}/bin/jlink" failonerror="true">
-                      <arg line="--add-modules ${runtime.modules} --strip-debug --no-man-pages --no-header-files --compress=2"/>
+                      <arg line="--add-modules ${runtime.modules} --strip-debug --no-man-pages --no-header-files --compress=zip-6"/>
                       <arg value="--output"/>
                       <arg file="${project.build.directory}/runtime"/>
                     </exec>

@@ -6,7 +6,7 @@ ARG BASE=debian:13-slim
 FROM ${BASE} AS application
 RUN apt-get update && apt-get install -y --no-install-recommends zip unzip
 COPY . /opt/cairn
-# Class data belongs to the Java that made it. Other architectures keep all native libraries.
+# An AOT cache belongs to the Java that made it. Other architectures keep all native libraries.
 RUN cd /opt/cairn/lib && rm -rf cds \
  && case $(dpkg --print-architecture) in amd64) sh trim-natives x86_64 ;; arm64) sh trim-natives aarch64 ;; esac \
  && chmod -R a+rX /opt/cairn

@@ -8,7 +8,7 @@
     <fileSet>
       <directory>${project.build.directory}/cairn/lib</directory>
       <outputDirectory>lib</outputDirectory>
-      <!-- Class data archives belong to one machine's Java. -->
+      <!-- An AOT cache belongs to one machine's Java. -->
       <excludes><exclude>cds/**</exclude></excludes>
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>

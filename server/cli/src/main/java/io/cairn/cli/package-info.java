@@ -1,5 +1,5 @@
 /**
- * Internal: the {@code cairn} command: its entry point, and the class data sharing archive that
+ * Internal: the {@code cairn} command: its entry point, and the AOT cache that
  * lets it start fast. Each package below has some of the subcommands; {@code shell} has what they
  * share.
  */

@@ -87,13 +87,13 @@ final class CairnProcess implements AutoCloseable {
 
   /** Starts a node that writes the names of loaded classes to a file. */
   static CairnProcess startNodeTellingClasses(
-      Path folder, Path dataDirectory, Path classes, String classData) throws IOException {
+      Path folder, Path dataDirectory, Path classes, String aotCache) throws IOException {
     return startNode(
         folder,
         dataDirectory,
         List.of(
             "env",
-            "CAIRN_CDS=" + classData,
+            "CAIRN_CDS=" + aotCache,
             "CAIRN_JAVA_OPTS=-XX:TieredStopAtLevel=1 -Xlog:class+load:file=" + classes + ":none",
             LAUNCHER.toString()));
   }

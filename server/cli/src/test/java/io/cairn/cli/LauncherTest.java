@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class LauncherTest {
 
   /**
-   * The fake Java. If asked to create the class data archive, it first waits until the named pipe
+   * The fake Java. If asked to create the AOT cache, it first waits until the named pipe
    * `begun` is read. Otherwise it prints how it was called.
    */
   private static final String JAVA =
@@ -32,7 +32,7 @@ class LauncherTest {
           -XX:AOTCache=*) echo fast ;;
           -XX:MaxRAM=* | -XX:ActiveProcessorCount=* | -XX:TrimNative* | -XX:-UseP*) echo "$1" ;;
           start) while [ -n "${UNTIL:-}" ] && [ ! -s "$UNTIL" ]; do :; done ;;
-          io.cairn.cli.ClassDataArchive)
+          io.cairn.cli.AotCacheBuilder)
             mkdir "$2.training"
             echo $$ >"$2.training/pid"
             echo training >"${0%/bin/java}/begun"
@@ -51,11 +51,11 @@ class LauncherTest {
   private static final Map<String, String> WAIT = Map.of("CAIRN_CDS", "wait");
 
   @TempDir Path folder;
-  private Path classData;
+  private Path aotCache;
 
   @BeforeEach
   void install() throws IOException {
-    classData = folder.resolve("cairn/lib/cds");
+    aotCache = folder.resolve("cairn/lib/cds");
     Path launcher = Path.of("src/main/dist/bin/cairn");
     executable(
         "cairn/bin/cairn",
@@ -100,19 +100,19 @@ class LauncherTest {
   }
 
   /**
-   * The class data archive is made even if the command is killed, for example by a slow health
+   * The AOT cache is made even if the command is killed, for example by a slow health
    * check.
    */
   @Test
-  void noCommandWaitsForTheClassData() throws Exception {
+  void noCommandWaitsForTheAotCache() throws Exception {
     Path begun = folder.resolve("java/begun");
     assertThat(new ProcessBuilder("mkfifo", begun.toString()).start().waitFor()).isZero();
 
     assertThat(run("bench", Map.of())).doesNotContain("fast");
     assertThat(run("start", Map.of("CAIRN_CDS", "use"))).doesNotContain("fast");
-    assertThat(classData).doesNotExist();
+    assertThat(aotCache).doesNotExist();
     assertThat(run("version", Map.of())).doesNotContain("fast");
-    Path pid = classData.resolve("java-25.jsa.training/pid");
+    Path pid = aotCache.resolve("java-25.aot.training/pid");
     await().until(() -> Files.exists(pid) && Files.size(pid) > 0);
     assertThat(run("version", Map.of())).doesNotContain("fast");
 
@@ -124,7 +124,7 @@ class LauncherTest {
    * Linux can share the processors equally between sessions, whatever their processes' priority.
    */
   @Test
-  void theSessionThatMakesTheClassDataHasTheLowestPriority() throws Exception {
+  void theSessionThatMakesTheAotCacheHasTheLowestPriority() throws Exception {
     Path ours = Path.of("/proc/self/autogroup");
     assumeThat(ours).exists();
     String before = Files.readString(ours);
@@ -132,7 +132,7 @@ class LauncherTest {
     assertThat(new ProcessBuilder("mkfifo", begun.toString()).start().waitFor()).isZero();
 
     run("version", Map.of());
-    Path pid = classData.resolve("java-25.jsa.training/pid");
+    Path pid = aotCache.resolve("java-25.aot.training/pid");
     await().until(() -> Files.exists(pid) && Files.size(pid) > 0);
     String its = Files.readString(Path.of("/proc", Files.readString(pid).strip(), "autogroup"));
     Files.readString(begun);
@@ -144,7 +144,7 @@ class LauncherTest {
   }
 
   @Test
-  void anImageCanBeBuiltWithTheClassData() throws Exception {
+  void anImageCanBeBuiltWithTheAotCache() throws Exception {
     run("version", Map.of("CAIRN_CDS", "wait"));
 
     assertThat(run("version", Map.of())).startsWith("fast\n");
@@ -152,11 +152,11 @@ class LauncherTest {
   }
 
   @Test
-  void aNodeThatKeepsRunningMakesTheClassData() throws Exception {
+  void aNodeThatKeepsRunningMakesTheAotCache() throws Exception {
     executable("quick/sleep", "#!/bin/sh\n");
     String path = folder.resolve("quick") + ":" + System.getenv("PATH");
 
-    run("start", Map.of("PATH", path, "UNTIL", classData.resolve("java-25.jsa.id").toString()));
+    run("start", Map.of("PATH", path, "UNTIL", aotCache.resolve("java-25.aot.id").toString()));
 
     await().until(() -> run("start", Map.of("CAIRN_CDS", "use")).contains("fast"));
   }
@@ -166,11 +166,11 @@ class LauncherTest {
       strings = {
         "cairn/lib/cairn.jar",
         "cairn/lib/new.jar",
-        "cairn/lib/cds/java-25.jsa",
-        "cairn/lib/cds/java-25.jsa.id",
+        "cairn/lib/cds/java-25.aot",
+        "cairn/lib/cds/java-25.aot.id",
         "java/release"
       })
-  void classDataThatNoLongerFitsIsReplaced(String changed) throws Exception {
+  void aotCacheThatNoLongerFitsIsReplaced(String changed) throws Exception {
     run("version", WAIT);
 
     Files.writeString(folder.resolve(changed), "JAVA_VERSION=25\nIMPLEMENTOR=other\n");
@@ -181,9 +181,9 @@ class LauncherTest {
 
   @Test
   void anUnwritableInstallationUsesTheCacheOrNothing() throws Exception {
-    Files.createFile(classData);
+    Files.createFile(aotCache);
 
-    assertThat(run("version", Map.of("XDG_CACHE_HOME", classData.toString()))).startsWith("LC_ALL");
+    assertThat(run("version", Map.of("XDG_CACHE_HOME", aotCache.toString()))).startsWith("LC_ALL");
     run("version", WAIT);
     assertThat(run("version", WAIT)).startsWith("fast\n");
   }

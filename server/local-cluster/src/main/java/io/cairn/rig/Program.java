@@ -29,8 +29,8 @@ public interface Program {
   }
 
   /**
-   * Runs the classes of this process. Its nodes end with this process. They start from an archive
-   * of class data if the system property {@code cairn.class-data} names a folder for it.
+   * Runs the classes of this process. Its nodes end with this process. They start from an AOT cache
+   * if the system property {@code cairn.class-data} names a folder for it.
    *
    * @param folder for temporary files. A node deletes it if this process ends first.
    */
@@ -44,9 +44,9 @@ public interface Program {
     words.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     words.addAll(jvmOptions);
     words.addAll(List.of("-Djava.io.tmpdir=" + folder, "-Dproject.build.directory=" + folder));
-    String archives = System.getProperty(NodeClassData.FOLDER, "");
+    String archives = System.getProperty(NodeAotCache.FOLDER, "");
     if (!archives.isEmpty()) {
-      // An archive covers only the jars at the start of the class path.
+      // An AOT cache covers only the jars at the start of the class path.
       List<File> jars =
           Stream.of(classPath.split(File.pathSeparator, -1))
               .map(entry -> new File(entry).getAbsoluteFile())
@@ -55,7 +55,7 @@ public interface Program {
       String jarPath =
           jars.stream().map(File::getPath).collect(Collectors.joining(File.pathSeparator));
       String option = "@" + writeArgumentFile(jarPath, folder).toAbsolutePath();
-      words.addAll(NodeClassData.options(Path.of(archives), jvmOptions, jars, option));
+      words.addAll(NodeAotCache.options(Path.of(archives), jvmOptions, jars, option));
       classPath = jarPath + File.pathSeparator + classPath;
     }
     words.add("@" + writeArgumentFile(classPath, folder));

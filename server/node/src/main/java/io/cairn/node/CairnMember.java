@@ -1,5 +1,6 @@
 package io.cairn.node;
 
+import io.cairn.replication.journal.ChronicleSetup;
 import com.google.common.base.Throwables;
 import com.google.common.collect.Maps;
 import com.google.common.util.concurrent.Uninterruptibles;
@@ -14,7 +15,6 @@ import io.cairn.node.disk.DiskEngines;
 import io.cairn.node.process.JvmRequirements;
 import io.cairn.node.process.Libraries;
 import io.cairn.node.process.MemoryPlan;
-import io.cairn.node.process.Unloading;
 import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannel;
 import java.nio.file.Path;
@@ -268,6 +268,6 @@ public final class CairnMember implements EmbeddedNode {
       clients.clear();
     }
     open.forEach(CairnClient::close);
-    Unloading.prepare();
+    ChronicleSetup.endThreadsIfUnused(); // they would keep the program's classes loaded
   }
 }

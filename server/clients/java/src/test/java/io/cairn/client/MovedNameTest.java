@@ -92,7 +92,7 @@ class MovedNameTest {
     InetAddress address = InetAddress.getByAddress(new byte[] {127, 0, 0, (byte) x});
     Server server = node.serve(NettyServerBuilder.forAddress(new InetSocketAddress(address, port)));
     node.address = NAME + ":" + server.getPort();
-    // Unlike DNS, Java 17 finds a name in this file only in the same spelling.
+    // Unlike DNS, Java finds a name in this file only in the same spelling.
     List<String> spellings = List.of("");
     for (int i = 0; i < NAME.length(); i++) {
       char c = NAME.charAt(i);

@@ -15,15 +15,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** The {@link ClassData} of the nodes of {@link Program#java}, and its training. */
-final class NodeClassData {
-  /** The system property that names the archive's folder. Without it there is no archive. */
+/** The {@link AotCache} of the nodes of {@link Program#java}, and its training. */
+final class NodeAotCache {
+  /** The system property that names the cache's folder. Without it there is no cache. */
   static final String FOLDER = "cairn.class-data";
 
-  private NodeClassData() {}
+  private NodeAotCache() {}
 
   /**
-   * Returns the options that use the archive, which is made first if necessary. Returns none if
+   * Returns the options that use the cache, which is made first if necessary. Returns none if
    * that is impossible.
    *
    * @param jars the start of the nodes' class path
@@ -36,14 +36,14 @@ final class NodeClassData {
     for (File jar : jars) {
       id.putUnencodedChars(jar.getPath()).putLong(jar.length()).putLong(jar.lastModified());
     }
-    ClassData data = new ClassData(folder.resolve("nodes.jsa"), id.hash().toString());
+    AotCache data = new AotCache(folder.resolve("nodes.aot"), id.hash().toString());
     List<String> training = new ArrayList<>(jvmOptions);
-    training.addAll(List.of(jarsOption, NodeClassData.class.getName()));
+    training.addAll(List.of(jarsOption, NodeAotCache.class.getName()));
     try {
       Files.createDirectories(folder);
       data.maybeMake(training);
     } catch (IOException unwritable) {
-      // The folder may have a fitting archive all the same.
+      // The folder may have a fitting cache all the same.
     }
     return data.options();
   }

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("slow")
-class ClassDataTest {
+class AotCacheTest {
   static final class Trained {
     public static void main(String[] args) throws IOException {
       if (args.length > 1) {
@@ -29,7 +29,7 @@ class ClassDataTest {
 
   static final class Maker {
     public static void main(String[] args) throws IOException {
-      new ClassData(Path.of(args[0]), "id")
+      new AotCache(Path.of(args[0]), "id")
           .maybeMake(List.of("-cp", args[1], Trained.class.getName(), args[2]));
     }
   }
@@ -43,13 +43,13 @@ class ClassDataTest {
   void onlyAWholeArchiveWithTheSameIdIsUsed() throws Exception {
     Path archive = folder.resolve("archive");
     List<String> program = List.of("-cp", writeJar().toString(), Trained.class.getName());
-    ClassData data = new ClassData(archive, "these jars");
+    AotCache data = new AotCache(archive, "these jars");
     assertThat(data.options()).isEmpty();
 
     data.maybeMake(program);
 
     assertThat(loadsFromArchive(data, program)).isTrue();
-    assertThat(new ClassData(archive, "other jars").options()).isEmpty();
+    assertThat(new AotCache(archive, "other jars").options()).isEmpty();
 
     byte[] bytes = Files.readAllBytes(archive);
     Arrays.fill(bytes, 8192, bytes.length, (byte) 0);
@@ -62,7 +62,7 @@ class ClassDataTest {
 
   @Test
   void aFailedTrainingIsRepeatedOnlyAfterADay() throws IOException {
-    ClassData data = new ClassData(folder.resolve("archive"), "id");
+    AotCache data = new AotCache(folder.resolve("archive"), "id");
     Path idFile = folder.resolve("archive.id");
     data.maybeMake(List.of("--no-such-option"));
     assertThat(data.options()).isEmpty();
@@ -96,7 +96,7 @@ class ClassDataTest {
     }
 
     assertThat(runs.toFile().list()).hasSize(1);
-    assertThat(new ClassData(archive, "id").options()).isNotEmpty();
+    assertThat(new AotCache(archive, "id").options()).isNotEmpty();
     assertThat(folder.toFile().list()).containsOnly("archive", "archive.id", "trained.jar");
   }
 
@@ -110,7 +110,7 @@ class ClassDataTest {
     return jar;
   }
 
-  private static boolean loadsFromArchive(ClassData data, List<String> program) throws Exception {
+  private static boolean loadsFromArchive(AotCache data, List<String> program) throws Exception {
     List<String> command = new ArrayList<>();
     command.add(JAVA);
     command.addAll(data.options());

@@ -1,7 +1,7 @@
 package io.cairn.cli;
 
 import com.sun.management.OperatingSystemMXBean;
-import io.cairn.rig.ClassData;
+import io.cairn.rig.AotCache;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
@@ -9,18 +9,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Makes the {@link ClassData} of commands and nodes. The launcher runs this class in the background
- * if there is no fitting archive. The training gets the JVM options of this process.
+ * Makes the {@link AotCache} of commands and nodes. The launcher runs this class in the background
+ * if there is no fitting cache. The training gets the JVM options of this process.
  */
-public final class ClassDataArchive {
+public final class AotCacheBuilder {
 
   /** In a smaller machine or container, the training could take memory that a node needs. */
   private static final long MIN_MEMORY_BYTES = 3L << 30;
 
-  private ClassDataArchive() {}
+  private AotCacheBuilder() {}
 
   /**
-   * @param args the archive's file, its id, and optionally "beside-node"
+   * @param args the cache's file, its id, and optionally "beside-node"
    */
   public static void main(String[] args) throws IOException {
     if (args.length > 2
@@ -31,7 +31,7 @@ public final class ClassDataArchive {
     List<String> training =
         new ArrayList<>(ManagementFactory.getRuntimeMXBean().getInputArguments());
     training.addAll(
-        List.of("-cp", System.getProperty("java.class.path"), ClassDataTraining.class.getName()));
-    new ClassData(Path.of(args[0]), args[1]).maybeMake(training);
+        List.of("-cp", System.getProperty("java.class.path"), AotTraining.class.getName()));
+    new AotCache(Path.of(args[0]), args[1]).maybeMake(training);
   }
 }

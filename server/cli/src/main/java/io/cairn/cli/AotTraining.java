@@ -17,12 +17,12 @@ import java.util.List;
 import java.util.Map;
 
 /** Runs a node, a cluster and common commands, so that the classes they need are loaded. */
-final class ClassDataTraining {
+final class AotTraining {
   /** Long enough for the paths of reads and of replicated writes to reach the best compiler. */
   private static final String PROFILED_LOAD =
       "bench --mix put=70,get=30 --in-flight 256 --key-count 50000 --warm-up 0s --duration 15s";
 
-  private ClassDataTraining() {}
+  private AotTraining() {}
 
   /**
    * Runs the node, the cluster and the commands once.
@@ -68,7 +68,7 @@ final class ClassDataTraining {
       Main.run(shell, "cluster", "add", "2");
       Main.run(shell, "put", "key", "value");
       Main.run(shell, "cluster", "status");
-      Main.run(shell, PROFILED_LOAD.split(" ", -1)); // the archive keeps the compilers' profiles
+      Main.run(shell, PROFILED_LOAD.split(" ", -1)); // the cache keeps the compilers' profiles
       Main.run(shell, "cluster", "transfer", "--to", "2");
       Main.run(nowhere("127.0.0.1:" + second.ports().client()), "get", "key");
     }

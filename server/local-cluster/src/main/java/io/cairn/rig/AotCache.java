@@ -21,20 +21,20 @@ import java.util.concurrent.TimeUnit;
  * An AOT cache: an archive of verified, linked and profiled classes, from which a JVM starts
  * faster.
  *
- * <p>The file {@code ARCHIVE.id} has two lines: the id and the archive's size, or 0 if it could not
- * be made. A JVM may crash on a shortened archive, and some run the old code of a stale one, so
+ * <p>The file {@code ARCHIVE.id} has two lines: the id and the cache's size, or 0 if it could not
+ * be made. A JVM may crash on a shortened cache, and some run the old code of a stale one, so
  * both are checked before each use. {@code bin/cairn} reads the same file.
  *
  * @param id one line that changes with the JVM and with each jar
  */
-public record ClassData(Path archive, String id) {
-  /** No archive is made with less free space, because a node may soon need it. */
+public record AotCache(Path archive, String id) {
+  /** No cache is made with less free space, because a node may soon need it. */
   private static final long MIN_FREE_BYTES = 1L << 30;
 
   private static final Duration TRAINING_LIMIT = Duration.ofMinutes(15);
   private static final Duration RETRY_AFTER = Duration.ofDays(1);
 
-  /** Returns the JVM options that use the archive; none unless it is whole and has this id. */
+  /** Returns the JVM options that use the cache; none unless it is whole and has this id. */
   public List<String> options() {
     try {
       return isWhole(Files.readString(beside(".id")))
@@ -58,7 +58,7 @@ public record ClassData(Path archive, String id) {
   }
 
   /**
-   * Makes the archive, unless it exists, another process is making it, or that has failed lately. A
+   * Makes the cache, unless it exists, another process is making it, or that has failed lately. A
    * killed process leaves at most one folder, which the next one deletes.
    *
    * @param training JVM options and a main class that uses the classes. It gets an empty folder.
@@ -97,7 +97,7 @@ public record ClassData(Path archive, String id) {
     return noted.equals(note(0)) ? ageMillis >= RETRY_AFTER.toMillis() : !isWhole(noted);
   }
 
-  /** Returns the size of the new archive, or 0 if there is none. */
+  /** Returns the size of the new cache, or 0 if there is none. */
   private long train(List<String> training, Path folder) throws IOException {
     Path made = folder.resolve("archive");
     List<String> command = new ArrayList<>();

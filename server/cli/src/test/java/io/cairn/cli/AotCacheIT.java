@@ -8,8 +8,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the archive of class data that the build has made with {@code bin/cairn}. */
-class ClassDataIT {
+/** Tests the AOT cache that the build has made with {@code bin/cairn}. */
+class AotCacheIT {
 
   @TempDir Path folder;
 
