@@ -49,6 +49,9 @@ Prometheus instrumentation library for JVM applications (Apache-2.0)
 Protocol Buffers (BSD-3-Clause), also bundled by Ratis and the Prometheus library
   Copyright 2008 Google Inc. All rights reserved.
 
+Public Suffix List (MPL-2.0), a data file in Apache HttpClient
+  The jar has it in source form. It is also available under the MPL-2.0 at https://publicsuffix.org/list/.
+
 RocksDB (Apache-2.0)
   Copyright (c) 2011-present, Facebook, Inc. All rights reserved.
 
