@@ -21,8 +21,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class LauncherTest {
 
   /**
-   * The fake Java. If asked to create the AOT cache, it first waits until the named pipe
-   * `begun` is read. Otherwise it prints how it was called.
+   * The fake Java. If asked to create the AOT cache, it first waits until the named pipe `begun` is
+   * read. Otherwise it prints how it was called.
    */
   private static final String JAVA =
       """
@@ -99,10 +99,7 @@ class LauncherTest {
     assertThat(run("version", Map.of("CDPATH", ".", "CAIRN_CDS", "off"))).contains("LC_ALL=");
   }
 
-  /**
-   * The AOT cache is made even if the command is killed, for example by a slow health
-   * check.
-   */
+  /** The AOT cache is made even if the command is killed, for example by a slow health check. */
   @Test
   void noCommandWaitsForTheAotCache() throws Exception {
     Path begun = folder.resolve("java/begun");

@@ -22,8 +22,8 @@ import java.util.concurrent.TimeUnit;
  * faster.
  *
  * <p>The file {@code ARCHIVE.id} has two lines: the id and the cache's size, or 0 if it could not
- * be made. A JVM may crash on a shortened cache, and some run the old code of a stale one, so
- * both are checked before each use. {@code bin/cairn} reads the same file.
+ * be made. A JVM may crash on a shortened cache, and some run the old code of a stale one, so both
+ * are checked before each use. {@code bin/cairn} reads the same file.
  *
  * @param id one line that changes with the JVM and with each jar
  */

@@ -23,8 +23,8 @@ final class NodeAotCache {
   private NodeAotCache() {}
 
   /**
-   * Returns the options that use the cache, which is made first if necessary. Returns none if
-   * that is impossible.
+   * Returns the options that use the cache, which is made first if necessary. Returns none if that
+   * is impossible.
    *
    * @param jars the start of the nodes' class path
    * @param jarsOption the option that makes them the whole class path

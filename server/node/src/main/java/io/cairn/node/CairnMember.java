@@ -1,6 +1,5 @@
 package io.cairn.node;
 
-import io.cairn.replication.journal.ChronicleSetup;
 import com.google.common.base.Throwables;
 import com.google.common.collect.Maps;
 import com.google.common.util.concurrent.Uninterruptibles;
@@ -15,6 +14,7 @@ import io.cairn.node.disk.DiskEngines;
 import io.cairn.node.process.JvmRequirements;
 import io.cairn.node.process.Libraries;
 import io.cairn.node.process.MemoryPlan;
+import io.cairn.replication.journal.ChronicleSetup;
 import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannel;
 import java.nio.file.Path;

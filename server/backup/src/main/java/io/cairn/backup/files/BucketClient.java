@@ -1,10 +1,9 @@
 package io.cairn.backup.files;
 
-import java.net.ProxySelector;
-import org.apache.hc.client5.http.impl.routing.SystemDefaultRoutePlanner;
 import com.google.common.base.Throwables;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.ProxySelector;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,6 +22,7 @@ import java.util.stream.Stream;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509TrustManager;
+import org.apache.hc.client5.http.impl.routing.SystemDefaultRoutePlanner;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
@@ -32,8 +32,8 @@ import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.http.SdkHttpClient;
-import software.amazon.awssdk.http.apache5.ProxyConfiguration;
 import software.amazon.awssdk.http.apache5.Apache5HttpClient;
+import software.amazon.awssdk.http.apache5.ProxyConfiguration;
 import software.amazon.awssdk.profiles.Profile;
 import software.amazon.awssdk.profiles.ProfileFile;
 import software.amazon.awssdk.profiles.ProfileFileSystemSetting;
@@ -131,9 +131,9 @@ final class BucketClient {
             .useEnvironmentVariableValues(isRemote)
             .useSystemPropertyValues(isRemote)
             .build();
-    Apache5HttpClient.Builder http =
-        Apache5HttpClient.builder().proxyConfiguration(proxy);
-    if (proxy.host() == null) { // the SDK does not read all of Java's settings, such as https.proxyHost
+    Apache5HttpClient.Builder http = Apache5HttpClient.builder().proxyConfiguration(proxy);
+    if (proxy.host()
+        == null) { // the SDK does not read all of Java's settings, such as https.proxyHost
       http.httpRoutePlanner(new SystemDefaultRoutePlanner(ProxySelector.getDefault()));
     }
     Optional<String> authorities = setting("ca", "ca_bundle", "AWS_CA_BUNDLE");

@@ -3,7 +3,6 @@ package io.cairn.backup.files;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.util.Properties;
 import io.cairn.backup.files.FakeBucket.Conditions;
 import io.cairn.backup.files.FakeBucket.Quirk;
 import io.cairn.backup.files.RefusingBucket.Manner;
@@ -14,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Properties;
 import java.util.Set;
 import java.util.stream.Stream;
 import javax.net.ServerSocketFactory;

@@ -1,7 +1,7 @@
 package io.cairn.cli.data;
 
-import io.cairn.api.StrictUtf8;
 import io.cairn.api.Printable;
+import io.cairn.api.StrictUtf8;
 import io.cairn.cli.rows.Notation;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.Json;

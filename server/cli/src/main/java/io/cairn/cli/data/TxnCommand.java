@@ -5,8 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.cairn.cli.rows.BadRowException;
 import io.cairn.cli.rows.LineReader;
 import io.cairn.cli.rows.Notation;
-import io.cairn.cli.rows.RowLimit;
 import io.cairn.cli.rows.RowInput;
+import io.cairn.cli.rows.RowLimit;
 import io.cairn.cli.rows.WrongFileException;
 import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.ClientCommand;
@@ -118,7 +118,8 @@ public final class TxnCommand extends ClientCommand {
           "'clear' is not followed by a prefix; 'clear-all' deletes every key");
     }
     if (key.length == 0) {
-      throw new BadRowException("'" + BadRowException.excerpt(words[0]) + "' is not followed by a key");
+      throw new BadRowException(
+          "'" + BadRowException.excerpt(words[0]) + "' is not followed by a key");
     }
     WriteOption[] options = ttl.with();
     switch (words[0]) {
@@ -141,14 +142,18 @@ public final class TxnCommand extends ClientCommand {
       }
       default ->
           throw new BadRowException(
-              "'" + BadRowException.excerpt(words[0]) + "' is none of if, clear, put, delete, increment, get");
+              "'"
+                  + BadRowException.excerpt(words[0])
+                  + "' is none of if, clear, put, delete, increment, get");
     }
   }
 
   private static byte[] alone(byte[] key, @Nullable String rest) throws BadRowException {
     if (rest != null) {
       throw new BadRowException(
-          "'" + BadRowException.excerpt(rest) + "' is unexpected here; a space in a key is written \\x20");
+          "'"
+              + BadRowException.excerpt(rest)
+              + "' is unexpected here; a space in a key is written \\x20");
     }
     return key;
   }

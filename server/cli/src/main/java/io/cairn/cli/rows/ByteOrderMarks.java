@@ -1,6 +1,8 @@
 package io.cairn.cli.rows;
 
-/** The byte order marks that remain in a text where files were joined, or that are part of a key. */
+/**
+ * The byte order marks that remain in a text where files were joined, or that are part of a key.
+ */
 final class ByteOrderMarks {
   static final String MARK = "\uFEFF";
   static final int UTF_8_BYTES = 3;

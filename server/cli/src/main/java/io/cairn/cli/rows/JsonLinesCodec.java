@@ -1,11 +1,11 @@
 package io.cairn.cli.rows;
 
-import io.cairn.api.StrictUtf8;
 import com.google.gson.Strictness;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonToken;
 import com.google.gson.stream.JsonWriter;
 import io.cairn.api.Printable;
+import io.cairn.api.StrictUtf8;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.StringReader;

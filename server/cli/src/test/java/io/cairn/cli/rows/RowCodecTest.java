@@ -102,9 +102,8 @@ class RowCodecTest {
     String text = good.repeat(rowsBefore) + row.replace("%s", "ä") + good.repeat(9);
 
     assertThat(TestFiles.read(format, Notation.PLAIN, bytes(text))).hasSize(rowsBefore + 10);
-    assertThatThrownBy(
-            () ->
-                TestFiles.read(format, Notation.PLAIN, text.getBytes(StandardCharsets.ISO_8859_1)))
+    assertThatThrownBy(() ->
+            TestFiles.read(format, Notation.PLAIN, text.getBytes(StandardCharsets.ISO_8859_1)))
         .isInstanceOf(WrongFileException.class)
         .hasMessageContainingAll("UTF-8 text in line " + (rowsBefore + 1) + ";", "--encoding");
   }
@@ -165,8 +164,7 @@ class RowCodecTest {
   }
 
   private static LineReader reader(String text, int maxLineBytes) throws Exception {
-    return new LineReader(
-        RowInput.open(new ByteArrayInputStream(bytes(text)), null), maxLineBytes);
+    return new LineReader(RowInput.open(new ByteArrayInputStream(bytes(text)), null), maxLineBytes);
   }
 
   private static String encode(RowFormat format, String key, String value) throws Exception {

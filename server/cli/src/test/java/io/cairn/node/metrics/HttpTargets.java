@@ -2,12 +2,10 @@ package io.cairn.node.metrics;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.cairn.fuzz.FuzzTarget;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.embedded.EmbeddedChannel;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpRequest;
-import io.cairn.fuzz.FuzzTarget;
-import java.io.ByteArrayInputStream;
-import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
 
@@ -18,9 +16,9 @@ public final class HttpTargets {
   public static List<FuzzTarget> all() {
     return List.of(
         FuzzTarget.of(
-                "http",
-                HttpTargets::read,
-                "GET /metrics?a=%20 HTTP/1.1\r\nHost: localhost:1\r\n\r\n".getBytes(UTF_8)));
+            "http",
+            HttpTargets::read,
+            "GET /metrics?a=%20 HTTP/1.1\r\nHost: localhost:1\r\n\r\n".getBytes(UTF_8)));
   }
 
   private static void read(byte[] input) {

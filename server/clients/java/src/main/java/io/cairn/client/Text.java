@@ -1,10 +1,7 @@
 package io.cairn.client;
 
-import io.cairn.api.StrictUtf8;
 import io.cairn.api.Failure;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
+import io.cairn.api.StrictUtf8;
 
 /** {@link StrictUtf8} with the client's exceptions. */
 final class Text {

@@ -1,16 +1,16 @@
 package io.cairn.node.flow;
 
-import io.grpc.netty.shaded.io.netty.channel.MaxMessagesRecvByteBufAllocator;
-import io.grpc.netty.shaded.io.netty.util.AttributeKey;
-import java.util.concurrent.TimeUnit;
 import io.cairn.files.ConnectionTable;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelFactory;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
+import io.grpc.netty.shaded.io.netty.channel.MaxMessagesRecvByteBufAllocator;
 import io.grpc.netty.shaded.io.netty.channel.ServerChannel;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Connection;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.grpc.netty.shaded.io.netty.util.AttributeKey;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Holds the connections of a port to the limit of a {@link ConnectionTable}. */
