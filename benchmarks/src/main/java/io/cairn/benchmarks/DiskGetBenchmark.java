@@ -24,8 +24,7 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * STRONG gets that miss the caches of three nodes in this process. It is for the budgets of counts:
- * the system still has the files in memory.
+ * STRONG gets that miss the caches of three nodes in this process. It is for the budgets of counts.
  */
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.AverageTime)
@@ -71,6 +70,15 @@ public class DiskGetBenchmark {
     cluster.close();
   }
 
+  /** Gets whose blocks are not in the system's file cache either. Needs Linux. */
+  @Benchmark
+  @OperationsPerInvocation(GETS)
+  public void coldGet() throws InterruptedException {
+    cluster.tableFiles().forEach(FileCache::drop);
+    get();
+  }
+
+  /** Gets whose blocks the system has in its file cache. */
   @Benchmark
   @OperationsPerInvocation(GETS)
   public void get() throws InterruptedException {

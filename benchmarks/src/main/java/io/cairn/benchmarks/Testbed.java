@@ -14,6 +14,7 @@ import io.cairn.rig.load.Operations;
 import io.cairn.rig.load.Timeline;
 import io.cairn.timing.Lanes;
 import io.cairn.timing.Turn;
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -94,6 +95,19 @@ public final class Testbed implements AutoCloseable {
   /** The nodes that have processes of their own. */
   LocalCluster processes() {
     return processes;
+  }
+
+  /** Returns the table files of all nodes. */
+  List<Path> tableFiles() {
+    return tableFiles(directory.resolve("").toFile()).toList();
+  }
+
+  /** Unlike {@link Files#walk}, it is not disturbed by files that are deleted meanwhile. */
+  private static Stream<Path> tableFiles(File file) {
+    if (file.getName().endsWith(".sst")) {
+      return Stream.of(file.toPath());
+    }
+    return Stream.ofNullable(file.listFiles()).flatMap(Stream::of).flatMap(Testbed::tableFiles);
   }
 
   List<ProcessHandle> handles() {

@@ -210,6 +210,14 @@ public final class DiskReads implements Executor {
     return isNeeded;
   }
 
+  /** True if the other readers are quick, and enough for the queue. */
+  private synchronized boolean hasSpareReader() {
+    return atWork > 1
+        && !maySleep
+        && waiting.size() <= (atWork - 1) * READS_PER_READER
+        && waitMillis() == 0;
+  }
+
   private void startReader() {
     try {
       readers.execute(this::readAll);
@@ -228,6 +236,9 @@ public final class DiskReads implements Executor {
       boolean wasSlow = false;
       while (true) {
         began.lazySet(slot, nowNanos | 1);
+        if (!wasSlow && hasSpareReader()) {
+          break;
+        }
         if (announce(nowNanos)) {
           nowNanos = nanoTime.getAsLong();
         }
@@ -312,9 +323,9 @@ public final class DiskReads implements Executor {
     return next;
   }
 
-  /** Ends the work of a reader thread, unless a read has arrived with its last answers. */
+  /** Ends the work of a reader thread, unless it is needed for the reads that have arrived since. */
   private synchronized boolean mayRest() {
-    if (waiting.size() > 0) {
+    if (waiting.size() > 0 && !hasSpareReader()) {
       return false;
     }
     atWork--;
