@@ -392,7 +392,7 @@ junit.jupiter.execution.timeout.mode = disabled_on_debug
       <properties>
         <excludedGroups/>
         <tests.programs.skip>${skipTests}</tests.programs.skip>
-        <compiler.checks>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/generated.* -Xep:NullAway:ERROR -Xep:DefaultLocale:ERROR -Xep:MissingSummary:OFF -Xep:IfChainToSwitch:OFF -Xep:ArrayRecordComponent:OFF -XepOpt:NullAway:AnnotatedPackages=io.cairn -XepOpt:NullAway:UnannotatedSubPackages=io.cairn.v1 -XepOpt:NullAway:ExcludedFieldAnnotations=net.jqwik.api.ForAll,org.openjdk.jmh.annotations.Param,picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.Mixin,picocli.CommandLine.ParentCommand,picocli.CommandLine.Spec,org.junit.jupiter.api.io.TempDir -XepOpt:NullAway:CustomInitializerAnnotations=org.openjdk.jmh.annotations.Setup -XepOpt:NullAway:HandleTestAssertionLibraries=true</compiler.checks>
+        <compiler.checks>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/generated.* -Xep:NullAway:ERROR -Xep:DefaultLocale:ERROR -Xep:MissingSummary:OFF -Xep:ArrayRecordComponent:OFF -XepOpt:NullAway:AnnotatedPackages=io.cairn -XepOpt:NullAway:UnannotatedSubPackages=io.cairn.v1 -XepOpt:NullAway:ExcludedFieldAnnotations=net.jqwik.api.ForAll,org.openjdk.jmh.annotations.Param,picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.Mixin,picocli.CommandLine.ParentCommand,picocli.CommandLine.Spec,org.junit.jupiter.api.io.TempDir -XepOpt:NullAway:CustomInitializerAnnotations=org.openjdk.jmh.annotations.Setup -XepOpt:NullAway:HandleTestAssertionLibraries=true</compiler.checks>
       </properties>
       <build>
         <plugins>

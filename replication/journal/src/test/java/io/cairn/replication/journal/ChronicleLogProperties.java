@@ -167,28 +167,30 @@ final class ChronicleLogProperties {
     void reopen(End how) throws IOException {
       long durable = how == End.POWER_CUT ? log.durableEndOffset() : modelEnd();
       long start = log.startOffset();
-      if (how == End.POWER_CUT) {
-        generation++;
-        Path next = root.resolve("log-" + generation);
-        disk.cutPower(directory, next, random);
-        try {
-          log.close();
-        } catch (ReplicaLog.LogFailedException e) {
-          // The disk is dead.
+      switch (how) {
+        case POWER_CUT -> {
+          generation++;
+          Path next = root.resolve("log-" + generation);
+          disk.cutPower(directory, next, random);
+          try {
+            log.close();
+          } catch (ReplicaLog.LogFailedException e) {
+            // The disk is dead.
+          }
+          disk.close();
+          DurableFiles.delete(directory);
+          directory = next;
+          disk = CrashDisk.of(directory);
         }
-        disk.close();
-        DurableFiles.delete(directory);
-        directory = next;
-        disk = CrashDisk.of(directory);
-      } else if (how == End.CLOSE) {
-        log.close();
-      } else {
-        disk.failNextForce(how == End.FAILED_FORCE);
-        if (how == End.FAILED_FORCE) {
-          forceOrFail();
+        case CLOSE -> log.close();
+        case KILL, FAILED_FORCE -> {
+          disk.failNextForce(how == End.FAILED_FORCE);
+          if (how == End.FAILED_FORCE) {
+            forceOrFail();
+          }
+          log.abandon();
+          disk.failNextForce(false);
         }
-        log.abandon();
-        disk.failNextForce(false);
       }
       log = ChronicleLog.open(directory, TestLogs.SMALL, null, disk);
       long end = log.endOffset();

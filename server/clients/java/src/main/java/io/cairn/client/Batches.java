@@ -262,14 +262,14 @@ final class Batches<S> {
     var _ = // its callback handles both endings
         call.whenComplete((answer, thrown) -> {
           remove(call);
-          if (thrown == null) {
-            onAnswer.accept(answer);
-          } else if (thrown instanceof CairnException failure) {
-            onFailure(slots, round, failure, sentNanos);
-          } else {
-            FailureStatus status =
-                FailureStatus.ofRead(Failure.CANCELLED, "The call was cancelled.");
-            onEnd.accept(slots, CairnException.of(status.withWriteOutcome(ifCancelled), thrown));
+          switch (thrown) {
+            case null -> onAnswer.accept(answer);
+            case CairnException failure -> onFailure(slots, round, failure, sentNanos);
+            default -> {
+              FailureStatus status =
+                  FailureStatus.ofRead(Failure.CANCELLED, "The call was cancelled.");
+              onEnd.accept(slots, CairnException.of(status.withWriteOutcome(ifCancelled), thrown));
+            }
           }
         });
     return true;

@@ -354,16 +354,18 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
         open.events.poll(
             isPatient ? client.options().deadline().toNanos() : retries.attemptNanos(),
             TimeUnit.NANOSECONDS);
-    if (event == null) {
-      retries.onTimeout();
-      onBroken(open, Status.DEADLINE_EXCEEDED, new Metadata());
-    } else if (event instanceof Chunk chunk) {
-      onChunk(open, chunk);
-    } else if (event instanceof End end) {
-      if (end.status().isOk()) {
-        onEnd(open);
-      } else {
-        onBroken(open, end.status(), end.trailers());
+    switch (event) {
+      case null -> {
+        retries.onTimeout();
+        onBroken(open, Status.DEADLINE_EXCEEDED, new Metadata());
+      }
+      case Chunk chunk -> onChunk(open, chunk);
+      case End end -> {
+        if (end.status().isOk()) {
+          onEnd(open);
+        } else {
+          onBroken(open, end.status(), end.trailers());
+        }
       }
     }
   }

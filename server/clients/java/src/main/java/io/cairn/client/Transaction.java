@@ -243,17 +243,15 @@ public final class Transaction {
   public synchronized void increment(byte[] key, long delta, WriteOption... options) {
     requireOpen();
     Pending own = writes.get(key);
-    if (own instanceof Add add) {
-      write(key, new Add(sum(add.delta, delta), add.options));
-    } else if (own instanceof Set set) {
-      write(
-          key,
-          new Set(sum(set.value, delta), set.value == null ? notKeeping(options) : set.options));
-    } else if (isIn(cleared, key)) {
-      write(key, new Set(sum(null, delta), options));
-    } else {
-      write(key, new Add(delta, options));
-    }
+    write(
+        key,
+        switch (own) {
+          case Add add -> new Add(sum(add.delta, delta), add.options);
+          case Set set ->
+              new Set(sum(set.value, delta), set.value == null ? notKeeping(options) : set.options);
+          case null ->
+              isIn(cleared, key) ? new Set(sum(null, delta), options) : new Add(delta, options);
+        });
   }
 
   private synchronized void write(byte[] key, Pending write) {
@@ -372,12 +370,10 @@ public final class Transaction {
     if (withWrites) {
       cleared.forEach(txn::clear);
       writes.forEach((key, write) -> {
-        if (write instanceof Add add) {
-          txn.increment(key, add.delta, add.options);
-        } else if (write instanceof Set set && set.value != null) {
-          txn.put(key, set.value, set.options);
-        } else {
-          txn.delete(key);
+        switch (write) {
+          case Add add -> txn.increment(key, add.delta, add.options);
+          case Set set when set.value != null -> txn.put(key, set.value, set.options);
+          case Set _ -> txn.delete(key);
         }
       });
     }

@@ -80,13 +80,15 @@ public final class BoundedYaml {
     while (!left.isEmpty()) {
       check(visited++ + left.size(), maxValues, "values");
       Node node = left.pop();
-      if (node instanceof ScalarNode scalar) {
-        characters += scalar.getValue().length();
-        check(characters, MAX_CHARACTERS, "characters");
-      } else if (node instanceof SequenceNode list) {
-        left.addAll(list.getValue());
-      } else if (node instanceof MappingNode map) {
-        map.getValue().forEach(it -> left.addAll(List.of(it.getKeyNode(), it.getValueNode())));
+      switch (node) {
+        case ScalarNode scalar -> {
+          characters += scalar.getValue().length();
+          check(characters, MAX_CHARACTERS, "characters");
+        }
+        case SequenceNode list -> left.addAll(list.getValue());
+        case MappingNode map ->
+            map.getValue().forEach(it -> left.addAll(List.of(it.getKeyNode(), it.getValueNode())));
+        default -> {}
       }
     }
   }

@@ -438,15 +438,18 @@ public final class Commits implements AutoCloseable {
 
   private void vote(int to, CommitRequest request, Reply reply) {
     ShardCommit own = shards.get(request.getShard());
-    if (reply instanceof Reply.Answer answer && own != null) {
-      ResponseHeader header = around.answers().header(own.shard);
-      calls.answer(
-          to, answerTo(request).setPrepared(CommandCodec.toWire(answer, header, 0)).build());
-    } else if (reply instanceof Reply.Broken broken) {
-      refuse(to, request, around.answers().ofUnread(broken.cause()));
-    } else {
-      Problem silent = Problem.ofPart(request.getShard(), Refusal.NOT_SERVING);
-      refuse(to, request, CommandCodec.toWire(reply instanceof Problem known ? known : silent));
+    switch (reply) {
+      case Reply.Answer answer when own != null -> {
+        ResponseHeader header = around.answers().header(own.shard);
+        calls.answer(
+            to, answerTo(request).setPrepared(CommandCodec.toWire(answer, header, 0)).build());
+      }
+      case Reply.Broken broken -> refuse(to, request, around.answers().ofUnread(broken.cause()));
+      case Problem known -> refuse(to, request, CommandCodec.toWire(known));
+      case Reply.Answer _, Reply.Unconfirmed _ -> {
+        Problem silent = Problem.ofPart(request.getShard(), Refusal.NOT_SERVING);
+        refuse(to, request, CommandCodec.toWire(silent));
+      }
     }
   }
 
