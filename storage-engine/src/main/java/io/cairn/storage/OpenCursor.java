@@ -1,8 +1,7 @@
 package io.cairn.storage;
 
 /**
- * An open {@link StoreCursor} as the store's owner sees it, who can take back what a slow reader
- * holds. Any thread; no method waits for the reader.
+ * An open {@link StoreCursor} as the store's owner sees it, which can free the resources that a slow reader holds. Thread-safe; no method waits for the reader.
  */
 public interface OpenCursor {
 

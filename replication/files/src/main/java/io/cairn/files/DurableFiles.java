@@ -28,8 +28,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /**
- * Opens, creates, renames and deletes the files of a node. Nothing else does, so the rules for
- * surviving a power cut stand once. A change is on disk only where the method says so.
+ * Opens, creates, renames and deletes the files of a node. No other class does, so the rules for surviving a power cut are in one place. A change is durable only where the method says so.
  */
 public final class DurableFiles {
   /** The pauses between attempts double up to this one, so they add up to about a second. */

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 
-/** The calls whose rules differ between systems. A test overrides them with those of Windows. */
+/** The file system calls that behave differently on different operating systems. A test overrides them to imitate Windows. */
 class FileCalls {
   boolean hasWindowsRules() {
     return File.separatorChar == '\\';

@@ -83,7 +83,7 @@ public enum Failure {
   INVALID_TRANSACTION(Status.Code.INVALID_ARGUMENT, WRITE_OUTCOME_NOT_APPLIED),
   /** A transaction over several shards has locked a key, and is not decided yet. */
   TRANSACTION_PENDING(Status.Code.UNAVAILABLE, WRITE_OUTCOME_NOT_APPLIED, Duration.ofMillis(5)),
-  /** A scan of one moment cannot continue. Only a new scan from the beginning helps. */
+  /** A snapshot read cannot continue. Only a new scan from the beginning helps. */
   MOMENT_LOST(Status.Code.ABORTED, WRITE_OUTCOME_NOT_APPLIED),
 
   /** No answer within the caller's deadline. */

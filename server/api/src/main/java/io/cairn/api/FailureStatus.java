@@ -74,7 +74,7 @@ public record FailureStatus(
   }
 
   /**
-   * Returns the failure of a scan that can no longer read its moment.
+   * Returns the failure of a snapshot read that has lost its snapshot.
    *
    * @param cause a sentence
    */

@@ -3,7 +3,7 @@ package io.cairn.api;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The rule by which nodes and clients shed load. Without it, an overloaded queue would serve every
+ * Decides when a node or a client sheds load. Without it, an overloaded queue would serve every
  * call just after its deadline. It observes one queue, and is not thread-safe.
  *
  * <p>As in CoDel, the evidence of overload is the <i>shortest</i> wait of an interval: a burst or a

@@ -62,7 +62,7 @@ public final class TokenCredentials extends CallCredentials {
     }
   }
 
-  /** Goes by the name, because a connection to loopback may be one to a proxy. */
+  /** Decides by the host name rather than the connection, because a connection to loopback may lead to a proxy. */
   private boolean mayTravelInClearTo(String address) {
     if (insecure) {
       return true;

@@ -14,8 +14,7 @@ import java.util.concurrent.FutureTask;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The work of {@code follow} that reads whole runs, on a thread of its own: it verifies the runs
- * that are continued, and then deletes old runs.
+ * The background work of {@code follow} that reads whole backup runs: it verifies the runs that are being continued, and then deletes old runs. It has its own thread.
  */
 final class Audit implements AutoCloseable {
   private final Map<String, BadFileException> damage = new ConcurrentHashMap<>();

@@ -35,8 +35,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A directory or bucket of backups, and the rules for it: whose it is, which run continues, which
- * cut is restored, what a cut lacks, and what may be deleted. No other class lists, begins or
+ * A directory or bucket of backups. It decides which cluster the backups belong to, which run continues, which restore point (<i>cut</i>) is restored, what a cut lacks, and what may be deleted. No other class lists, begins or
  * deletes runs. Other processes use the same files, so it deletes only after a fresh listing.
  */
 public final class BackupDirectory implements AutoCloseable {
@@ -136,8 +135,7 @@ public final class BackupDirectory implements AutoCloseable {
   }
 
   /**
-   * After a disaster, a job that still runs would make the new, empty cluster the newest backup,
-   * and later delete the good ones.
+   * Refuses a directory of another cluster. After a disaster, a backup job that still runs would otherwise make the new, empty cluster the newest backup, and later delete the good ones.
    */
   void refuseOtherCluster(Catalog catalog, Predicate<Origin> isOwn) throws IOException {
     if (catalog.newest().filter(cut -> !isOwn.test(cut.origin())).isPresent()) {
@@ -462,7 +460,7 @@ public final class BackupDirectory implements AutoCloseable {
     }
   }
 
-  /** The reader of a hold from the future may be alive, so the hold only begins to age. */
+  /** Gives a hold with a future date the present time. Its reader may be alive, so the hold is not deleted, but begins to age. */
   private void redateHolds(Run run, Retention retention) throws IOException {
     for (String hold : retention.futureHolds(run)) {
       target.create(run.newHoldName(retention.latestMillis()), EMPTY);

@@ -24,7 +24,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * One listing of a directory, with its cuts in the order in which they were stored. It reads only a
+ * One listing of a backup directory, with its restore points (<i>cuts</i>) in the order in which they were stored. It reads only a
  * few cuts of each run, because a bucket may have tens of thousands.
  */
 public final class Catalog {
@@ -62,7 +62,7 @@ public final class Catalog {
     }
   }
 
-  /** Numbers rise within a run, so the ends of a stretch often determine all between them. */
+  /** Finds the cuts' numbers. They rise within a run, so the numbers at both ends of a range often determine all between them. */
   private void findNumbers(List<CutFile> stretch) throws IOException {
     int last = stretch.size() - 1;
     long low = describe(stretch.get(0)).map(StoredCut::number).orElse(-1L);

@@ -18,9 +18,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores every change of a cluster: {@code cairn backup follow}. It records up to two runs: the
- * current one gets cuts until the next one has copied all keys and has a cut of its own. One thread
- * calls {@link #step()} again and again. An {@link Audit} reads whole runs meanwhile.
+ * Continuous backup, as in {@code cairn backup follow}: stores every change of a cluster. It records up to two runs at a time. The current run gets restore points (<i>cuts</i>) until the next one has copied all keys and has a cut of its own. One thread calls {@link #step()} in a loop, while an {@link Audit} verifies whole runs in the background.
  */
 public final class ContinuousBackup implements AutoCloseable {
 

@@ -25,7 +25,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
 import java.util.function.Predicate;
 
-/** The keys that a restore fills, in the cluster that it writes to. */
+/** The target of a restore: a key range in the cluster that it writes to. */
 final class Destination {
 
   private static final long SPLIT_NANOS = Duration.ofSeconds(30).toNanos();

@@ -6,7 +6,7 @@ import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection.Range;
 import java.time.Duration;
 
-/** The sentences in which a restore describes its cut. */
+/** The messages in which a restore describes its restore point. */
 final class PlanText {
 
   private PlanText() {}

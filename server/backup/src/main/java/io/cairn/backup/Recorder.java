@@ -24,9 +24,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores a change feed as one run. Once the copy of all keys is complete it takes cuts, and stores
- * each when the feed has delivered all that is in it. One thread calls {@link #step} again and
- * again.
+ * Stores a change feed as one backup run. Once all existing keys are copied, it takes restore points (<i>cuts</i>), and stores each one when the feed has delivered all its changes. One thread calls {@link #step} in a loop.
  */
 final class Recorder implements AutoCloseable {
 
@@ -204,7 +202,7 @@ final class Recorder implements AutoCloseable {
     };
   }
 
-  /** Each attempt holds writes back, so a cluster in trouble is asked less and less often. */
+  /** Retries with backoff, because each attempt pauses writes. */
   private void retryCut(String why) {
     pending = null;
     obstacle = why;

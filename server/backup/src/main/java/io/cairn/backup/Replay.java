@@ -27,9 +27,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes keys to a cluster through a {@link BulkWriter}, and waits while the cluster refuses them
- * for now. Every write is fenced by the restore's lease. One thread calls it, and the writer asks
- * about its failed batches on another.
+ * Writes the keys of a restore to a cluster through a {@link BulkWriter}, and waits while the cluster temporarily refuses them. Every write is fenced by the restore's lease. One thread calls it, and the writer reports failed batches on another.
  */
 final class Replay implements AutoCloseable {
 
@@ -168,7 +166,7 @@ final class Replay implements AutoCloseable {
       return true;
     }
     if (refusal.reason() == Failure.INVALID_TRANSACTION && !refusal.outcomeUnknown()) {
-      // Only a node that knows no leases refuses a transaction of one write for its size.
+      // Only a node that does not support leases refuses a transaction of one write for its size.
       read(note::checkLease);
       return true;
     }

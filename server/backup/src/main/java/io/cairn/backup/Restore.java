@@ -27,7 +27,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A restore of one cut, in two steps. {@link #plan} chooses the cut, checks its files, counts its
+ * Restores one restore point (<i>cut</i>), in two steps. {@link #plan} chooses the cut, checks its files, counts its
  * keys, and changes no key. {@link #write} then reads the files again, shard by shard, and changes
  * the cluster.
  */

@@ -22,13 +22,13 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/** Judges for {@link BackupDirectory} which runs of one listing are outdated and not needed. */
+/** Decides which runs of a {@link BackupDirectory} are older than the retention period and no longer needed. */
 final class Retention {
 
   private static final long HOUR_MILLIS = Duration.ofHours(1).toMillis();
   private static final long HOLD_MILLIS = Duration.ofDays(2).toMillis();
 
-  /** A cluster that has shrunk by this factor may have suffered a wrong clear. */
+  /** A cluster that has shrunk by this factor may have been cleared by mistake. */
   private static final int LOSS_FACTOR = 10;
 
   /** The use of a run for a restore. */
@@ -76,8 +76,7 @@ final class Retention {
   }
 
   /**
-   * A run's age is the sum of the steps from run to run since. A jump of a clock looks like a pause
-   * of backups, so either counts as one usual step.
+   * Finds the outdated runs. A run's age is the sum of the intervals between the runs since. A clock jump cannot be told from a pause in the backups, so either counts as one usual interval.
    */
   private void findOutdated() {
     long[] steps = new long[ends.size()];
@@ -118,7 +117,7 @@ final class Retention {
         : catalog.nowMillis() - end > keepMillis;
   }
 
-  /** True if a reader holds the run, and cannot be taken for killed yet. */
+  /** True if a reader holds the run, and the hold is too recent to assume that the reader was killed. */
   boolean isHeld(Run run) {
     return run.holds().values().stream()
         .anyMatch(millis -> millis + HOLD_MILLIS > surelyPastMillis);
@@ -139,7 +138,7 @@ final class Retention {
   }
 
   /**
-   * Returns the candidates that are no last way back, the oldest first. If there is a candidate, it
+   * Returns the candidates for deletion that are not the last remaining way to recover some data, oldest first. If there is a candidate, it
    * reads the runs that are to remain.
    */
   List<Run> spare(Predicate<Run> isCandidate, int leastRuns)

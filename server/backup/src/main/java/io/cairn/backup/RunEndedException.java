@@ -1,6 +1,6 @@
 package io.cairn.backup;
 
-/** Only a new run can continue the backup. The message is a sentence that says why. */
+/** Thrown if the current run cannot continue, so that the backup needs a new one. The message says why. */
 final class RunEndedException extends Exception {
   private static final long serialVersionUID = 1;
 

@@ -14,7 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Makes one run with one cut from the directories of stopped nodes: {@code cairn backup salvage}.
+ * Makes a backup with one restore point from the data directories of stopped nodes, as in {@code cairn backup salvage}.
  */
 public final class SalvagedBackup implements Salvage.Sink {
 

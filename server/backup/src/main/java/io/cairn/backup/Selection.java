@@ -14,7 +14,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
-/** The changes of one cut within one range of keys. */
+/** The changes that make up one restore point (<i>cut</i>), within one range of keys. */
 final class Selection {
 
   private final BackupDirectory.Choice choice;

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Makes one run with one cut, while the cluster serves: {@code cairn backup create}. */
+/** Makes a backup with one restore point while the cluster serves, as in {@code cairn backup create}. */
 public final class SingleBackup {
 
   /** A cut that is stored, and the size of its run. */
@@ -84,7 +84,7 @@ public final class SingleBackup {
     }
   }
 
-  /** One node may have only some of the shards; they stand for the others. */
+  /** Estimates the number of keys. The node may have only some of the shards, so the rest is extrapolated. */
   private static long estimatedKeys(CairnClient client) {
     List<ShardStatus> shards = client.status().getShardsList();
     double keys = shards.stream().mapToLong(ShardStatus::getEstimatedKeys).average().orElse(0);

@@ -21,7 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The cluster that one command backs up. It notices if another cluster takes its address. */
+/** The cluster that a command backs up. Detects if another cluster takes over its address. */
 final class Source {
 
   /** A cut that is taken, but not yet stored. */

@@ -6,7 +6,7 @@ import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 
-/** Brings the failures of other threads to the thread that waits for them. */
+/** Rethrows the failures of other threads in the thread that waits for them. */
 final class Tasks {
   private Tasks() {}
 

@@ -5,7 +5,7 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 
-/** Prints the times of cuts. What is printed can be given as {@code --to-time}. */
+/** Formats the times of restore points, in a form that {@code --to-time} accepts. */
 public final class Times {
 
   private static final DateTimeFormatter PRINTED =

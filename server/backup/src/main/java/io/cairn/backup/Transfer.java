@@ -20,8 +20,7 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the keys of a verified cut, and brings them to the cluster under their new names, several
- * shards at once.
+ * Counts the keys of a verified restore point, and writes them to the cluster under their new names, several shards at once.
  */
 final class Transfer {
 

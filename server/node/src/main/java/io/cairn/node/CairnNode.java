@@ -305,7 +305,7 @@ public final class CairnNode implements AutoCloseable {
         this::givesUpClosing);
   }
 
-  /** Nothing is lost by giving up, because all confirmed writes are in the logs. */
+  /** Giving up loses nothing, because all acknowledged writes are in the logs. */
   private boolean givesUpClosing(long overdueMillis) {
     NodeView opened = view;
     boolean givesUp = opened != null && opened.upkeep().disk().preventsStop(overdueMillis);

@@ -7,7 +7,7 @@ import io.cairn.node.data.NodeIdentity;
 import io.cairn.node.process.MemoryPlan;
 import java.util.List;
 
-/** The lines that a node prints after its start. */
+/** The banner that a node prints once it has started. */
 final class FirstLines {
 
   private FirstLines() {}

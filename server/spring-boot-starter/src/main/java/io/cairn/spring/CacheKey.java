@@ -7,7 +7,7 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 
 /**
- * The place of a cache's entry in the store. Text, numbers and other common single values are
+ * The key under which a cache's entry is stored. Text, numbers and other common single values are
  * stored as they print. Other keys are stored as a hash of their {@linkplain KeyForms form}.
  *
  * @param entry the key of the value

@@ -22,8 +22,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The values that a lenient {@code equals} would take for a given one: what is left of a difference
- * when it rounds a number or a time, or ignores the punctuation of a text.
+ * Values that a lenient {@code equals} might treat as equal to a given one, because it rounds a number or a time, or ignores the punctuation of a text.
  */
 final class NearValues {
 

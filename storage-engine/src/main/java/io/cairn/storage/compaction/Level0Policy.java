@@ -15,7 +15,7 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileMetaData;
 
 /**
- * Decides how many files gather in level 0.
+ * Decides how many files may accumulate in level 0.
  *
  * <p>A compaction of level 0 rewrites the whole level below it, however little it brings. A large
  * store therefore lets more files gather there, and still more while space is plentiful. Reads must

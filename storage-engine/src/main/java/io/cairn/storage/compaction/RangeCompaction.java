@@ -29,7 +29,7 @@ final class RangeCompaction implements AutoCloseable {
   /** Only stores of hundreds of GiB use this level and those above it for themselves. */
   private static final int STAGING_LEVEL = 3;
 
-  /** A piece of level 0 is one part in this many of a step, so that what lies below it fits too. */
+  /** A piece of level 0 is a step divided by this number, so that what lies below it fits too. */
   private static final int PIECES_PER_STEP = 32;
 
   private static final int STAGED_FILES_PER_STEP = 4;

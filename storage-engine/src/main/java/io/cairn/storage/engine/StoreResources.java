@@ -31,7 +31,7 @@ public final class StoreResources implements AutoCloseable {
 
   private static final int MOST_PARTS = 64;
 
-  /** The row cache gets one part in this many of the memory for cached data. */
+  /** The row cache gets the memory for cached data divided by this number. */
   private static final int ROW_CACHE_PARTS = 4;
 
   /** The same for the read hints. */

@@ -71,8 +71,7 @@ public final class StoreVerifier {
   }
 
   /**
-   * Gives a second opinion on a store that RocksDB has refused as damaged. It says the same if it
-   * may not read a file, or has run out of descriptors.
+   * Double-checks a store that RocksDB has refused as damaged. RocksDB reports the same if it may not read a file, or has run out of descriptors.
    */
   private static boolean confirmsDamage(Path directory) {
     try {

@@ -24,7 +24,7 @@ import org.rocksdb.Slice;
 /**
  * One measurement of {@link KeyValueStore#keptBytes}, which RocksDB does not report.
  *
- * <p>It cuts the table files into parts of equal size, and reads the last few keys of each. The
+ * <p>It divides the table files into parts of equal size, and reads the last few keys of each. The
  * part's space is divided like the versions of these keys that the cursors and the store itself
  * see. So it does not matter how often a key was written, or whether it was overwritten, deleted or
  * cleared.

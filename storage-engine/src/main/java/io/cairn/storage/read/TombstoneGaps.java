@@ -19,13 +19,13 @@ import org.rocksdb.RocksDBException;
  * written. Any thread, between {@link RocksHandles#enter} and {@link RocksHandles#exit}.
  */
 public final class TombstoneGaps {
-  /** Fewer entries in memory are passed faster by walking than by jumping. */
+  /** A gap with fewer entries in memory is not kept, because walking over them is faster than a seek. */
   private static final int LEAST_ENTRIES = 8;
 
   private final RocksHandles handles;
   private final LongSupplier mostBytes;
 
-  /** Replaced under the lock. A list that was here once never changes. */
+  /** Replaced under the lock. A list never changes once it is published here. */
   private volatile GapList known = new GapList();
 
   // Guarded by this

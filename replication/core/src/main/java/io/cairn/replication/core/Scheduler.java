@@ -1,6 +1,6 @@
 package io.cairn.replication.core;
 
-/** The timer of a process, for the rules that wait for shorter or longer than a tick. */
+/** Schedules tasks with a finer or longer delay than the 50 ms tick offers. */
 @FunctionalInterface
 public interface Scheduler {
   /** Runs the task later, unless the process ends before. Any thread may call it. */

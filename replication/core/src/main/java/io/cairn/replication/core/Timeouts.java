@@ -1,8 +1,7 @@
 package io.cairn.replication.core;
 
 /**
- * The periods and timeouts by which nodes watch each other and the controller acts, in ticks of 50
- * ms. The relations on which they rely are checked when the class is loaded.
+ * The intervals and timeouts of failure detection and of the controller, in ticks of 50 ms. The relations between them are checked when the class is loaded.
  *
  * @param failureTicks the silence after which a process counts as failed
  * @param hintTicks the shorter timeout for a process that another node cannot reach
@@ -25,13 +24,13 @@ public record Timeouts(int failureTicks, int hintTicks, int planTicks) {
   /** The usual {@link #hintTicks}, which leaves time for a heartbeat in transit to arrive. */
   private static final int HINT_TICKS = 4;
 
-  /** A node that names outdated metadata for this long is not merely a moment behind Raft. */
+  /** A node that reports outdated metadata for this long is stuck, rather than just lagging behind Raft. */
   public static final int BEHIND_TICKS = 2 * SECOND;
 
-  /** A node that is told who the controller is prefers that to its own quorum for this long. */
+  /** For this long after a controller has announced itself, a node believes that rather than its own Raft member. */
   public static final int HEARSAY_TICKS = 2 * SECOND;
 
-  /** A second campaign for the same reason leaves the first one time for a whole Raft election. */
+  /** The minimum time between two campaigns for the same reason, so that the first Raft election can finish. */
   public static final int CAMPAIGN_AGAIN_TICKS = 3 * SECOND;
 
   /** The disk of a node that has been silent for this long is not compared with the others. */
@@ -45,7 +44,7 @@ public record Timeouts(int failureTicks, int hintTicks, int planTicks) {
   /** Each node sends the report about its links to all others at least this often. */
   public static final int REPORT_TICKS = SECOND / 2;
 
-  /** After this time without a report, the last one no longer vouches for a link. */
+  /** After this time without a new report, the last one no longer proves that a link works. */
   public static final int REPORT_OVERDUE_TICKS = REPORT_TICKS * 3 / 2;
 
   /** A report is forgotten after several in a row have failed to come. */
@@ -64,7 +63,7 @@ public record Timeouts(int failureTicks, int hintTicks, int planTicks) {
 
   // Health probes
 
-  /** A shorter loss of contact fails no probe, or each failover would fail those of all nodes. */
+  /** The grace period before lost contact fails a health probe. Without it, each failover would fail the probes of all nodes. */
   public static final int CONTACT_GRACE_TICKS = 2 * SECOND;
 
   /** A replica that has had all committed writes within this time keeps up with its leader. */
@@ -78,7 +77,7 @@ public record Timeouts(int failureTicks, int hintTicks, int planTicks) {
   /** A node without work or news for this long slows its timers down. */
   public static final int NODE_REST_TICKS = 6 * SECOND;
 
-  /** A node with a shorter failure or lag timeout never rests: it needs each tick on time. */
+  /** A node whose failure timeout or lag timeout is shorter never slows its timers, because it needs each tick on time. */
   public static final int LEAST_TIMEOUT_TO_REST_TICKS = SECOND;
 
   // Upgrades
@@ -160,14 +159,13 @@ public record Timeouts(int failureTicks, int hintTicks, int planTicks) {
   }
 
   /**
-   * Returns how long a leader must lack processor time before leaders spread. A shorter strain may
-   * come from a compaction or from Java's compilers.
+   * Returns how long a leader must be short of CPU before leaderships are spread. A shorter shortage may come from a compaction or the JIT compiler.
    */
   public int strainTicks() {
     return STRAIN_PLANS * planTicks;
   }
 
-  /** Returns the time under load before leaders gather. */
+  /** Returns how long the cluster must be under load before leaderships are moved to one node. */
   public int noticeTicks() {
     return NOTICE_PLANS * planTicks;
   }

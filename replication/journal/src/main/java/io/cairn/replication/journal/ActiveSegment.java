@@ -54,7 +54,7 @@ final class ActiveSegment implements AutoCloseable {
   private final ByteBuffer zeros = ZEROS.duplicate();
   private final ByteBuffer zeroPage = ZEROS.duplicate();
 
-  /** Only names pages for the kernel, and is never read or written. Null except on Linux. */
+  /** Used only to identify pages to the kernel, and never read or written. Null except on Linux. */
   private final @Nullable MappedByteBuffer mapping;
 
   private final @Nullable CachedPages cached;
@@ -72,7 +72,7 @@ final class ActiveSegment implements AutoCloseable {
   /** The end of the pages that {@link #refresh} has written, or that hold records. */
   private long freshEnd;
 
-  /** No page before this position is populated: it already is, or large records are near. */
+  /** No page before this position needs populating: either it is populated already, or large records are near. */
   private long populateFrom;
 
   /** The thread that has appended last. */
@@ -300,7 +300,7 @@ final class ActiveSegment implements AutoCloseable {
 
   /**
    * Writes the zeros for the next record, unless they were filled ahead. Records replace these
-   * zeros in the kernel's cache, before a force takes them to the disk.
+   * zeros in the kernel's cache, before a force would write them out.
    */
   void reserve(int recordBytes) throws IOException {
     long needed = needed(recordBytes);
@@ -357,8 +357,9 @@ final class ActiveSegment implements AutoCloseable {
         }
       }
     }
-    // Only now, when the entry has its header word: another thread may force up to this position.
-    // A release is enough here and for the log's other ends. A full fence waits for the page.
+    // Published only now that the entry has its header word, because another thread may fsync up to
+    // this position. A release store is enough here and for the log's other ends; a full fence
+    // would wait for the page.
     position.setRelease(end);
     return start - Entry.HEADER_WORD_BYTES;
   }

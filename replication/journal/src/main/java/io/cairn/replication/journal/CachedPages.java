@@ -3,8 +3,7 @@ package io.cairn.replication.journal;
 import java.nio.MappedByteBuffer;
 
 /**
- * Finds out if the kernel still caches the zeros that a busy log is about to use. One question then
- * saves rewriting many pages. A wrong answer costs only time. For the thread that appends.
+ * Checks whether the page cache still holds the preallocated zeros that a busy log is about to overwrite. One check then saves rewriting many pages. A wrong answer costs only time. Only the appending thread may use it.
  */
 final class CachedPages {
 
@@ -13,7 +12,7 @@ final class CachedPages {
   /** An answer is trusted this long, because the kernel may evict the pages at any time. */
   private static final long TRUSTED_NANOS = 500_000_000;
 
-  /** A slower log would not use up a window in that time, and asks nothing. */
+  /** A log that is slower than this would not use up a checked window in time, so it makes no checks. */
   private static final long BUSY_NANOS = TRUSTED_NANOS / (WINDOW_BYTES / Disk.PAGE_BYTES);
 
   private final Disk disk;

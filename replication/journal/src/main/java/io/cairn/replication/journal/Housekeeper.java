@@ -13,17 +13,16 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A log's background work: it fills (preallocates) segment files, prepares the next one and deletes
- * old ones. It takes turns on the threads of the {@link Housekeeping}.
+ * Does one log's background work: it preallocates segment files, prepares the next segment and deletes old ones. It runs in short turns on the shared threads of {@link Housekeeping}.
  */
 final class Housekeeper implements AutoCloseable {
-  /** A tick fills ahead again once the log has grown by this much. */
+  /** A tick preallocates more space once the log has grown by this many bytes. */
   private static final long TOP_UP_BYTES = 64 << 10;
 
   private static final long LEAST_AHEAD_BYTES = 1 << 20;
   private static final long STEP_BYTES = 4 << 20;
 
-  /** Many logs divide this, and so have less than {@link #LEAST_AHEAD_BYTES} each. */
+  /** The minimum that all logs together preallocate. With many logs, each has less than {@link #LEAST_AHEAD_BYTES}. */
   private static final long LEAST_AHEAD_OF_ALL_BYTES = 32 << 20;
 
   /**
@@ -48,7 +47,7 @@ final class Housekeeper implements AutoCloseable {
 
   private final AtomicBoolean isQueued = new AtomicBoolean();
 
-  /** Its part of the space that the node's logs fill ahead, beyond the least of two segments. */
+  /** This log's part of the space that the node's logs preallocate, beyond the minimum for two segments. */
   private final AtomicLong claimedBytes = new AtomicLong();
 
   private long appendedAtTick;
@@ -178,8 +177,7 @@ final class Housekeeper implements AutoCloseable {
   }
 
   /**
-   * Begins again with little space ahead. The epoch's first forces would have to write all of it,
-   * while every client waits. No segment is active. Log thread.
+   * Starts a new epoch with little preallocated space. The epoch's first fsyncs would have to write all of it, while every client waits. No segment is active. Log thread.
    */
   void onNewEpoch() {
     earlierEpochsBytes = appendedBytes;
@@ -216,7 +214,7 @@ final class Housekeeper implements AutoCloseable {
     void run() throws IOException;
   }
 
-  /** Runs the chore in the background, soon, and before {@link #close} returns. */
+  /** Runs the task in the background, soon, and before {@link #close} returns. */
   void later(Chore chore) {
     chores.add(chore);
     wake();
@@ -368,8 +366,7 @@ final class Housekeeper implements AutoCloseable {
   }
 
   /**
-   * Returns how many bytes to preallocate after the last record; fewer early in an epoch. While
-   * puts are refused, it is the least: else deletes would take more space than they free.
+   * Returns how many bytes to preallocate after the last record; fewer early in an epoch. While puts are refused it is the minimum, because otherwise deletes would take more space than they free.
    */
   private long aheadBytes(ActiveSegment segment) {
     long inEpoch = appendedBytes - earlierEpochsBytes + segment.position();
@@ -430,7 +427,7 @@ final class Housekeeper implements AutoCloseable {
     }
   }
 
-  /** Waits for a running turn, does the chores, and deletes the prepared segment. */
+  /** Waits for a running turn, runs the queued tasks, and deletes the prepared segment. */
   @Override
   public void close() {
     closing = true;

@@ -15,8 +15,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The background work that the logs of a node share: the threads of their {@link Housekeeper}s, the
- * measurement of free space, and the division of retention and space ahead. Any thread may use it.
+ * The background work that all logs of a node share: the threads of their {@link Housekeeper}s, the measurement of free space, and the allotment of retention and preallocated space. Thread-safe.
  */
 final class Housekeeping implements AutoCloseable {
   static final String THREAD_PREFIX = "cairn-log-files-";
@@ -26,7 +25,7 @@ final class Housekeeping implements AutoCloseable {
   /** Few, because after a failover hundreds of logs have work, and heartbeats need a processor. */
   private static final int THREADS = 3;
 
-  /** A log keeps so many bytes before this end, and all that it has written since. */
+  /** A log keeps this many bytes before this end position, and everything that it has written since. */
   private record Claim(SegmentList.End end, long bytes) {}
 
   private final Path directory;
@@ -35,7 +34,7 @@ final class Housekeeping implements AutoCloseable {
 
   private final ScheduledThreadPoolExecutor threads;
 
-  /** Ticks on a thread of its own, because a timer among several threads wakes two each time. */
+  /** Ticks on its own thread, because a timer in a pool of several threads wakes two of them each time. */
   private final ScheduledThreadPoolExecutor clock =
       new ScheduledThreadPoolExecutor(
           1, work -> newThread(work, "cairn-log-clock"), new ThreadPoolExecutor.DiscardPolicy());
@@ -101,7 +100,7 @@ final class Housekeeping implements AutoCloseable {
     return shares.join();
   }
 
-  /** Returns how far a log may fill ahead: among others, a quarter of what those leave. */
+  /** Returns how much a log may preallocate. If there are other logs, that is a quarter of the space that they leave. */
   long roomAhead(long limitBytes, long ownBytes) {
     return shares.count() == 1 ? limitBytes : (limitBytes - aheadBytes.get() + ownBytes) / 4;
   }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The logs whose open segment may lack records that only the {@link SharedJournal} had. Any thread.
  *
- * <p>While the old journal exists, each start judges it anew, so a passing error leaves no trace.
+ * <p>While the old journal exists, each start checks it again, so a transient error leaves no trace.
  * Before it is deleted, each of these logs gets a note in its directory.
  */
 final class IncompleteLogs {

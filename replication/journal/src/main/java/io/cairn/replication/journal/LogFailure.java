@@ -33,7 +33,7 @@ final class LogFailure {
     }
   }
 
-  /** True if the text of an error of Chronicle Queue is about this log's files. */
+  /** True if the text of a Chronicle Queue error refers to this log's files. */
   boolean isMeantBy(String text) {
     return text.contains(directory.toString());
   }

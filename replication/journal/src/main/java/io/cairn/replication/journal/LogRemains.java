@@ -18,8 +18,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads what is left of a stopped node's log, in which any file may be damaged or missing. That
- * includes the records after damage, and those that only the journal has. Changes nothing.
+ * Reads as much as possible of a stopped node's log, in which any file may be damaged or missing. That includes the records after the damage, and those that only the journal has. It changes no file.
  */
 public final class LogRemains {
   private static final Pattern SEGMENT =

@@ -16,8 +16,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares a closed log with its store, and drops damaged records that the store makes needless.
- * One write of the manifest decides a repair, so after a crash it is simply repeated.
+ * Compares a closed log with its store, and drops damaged records whose operations the store already has. A repair takes effect with one write of the manifest, so after a crash it is simply repeated.
  */
 public final class LogRepair {
   /**

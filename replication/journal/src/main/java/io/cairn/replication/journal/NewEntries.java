@@ -33,7 +33,7 @@ final class NewEntries {
     return bytes == 0;
   }
 
-  /** True if there are some, and few enough to be written twice. */
+  /** True if there are entries, and few enough that writing them twice, also to the journal, is worthwhile. */
   boolean suitJournal() {
     return bytes > 0 && bytes <= SharedJournal.MOST_BYTES_OF_A_LOG;
   }

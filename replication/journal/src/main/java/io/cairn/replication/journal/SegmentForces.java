@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Forces the file of an {@link ActiveSegment}, for the log thread and for others at the same time.
- * A failure is final for all of them, because Linux reports it to one caller only.
+ * A failed fsync fails all of them permanently, because Linux reports the error to one caller only.
  */
 final class SegmentForces {
   private final Disk disk;
@@ -58,7 +58,7 @@ final class SegmentForces {
     synchronized (forcing) {
       forceOnce(file, hasNewZeros ? null : mapping, end);
     }
-    synchronized (forcingAside) { // waits for another thread's force, which may have got the error
+    synchronized (forcingAside) { // a concurrent force may have got the error
       onForced(file, end);
     }
   }
@@ -67,7 +67,7 @@ final class SegmentForces {
   void forceAside(Path file, long end) throws IOException {
     synchronized (forcingAside) {
       forceOnce(file, null, end);
-      synchronized (forcing) { // waits for the log thread's force, which may have got the error
+      synchronized (forcing) { // the log thread's force may have got the error
         onForced(file, end);
       }
     }

@@ -1,9 +1,7 @@
 package io.cairn.replication.journal;
 
 /**
- * Decides how much of the space ahead of a log is filled with zeros, and not just allocated. Zeros
- * spare each force a change of the file's metadata, but the disk writes every byte twice. That pays
- * only while the groups of records that become durable together are small.
+ * Decides how much of a log's preallocated space is filled with zeros, rather than only allocated. With zeros, an fsync need not update the file's metadata, but the disk writes every byte twice. That pays off only while the group commits are small.
  */
 final class ZerosAhead {
   /** Writing this much takes about as long as a change of the metadata. */
@@ -12,7 +10,7 @@ final class ZerosAhead {
   /** The average is of about this many groups. */
   private static final int GROUPS = 16;
 
-  /** A group counts with at most this size, so that one large value changes nothing. */
+  /** A group counts with at most this size, so that a single large value does not change the decision. */
   private static final int MOST_COUNTED_BYTES = GROUPS / 2 * LARGE_GROUP_BYTES;
 
   private long averageBytes;

@@ -15,8 +15,7 @@ import org.apache.ratis.thirdparty.io.netty.handler.codec.http2.Http2ConnectionH
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the connections of the metadata port. The node has the same for its other ports, but Ratis
- * has its own copy of Netty.
+ * Limits the connections of the metadata port. The node has a similar class for its other ports, but Ratis has its own copy of Netty.
  */
 final class ConnectionLimit extends ChannelInboundHandlerAdapter {
   /** Each other member needs three, and one more while it looks for a fault. */
@@ -71,7 +70,7 @@ final class ConnectionLimit extends ChannelInboundHandlerAdapter {
       return handler == null ? null : handler.connection();
     }
 
-    /** Passes by gRPC, which would wait for the caller. The port accepts no more until then. */
+    /** Closes the connection below gRPC, which would wait for the caller. The port accepts no more connections until then. */
     @Override
     public void close() {
       listening.config().setAutoRead(false);

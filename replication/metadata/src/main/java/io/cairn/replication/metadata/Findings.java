@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Reads files, and collects a sentence for each that is damaged. */
+/** Reads files, and collects a message for each damaged one. */
 final class Findings {
   private final List<String> sentences = new ArrayList<>();
 
@@ -23,7 +23,7 @@ final class Findings {
     sentences.add(file + " " + finding);
   }
 
-  /** Returns null if the file is absent, which is no finding, or if the disk cannot read it. */
+  /** Returns null if the file is absent, which does not count as damage, or if the disk cannot read it. */
   byte @Nullable [] readOrNull(Path file) throws IOException {
     try {
       return Files.readAllBytes(file);
@@ -46,7 +46,7 @@ final class Findings {
     if (failed instanceof NoSuchFileException) {
       return;
     }
-    // Missing rights and too many open files are no damage.
+    // Missing permissions and too many open files are not damage.
     if (failed instanceof FileSystemException && !DiskErrors.SYSTEM.isIoError(failed)) {
       throw failed;
     }

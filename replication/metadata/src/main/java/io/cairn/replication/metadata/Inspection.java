@@ -16,9 +16,7 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One reading of all files of a member, which changes nothing. The member is whole if the intact
- * parts contain all its {@link Promises}. Then the rest can be dropped, be it torn or damaged.
- * Without the promises, as after an earlier release, nothing of the log may be dropped.
+ * A read-only check of all Raft files of a quorum member. The member is <i>whole</i> if the intact parts contain everything that its {@link Promises} record. The rest can then be dropped, whether it is torn or damaged. If that record is missing, as after an earlier release, no part of the log may be dropped.
  */
 final class Inspection {
   private static final Pattern VOTE = Pattern.compile("(?m)^term=([0-9]{1,18})\r?\n");
@@ -140,7 +138,7 @@ final class Inspection {
     return findings.all();
   }
 
-  /** False for a new member and after an earlier release. Some files are rightly missing then. */
+  /** False for a new member and after an earlier release. Some files are then expected to be missing. */
   boolean hasPromises() {
     return hasPromises;
   }
@@ -154,8 +152,7 @@ final class Inspection {
   }
 
   /**
-   * Makes the files of a whole member fit for Ratis. It is still whole after a crash at any step.
-   * The vote has no checksum, so it becomes one for this member: nobody else gets one in that term.
+   * Prepares the files of a whole member for Ratis. The member is still whole after a crash at any step. The vote has no checksum, so it is replaced by a vote for this member, and no other candidate gets one in that term.
    */
   void prepare(int nodeId, Promises promises) throws IOException {
     DurableFiles.createDirectory(folder.log());

@@ -36,7 +36,7 @@ final class MemberRun implements MetadataStateMachine.Owner {
     machine = new MetadataStateMachine(this, promises);
   }
 
-  /** Names the damaged files. Ratis writes meanwhile, so only findings that last count. */
+  /** Names the damaged files. Ratis writes meanwhile, so only damage that persists counts. */
   List<String> findings() throws IOException {
     List<String> lasting = look();
     for (int look = 1; look < LOOKS && !lasting.isEmpty(); look++) {

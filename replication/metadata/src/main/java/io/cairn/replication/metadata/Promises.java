@@ -11,7 +11,7 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checksummed notes of what a member must not forget. Ratis' own files cannot show that they are
+ * A checksummed copy of the Raft state that a member must never lose. Ratis' own files cannot show that they are
  * complete, and a full disk empties some of them. Each note is on disk before another member can
  * rely on it. Any thread.
  *

@@ -180,7 +180,8 @@ final class RatisMember implements AutoCloseable {
 
   @SuppressWarnings("FutureReturnValueIgnored") // it logs its failure
   void campaign() {
-    // This election has no pre-vote, so even a hopeless one would depose the others' leader.
+    // This election has no pre-vote, so even one that cannot be won would depose the current
+    // leader.
     if (!watch.isCutOff()) {
       aside(succession::campaign).exceptionally(RatisMember::notElected);
     }

@@ -111,8 +111,7 @@ public record RatisOptions(
     }
 
     /**
-     * Ratis cannot adapt its timeouts. So their range is wide, and a starved machine sooner or
-     * later draws one that is long enough. A failover does not wait for them ({@link
+     * Returns the default timing. Ratis cannot adapt its timeouts, so their range is wide, and an overloaded machine sooner or later draws one that is long enough. A failover does not wait for them ({@link
      * RatisMetadata#campaign}).
      */
     public static Timing defaults() {

@@ -19,8 +19,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The metadata of a node without a cluster, in a file of its own. It is ready at once and always
- * the controller. One thread applies and persists the changes in order.
+ * The metadata of a standalone node, kept in one file. The node is ready at once, and is always the controller. One thread applies and persists the changes in order.
  *
  * <p>Each change writes a whole new file. If that fails, as on a full disk, the old file stays and
  * only this change fails. A failed force of the directory is final, because nobody knows then which

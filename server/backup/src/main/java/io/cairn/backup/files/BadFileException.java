@@ -2,7 +2,7 @@ package io.cairn.backup.files;
 
 import java.io.IOException;
 
-/** A file of a run is missing, truncated, damaged or foreign. The message names it. */
+/** Thrown if a backup file is missing, truncated, damaged or from another run. The message names the file. */
 public final class BadFileException extends IOException {
 
   private static final long serialVersionUID = 1L;

@@ -2,7 +2,7 @@ package io.cairn.backup.files;
 
 import io.cairn.replication.core.record.KeySelection.Range;
 
-/** A range of keys in which a cut is known to lack something. */
+/** A key range in which a restore point is known to be incomplete. */
 public record Gap(Kind kind, Range keys) {
 
   /** Cuts store these names. */

@@ -6,7 +6,7 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * The cluster that a cut was taken of.
+ * The cluster from which a backup was taken.
  *
  * @param clusterId as in the header of the cluster's answers
  * @param randomId tells the cluster from others of its name; empty if it has none

@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files of one run, as their names show them. Runs share nothing.
+ * The files of one run, which is a full backup and the changes after it. Runs share no files.
  *
  * <pre>
  *   20261226T074500.123Z-3fa91c0b/000001.part                        the first changes that arrived

@@ -33,8 +33,7 @@ public final class RunIndex implements AutoCloseable {
   private static final int LARGE_EXTENT_BYTES = 1 << 20;
 
   /**
-   * Where a run is sorted, a shard's changes come before or after its copy. More turns would make
-   * many short reads.
+   * The most changes between rising and unordered keys. In a sorted run, a shard's changes come before or after its full copy. More changes would cause many short reads.
    */
   private static final int MOST_TURNS = 2;
 

@@ -27,13 +27,13 @@ public final class RunWriter {
   /** A part that has this size ends with the next buffer, so it stays below about 8 MiB. */
   private static final int NEARLY_FULL_BYTES = 7 << 19;
 
-  /** Each check reads about so much of the run again. */
+  /** The approximate number of bytes of the run that each check reads again. */
   private static final long CHECK_BYTES = 8 << 20;
 
   /** A small file counts as this size, which limits the number of requests. */
   private static final long LEAST_FILE_BYTES = 64 << 10;
 
-  /** Each check lists so many files: a whole run of the default schedule, in four requests. */
+  /** The number of files that each check lists: a whole run of the default schedule, in four requests. */
   private static final int CHECK_FILES = 4000;
 
   private final Target target;

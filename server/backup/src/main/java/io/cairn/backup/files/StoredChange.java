@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * A change as a run stores it.
+ * A change in the form in which a backup stores it.
  *
  * @param key for a range delete its first key
  * @param value for a range delete its end, empty for none; empty for a delete

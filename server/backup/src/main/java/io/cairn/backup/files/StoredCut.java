@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A cut as a run stores it.
+ * A restore point in the form in which a backup stores it.
  *
  * @param timeMillis since 1970. No write that began later is in the cut.
  * @param bounds cover every key

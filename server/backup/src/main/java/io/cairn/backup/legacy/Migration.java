@@ -43,7 +43,7 @@ import java.util.concurrent.CompletionException;
  * above every old one, so no version falls.
  */
 public final class Migration {
-  /** A lost node may have given out higher versions than the others know, but not this many. */
+  /** An upper bound on how far the versions of a lost node may exceed those that the other nodes know. */
   private static final long LOST_VERSIONS = 1L << 40;
 
   /** The new log has no records, so the smallest sizes do. */

@@ -23,8 +23,7 @@ import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The remains of a store with a shard's history laid over them. A damaged store takes no writes, so
- * the history's changes go into a scratch store, and scans merge the two.
+ * A damaged store with the shard's log replayed on top of it. A damaged store takes no writes, so the log's changes go into a scratch store, and scans merge the two.
  */
 final class ReplayedStore {
   /** The version of a key in {@link #changes} that the history deletes. */

@@ -22,8 +22,7 @@ import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one shard for a {@link Salvage}. Each key comes from the first of these that has it, with
- * the shard's history laid over it:
+ * Reads one shard for a {@link Salvage}. Each key comes from the first of these that has it, with the shard's history replayed on top:
  *
  * <ol>
  *   <li>a store that the history continues, or no store if the history has every operation;

@@ -5,7 +5,7 @@ import io.cairn.storage.StoreBatch;
 import io.cairn.storage.StoreException;
 import java.util.concurrent.locks.LockSupport;
 
-/** Writes to a store that no node serves, so the writer can wait for it. */
+/** Writes batches to a store that no node serves, and waits while the store is busy. */
 public final class StoreBatches {
   private static final long RETRY_NANOS = 20_000_000;
 

@@ -9,7 +9,7 @@ import picocli.CommandLine.TypeConversionException;
 /** Reads the time of a cut, as Cairn and other tools print times. */
 final class TimeConverter implements ITypeConverter<Instant> {
 
-  /** Insists on a zone, because a guess would restore another hour. */
+  /** Requires a time zone, because a wrong guess would restore the wrong hour. */
   @Override
   public Instant convert(String text) {
     try {

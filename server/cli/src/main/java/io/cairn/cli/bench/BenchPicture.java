@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** The picture of a result: throughput over time, and latency by percentile. */
+/** An SVG chart of a benchmark result: throughput over time, and latency by percentile. */
 record BenchPicture(BenchResult result, SvgCanvas canvas) {
 
   private static final int WIDTH = 1000;

@@ -14,8 +14,7 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The sentences about a cluster's backups. They are advice and no problems, because scripts wait
- * for "no problems" before they back up or repeat a restore.
+ * The status lines about a cluster's backups. They count as advice rather than problems, because scripts wait for "no problems" before they back up or repeat a restore.
  */
 final class BackupLines {
 

@@ -23,8 +23,7 @@ import org.jspecify.annotations.Nullable;
  * Finds the problems of a cluster in what its nodes report now. If there are none, all nodes serve,
  * every shard has a leader, and all replicas are in sync.
  *
- * <p>Nodes are looked at first. A later finding that a troubled node explains becomes an effect of
- * that node's problem.
+ * <p>The nodes are checked first. If a node's problem explains a later finding, the finding is listed as an effect of that problem.
  */
 final class ClusterProblems {
 
@@ -236,7 +235,7 @@ final class ClusterProblems {
     }
   }
 
-  /** It is no news that a node which is gone cannot be reached. */
+  /** Checks the links, except those to nodes that are known to be down. */
   private void lookAtLinks(int nodeId, StatusResponse status, String prefix) {
     new TreeMap<>(status.getUnreachableMap())
         .forEach((sentence, other) -> {

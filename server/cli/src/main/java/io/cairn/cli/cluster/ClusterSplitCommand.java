@@ -89,7 +89,7 @@ final class ClusterSplitCommand extends ClusterChangeCommand {
   }
 
   /**
-   * The user sees no boundary that it may not read, only that a split is pending, and then done.
+   * Splits at a key that the user may not read. The output shows no such boundary, only that a split is pending, and then done.
    */
   private int splitAtHiddenKey(ByteString key) throws InterruptedException {
     long version;

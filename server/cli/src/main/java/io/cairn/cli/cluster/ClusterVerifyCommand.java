@@ -173,7 +173,7 @@ final class ClusterVerifyCommand extends ClientCommand {
     }
   }
 
-  /** Asks the leader. If it does not answer, the first node's knowledge has to do. */
+  /** Asks the leader for its committed offset. If it does not answer, uses what the first node knows. */
   private long committedOffset(DescribeResponse cluster, ShardDescription shard) {
     long known = shard.getHighWatermark();
     if (shard.getLeader() == 0) {
@@ -253,7 +253,7 @@ final class ClusterVerifyCommand extends ClientCommand {
     incomplete += faults.isEmpty() && !gaps.isEmpty() ? 1 : 0;
   }
 
-  /** Sound files that differ are evidence of a bug, so nothing is repaired by itself. */
+  /** Describes a difference. Undamaged files that differ are evidence of a bug, so nothing is repaired automatically. */
   static String difference(int shard, List<List<Integer>> groups) {
     String sentence =
         "the replicas DIFFER: "

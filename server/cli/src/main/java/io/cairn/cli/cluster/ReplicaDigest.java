@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** One call of {@code Cluster/Digest}, whose newest answer any thread may look at. */
+/** One call of {@code Cluster/Digest}. Any thread may read its newest answer. */
 final class ReplicaDigest implements StreamObserver<DigestResponse>, AutoCloseable {
   private final int nodeId;
   private final Context.CancellableContext context = Context.ROOT.withCancellation();

@@ -19,8 +19,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Shows a cluster and its {@link Diagnosis} as text, the verdict first. Unless all is asked for,
- * the length does not depend on the number of shards.
+ * Prints a cluster and its {@link Diagnosis} as text, with the verdict first. Unless the user asks for all shards, the length does not depend on their number.
  */
 record StatusScreen(DataOut out, boolean all) {
   /** A list of up to this many shards is shown whole. */

@@ -7,7 +7,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The option that reads a whole range as it was at one moment. */
+/** The option {@code --one-moment}, which makes a scan a snapshot read. */
 final class MomentOption {
   @Option(
       names = "--one-moment",

@@ -12,7 +12,7 @@ import io.cairn.rig.LocalNode;
 import java.util.function.Consumer;
 
 /**
- * The data of one node, read by an EVENTUAL scan over a channel to this node only.
+ * The data of one demo node, read by an EVENTUAL scan over a channel to that node only.
  *
  * @param digest of all keys, versions and values in key order
  */

@@ -4,7 +4,7 @@ import io.cairn.cli.shell.DataOut;
 import java.time.Duration;
 import java.util.Locale;
 
-/** Prints what happens, each line with the seconds since the start. Thread-safe. */
+/** Prints the events of the demo, each line with the seconds since the start. Thread-safe. */
 final class DemoStory {
 
   private final DataOut out;

@@ -29,9 +29,7 @@ import java.util.stream.Stream;
 import org.slf4j.spi.MDCAdapter;
 
 /**
- * One reading of the operator's Logback file, in a context of its own, so that it can be judged
- * before it is used. Left to itself, Logback logs nothing if an appender is wrong, and takes a
- * wrong or missing level for debug, whose messages show keys.
+ * The operator's Logback file, loaded into a separate context so that it can be validated before it is used. Without validation, Logback logs nothing if an appender is wrong, and treats a wrong or missing level as debug, whose messages show keys.
  */
 final class LogbackFile extends LoggerContext {
   private static final String LEVELS =
@@ -130,7 +128,7 @@ final class LogbackFile extends LoggerContext {
     return scanMillis;
   }
 
-  /** Cancels Logback's own scan, which would apply a changed file unjudged. */
+  /** Cancels Logback's own scan, which would apply a changed file without validation. */
   @Override
   public void addScheduledFuture(ScheduledFuture<?> scan) {
     scanMillis = Math.max(1, scan.getDelay(TimeUnit.MILLISECONDS));

@@ -6,7 +6,7 @@ import java.util.HexFormat;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Finds the cells that a spreadsheet would compute, and makes text of them. */
+/** Finds the cells that a spreadsheet would evaluate as formulas, and escapes them. */
 final class Formulas {
   /**
    * The second part matters to a spreadsheet that divides the row at another delimiter. East Asian

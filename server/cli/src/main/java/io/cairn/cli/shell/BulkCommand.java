@@ -2,7 +2,7 @@ package io.cairn.cli.shell;
 
 import java.time.Duration;
 
-/** A command that moves much data, so that it needs throughput, and patience with a busy node. */
+/** A command that moves a lot of data, and therefore needs high throughput and long timeouts. */
 public abstract class BulkCommand extends ClientCommand {
   @Override
   protected Duration defaultTimeout() {

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** A command that asks a node. */
+/** A command that sends requests to a node. */
 public abstract class ClientCommand extends BaseCommand {
 
   private static final String DEFAULT_ENDPOINTS = "127.0.0.1:7400";

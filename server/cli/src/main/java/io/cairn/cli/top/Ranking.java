@@ -14,10 +14,10 @@ import java.util.stream.Stream;
 
 /** The busiest keys, prefixes, callers and connections among either the reads or the writes. */
 final class Ranking {
-  /** A smaller share would rest on so few sampled calls that it could be chance. */
+  /** The smallest share that is shown. A smaller one would rest on so few sampled calls that it could be chance. */
   private static final double LEAST_SHARE = 0.01;
 
-  /** A prefix says nothing new if a longer prefix has this part of its traffic. */
+  /** A prefix is left out if a longer prefix has this fraction of its traffic. */
   private static final double NEARLY_ALL = 0.95;
 
   private static final int MOST_PREFIXES_OF_A_KEY = 8;

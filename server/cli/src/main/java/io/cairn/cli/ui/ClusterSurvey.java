@@ -16,7 +16,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Asks all nodes again and again, over connections that stay open. Thread-safe. */
+/** Polls the status of all nodes, over connections that stay open. Thread-safe. */
 final class ClusterSurvey implements AutoCloseable {
   private static final int DESCRIBERS = 3;
 

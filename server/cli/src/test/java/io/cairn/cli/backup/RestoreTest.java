@@ -29,7 +29,6 @@ import io.cairn.client.Changes;
 import io.cairn.client.WatchOptions;
 import io.cairn.node.CairnNode;
 import io.cairn.node.TestNodes;
-import io.cairn.replication.core.command.Stage;
 import io.cairn.replication.core.position.Bound;
 import io.cairn.replication.core.position.Frontier;
 import io.cairn.replication.core.record.Key;

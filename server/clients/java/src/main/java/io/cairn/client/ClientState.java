@@ -15,8 +15,7 @@ import java.util.function.DoubleSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client's {@link CallState}, together with what the API builds on calls: its exceptions, its
- * listener, and the open locks, elections, watches and kept keys. Thread-safe.
+ * The shared state of a client: its {@link CallState}, plus its exceptions, its listener, and its open locks, elections, watches and kept keys. Thread-safe.
  */
 final class ClientState extends CallState implements AutoCloseable {
   private final ClientOptions options;
@@ -108,7 +107,7 @@ final class ClientState extends CallState implements AutoCloseable {
     if (callbacks().mayBlock() || dependents.isEmpty()) {
       var _ = dependents.end().thenRun(this::disconnect); // it does not fail
     } else {
-      callbacks().execute(this::close); // this thread has to bring the answers to the last writes
+      callbacks().execute(this::close); // this thread must deliver the responses to the last writes
     }
   }
 

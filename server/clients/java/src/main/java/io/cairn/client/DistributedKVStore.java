@@ -169,8 +169,7 @@ public final class DistributedKVStore implements AutoCloseable {
   }
 
   /**
-   * Returns those of the keys that exist with their values, in the order given. To read keys at one
-   * moment, use a transaction.
+   * Returns those of the keys that exist with their values, in the order given. To read keys at one point in time, use a transaction.
    *
    * @param keys at most 1,000 by default
    */
@@ -307,7 +306,7 @@ public final class DistributedKVStore implements AutoCloseable {
   }
 
   /**
-   * Runs a function as a transaction: all its reads and writes take effect at one moment, or not at
+   * Runs a function as a transaction: all its reads and writes take effect at one point in time, or not at
    * all.
    *
    * <pre>{@code
@@ -411,8 +410,7 @@ public final class DistributedKVStore implements AutoCloseable {
   }
 
   /**
-   * Returns the entries of a prefix as they were at {@linkplain ScanOptions#atOneMoment one
-   * moment}. Close the stream.
+   * Returns the entries of a prefix from a {@linkplain ScanOptions#atOneMoment snapshot read}, as they were at one point in time. Close the stream.
    */
   public Stream<Map.Entry<String, String>> entryStreamAtOneMoment(String prefix) {
     return entryStream(

@@ -48,7 +48,7 @@ final class KeptCursor {
     return key == null ? null : new KeptCursor(state, options, key);
   }
 
-  /** Names the key of a cursor that is of no use. While it exists, no watch takes a snapshot. */
+  /** Adds the cursor's key to the message about an unusable cursor. While that key exists, no watch takes a snapshot. */
   static FailureStatus withAdvice(FailureStatus failure, WatchOptions options) {
     byte[] key = options.cursorKeyOrNull();
     return key == null || !FeedCursors.isLost(failure.failure())

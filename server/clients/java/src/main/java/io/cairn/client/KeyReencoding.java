@@ -9,7 +9,7 @@ import java.util.Arrays;
 import java.util.Iterator;
 import java.util.function.BinaryOperator;
 
-/** One run of {@link DistributedKVStore#reencodeKeys}, which has its rules. */
+/** One call of {@link DistributedKVStore#reencodeKeys}, which documents the rules. */
 record KeyReencoding<K, V>(
     CairnClient client, byte[] prefix, Codec<K> keys, Codec<V> values, BinaryOperator<V> merge) {
 

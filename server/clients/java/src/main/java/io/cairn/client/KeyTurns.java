@@ -14,13 +14,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lines up the threads of one client that read and write the same key. Each hands the value that it
- * wrote to the next, which then needs one request and has no conflict. Turns only save work: the
- * node still checks each version. Thread-safe.
+ * Makes the threads of one client take turns on a key that they read and write. Each thread passes the value that it wrote to the next, which then needs only one request and has no conflict. This is only an optimisation: the node still checks each version. Thread-safe.
  */
 final class KeyTurns {
 
-  /** The next thread waits no longer, because the user's function may be waiting for it. */
+  /** The longest time that a thread waits for its turn, because the user's function may itself be waiting for that thread. */
   private static final long LONGEST_TURN_MILLIS = 250;
 
   private final Map<ByteString, Turn> lastInLine = new ConcurrentHashMap<>();
@@ -69,7 +67,7 @@ final class KeyTurns {
           && ended.await(LONGEST_TURN_MILLIS, MILLISECONDS);
     }
 
-    /** Returns a state that the key had while this thread waited. It is as good as a read. */
+    /** Returns a state that the key had while this thread waited, which can replace a read. */
     Transaction.@Nullable Found inheritedOrNull() {
       return inherited;
     }

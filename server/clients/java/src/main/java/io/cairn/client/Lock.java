@@ -45,7 +45,7 @@ public final class Lock implements AutoCloseable {
   private final long token;
   private final Thread taker = Thread.currentThread();
 
-  /** The time of taking, less the time for which the client held the lock just before. */
+  /** The time at which the lock was taken, minus the time for which the client held it just before. */
   private final long streakSinceNanos;
 
   private final boolean continuesStreak;
@@ -59,7 +59,7 @@ public final class Lock implements AutoCloseable {
 
         @Override
         public void leave() {
-          // The next leader must not begin beside one that is still at work.
+          // The next leader must not start while the previous one is still working.
           boolean isAtWork = taker instanceof Election.Candidate leader && leader.isAtWork();
           if (!isAtWork || isTakenByThisThread()) {
             var _ = release(); // the client waits for it

@@ -18,16 +18,16 @@ import org.jspecify.annotations.Nullable;
  * take turns by a {@link LockQueue}: the first asks as soon as the lock is free, and the others
  * only if it stays free.
  *
- * <p>However the wait ends, it leaves nothing behind. A put whose answer nobody waits for is undone
+ * <p>However the wait ends, it leaves no key behind. A put whose answer nobody waits for is undone
  * in the background.
  */
 final class LockWait implements Dependents.Dependent {
   private static final SecureRandom RANDOM = new SecureRandom();
 
-  /** A waiter that leaves a free lock alone for this long counts as dead. */
+  /** A waiter that does not take a free lock within this time counts as dead. */
   private static final long TURN_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** After this many unused turns every waiter asks, so that many dead ones cost no more. */
+  /** After this many unused turns all waiters try at once, so that many dead waiters cause no further delay. */
   private static final int MAX_UNUSED_TURNS = 3;
 
   /** The time for an answer, even if the caller's wait ends sooner. */
@@ -39,7 +39,7 @@ final class LockWait implements Dependents.Dependent {
   /** How long each request of such a waiter waits at the node for the release. */
   private static final long AT_NODE_MILLIS = 250;
 
-  /** The pause between two looks at the lock while a watch reports its release. */
+  /** The pause between two reads of the lock while a watch reports its release. */
   private static final long WATCHED_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
@@ -211,9 +211,7 @@ final class LockWait implements Dependents.Dependent {
   }
 
   /**
-   * Insists after the lock went from one holder to another although this waiter was first. That
-   * client knows no queue, and asks again the moment its release is confirmed. Only a request that
-   * waits at the node comes before it; at an older node, one that arrives during the release.
+   * Starts to ask without pause if the lock went from one holder to another although this waiter was first. That other client does not use the queue, and asks again as soon as its release is acknowledged. Only a request that waits at the node gets ahead of it; at an older node, only one that arrives during the release.
    */
   private void onHeld(@Nullable VersionedValue found) {
     isFree = false;

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call of {@code Moments/Open}: the leaders hold the parts of a scan's range until it is closed.
+ * An open snapshot read: a call of {@code Moments/Open}, during which the leaders keep their parts of the scan's range unchanged for it.
  * The scan's thread uses it, and any thread may close it. It must not refer to the scan, which
  * could then never be garbage collected.
  */
@@ -48,7 +48,7 @@ final class OpenMoment extends ClientCall.Listener<OpenMomentResponse> {
   }
 
   /**
-   * Asks for the moment, and waits for it. Returns null if it is taken, or else the reason.
+   * Asks for the snapshot, and waits for it. Returns null on success, or else the reason for the refusal.
    *
    * @param silenceNanos the longest wait for any message of the node
    * @param totalNanos the longest wait in all

@@ -23,7 +23,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The keys with a prefix as a map. {@link DistributedKVStore#map} has its rules. */
+/** A map view of the keys with a prefix. {@link DistributedKVStore#map} documents its behaviour. */
 final class PrefixMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K, V> {
 
   private final CairnClient client;
@@ -202,7 +202,7 @@ final class PrefixMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K
     });
   }
 
-  /** Takes no turn, because on a busy key it only reads. */
+  /** Does not queue behind other threads, because on a busy key it only reads. */
   @Override
   public @Nullable V putIfAbsent(K key, V value) {
     requireNonNull(value);

@@ -12,8 +12,7 @@ import io.grpc.Status;
 import java.util.function.Consumer;
 
 /**
- * Internal: a node's call of {@code Moments/Hold} at a leader; programs must not use it. One thread
- * at a time.
+ * Internal: a node's call of {@code Moments/Hold}, which asks a leader for its part of a snapshot read; programs must not use it. Not thread-safe.
  */
 public final class RelayedHold implements AutoCloseable {
   private final HoldRequest request;
@@ -50,6 +49,7 @@ public final class RelayedHold implements AutoCloseable {
         node.headers(client.principal()));
   }
 
+  /** Asks the leader for the next of three steps: wait for a turn, pause writes, resume them. */
   public void nextStep() {
     call.request(1);
     call.sendMessage(request);

@@ -23,7 +23,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The methods of {@link Rpc} with the results that a program gets, instead of the node's answers.
+ * Variants of the {@link Rpc} methods that return the API's result types instead of the node's messages.
  */
 final class Results {
   static final Rpc<GetRequest, GetResponse, @Nullable VersionedValue> GET =

@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * when the caller has read one.
  *
  * <p>If the stream breaks, another one is opened after the last item that the caller got, from
- * whichever node then serves the next keys. A scan of one moment fails instead. Over several
+ * whichever node then serves the next keys. A snapshot read fails instead. Over several
  * shards, it reads the parts of an {@link OpenMoment}.
  *
  * <p>A scan that the caller forgot to close ends when it is garbage collected. Until then it holds
@@ -73,7 +73,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
   private long returned;
   private final List<Span> read = new ArrayList<>();
 
-  /** True once a scan of one moment has got a chunk. Until then it may take another moment. */
+  /** True once a snapshot read has received a chunk. Until then it may start over with another snapshot. */
   private boolean hasMoment;
 
   private boolean finished;
@@ -348,7 +348,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
 
   private void takeEvent(ScanStream<Q, A, T> open) throws InterruptedException {
     retries.beginWaiting();
-    // No other node has the moment, and one that forwards is silent while it takes it.
+    // No other node has the snapshot, and a node that forwards is silent while it takes one.
     boolean isPatient = hasMoment || (options.oneMoment() && open.node.forwards());
     Event event =
         open.events.poll(

@@ -38,7 +38,7 @@ public record ScanOptions(
     after = after.clone();
   }
 
-  /** A scan that sees each shard at a moment of its own. */
+  /** Creates the options of a scan that sees each shard at a different point in time. */
   public ScanOptions(
       KeyRange range, boolean reverse, long limit, @Nullable ConsistencyLevel level, byte[] after) {
     this(range, reverse, limit, level, after, false);
@@ -74,11 +74,11 @@ public record ScanOptions(
   }
 
   /**
-   * The same scan, with all keys as they were at one moment, in however many shards they are. It
+   * The same scan as a snapshot read, with all keys as they were at one point in time, in however many shards they are. It
    * sees whole transactions, and every STRONG write that was confirmed before it was first read. It
    * is STRONG whatever the client's default, and never conflicts with writers.
    *
-   * <p>It never continues at another moment. If a node that it needs fails, reading throws a {@link
+   * <p>It never continues on another snapshot. If a node that it needs fails, reading throws a {@link
    * CairnException} with the reason MOMENT_LOST.
    */
   public ScanOptions atOneMoment() {

@@ -18,8 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Transactions {
   /**
-   * The longest pause, as a multiple of the run before it. Those who win never pause, so a loser
-   * needs many more runs before the deadline than a pause of up to a second would allow.
+   * The longest pause, as a multiple of the duration of the previous run. Winning transactions never pause, so a losing one needs many more runs before its deadline than pauses of up to a second would allow.
    */
   private static final int MAX_PAUSE_RUNS = 16;
 
@@ -32,7 +31,7 @@ final class Transactions {
     this.client = client;
   }
 
-  /** Runs a function that uses only this key, in turn with the client's other threads. */
+  /** Runs a function that uses only this key, taking turns with the client's other threads. */
   <T extends @Nullable Object> T runOn(byte[] key, Function<Transaction, T> work) {
     state.callbacks().requireMayBlock();
     try (KeyTurns.Turn turn = turns.take(key, state.options().deadline())) {

@@ -22,8 +22,7 @@ import java.util.stream.BaseStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Searches the result of a transaction's function for work that would run after the commit. It
- * looks into arrays, records, closures and the JDK's containers, nearest first. It calls no method
+ * Detects that a transaction's function has returned work that would run after the commit, such as a future or a lazy stream. It searches arrays, records, closures and the JDK's containers, breadth first. It calls no method
  * of other collections, which might load their elements.
  */
 final class UnfinishedWork {
@@ -31,7 +30,7 @@ final class UnfinishedWork {
   /** Bounds the time of a search. */
   private static final int MAX_OBJECTS = 1_000;
 
-  /** By name, because Reactor, RxJava and Mutiny are no dependencies. */
+  /** Matched by name, because the client does not depend on Reactor, RxJava or Mutiny. */
   private static final Set<String> PUBLISHERS =
       Set.of(
           "java.util.concurrent.Flow$Publisher",

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The streams of one watch. Usually there is one stream; with several leaders, each sends the
- * changes of its shards. {@link WatchPlan} has the rules; this class has the calls. If a stream
+ * changes of its shards. {@link WatchPlan} decides which streams are needed, and this class makes the gRPC calls. If a stream
  * breaks, another node continues after the last message that the reader has taken.
  *
  * <p>No method blocks. The reader polls after {@code onNews} has run. Thread-safe.

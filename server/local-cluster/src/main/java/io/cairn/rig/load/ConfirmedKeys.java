@@ -8,8 +8,7 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ledger of a load that writes each key once: numbers the keys, and remembers which were
- * confirmed. It may outlive many loops and clients. Thread-safe.
+ * Tracks the acknowledged writes of a load that writes each key once. It numbers the keys, and may outlive many loops and clients. Thread-safe.
  */
 public final class ConfirmedKeys {
   private final AtomicInteger next = new AtomicInteger();

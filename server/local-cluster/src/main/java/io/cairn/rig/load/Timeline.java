@@ -7,7 +7,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of a load, second by second, because a mean over ten seconds hides a stop.
+ * The result of a load, second by second, because a mean over ten seconds would hide a stall.
  * Thread-safe.
  */
 public final class Timeline {

@@ -33,9 +33,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The guard of the client port. It stands before every service, so a call is checked by its {@link
- * Rules rule} before the node serves or forwards it. Calls of this process do not pass here. One
- * thread calls {@link #look}; any thread may call the rest.
+ * Authenticates and authorises the calls of the client port. It intercepts every service, so a call is checked against its {@link Rules rule} before the node serves or forwards it. Calls from this process bypass it. One thread calls {@link #look}; the other methods are thread-safe.
  */
 public final class Access {
 
@@ -100,7 +98,7 @@ public final class Access {
     isHeldBack = holds;
   }
 
-  /** Takes a file that has changed, and ends the streams that it no longer allows. */
+  /** Reloads the access file if it has changed, and ends the streams that it no longer allows. */
   public void look() {
     if (file != null && file.look()) {
       log.uses(file.value());

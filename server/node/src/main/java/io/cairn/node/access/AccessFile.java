@@ -22,7 +22,7 @@ import org.yaml.snakeyaml.nodes.ScalarNode;
 import org.yaml.snakeyaml.nodes.Tag;
 
 /**
- * Reads the access file. It refuses whatever is in doubt, because a guess could grant a right. Its
+ * Parses the access file. It rejects anything ambiguous, because a guess could grant a permission. Its
  * messages quote no value, which might be a token in the wrong place.
  */
 final class AccessFile {
@@ -168,7 +168,7 @@ final class AccessFile {
     return User.of("", own);
   }
 
-  /** Returns prefixes or names. The first part of one can grant more than the whole. */
+  /** Returns a list of prefixes or names. A truncated item is dangerous, because it can grant more than the whole. */
   private List<ScalarNode> items(@Nullable Node list) {
     List<ScalarNode> items = yaml.list(list);
     for (ScalarNode item : items) {

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The audit log. It never gets a value or a token. Any thread. */
+/** The audit log. It never records a value or a token. Thread-safe. */
 final class CallLog {
   private static final Logger AUDIT = LoggerFactory.getLogger("io.cairn.audit");
 
@@ -53,7 +53,7 @@ final class CallLog {
     this.onRefusal = onRefusal;
   }
 
-  /** Names the users who have gone, because a file that is cut between two lines looks whole. */
+  /** Also names the users who were removed, because a file that is truncated between two lines looks complete. */
   synchronized void uses(Users users) {
     Set<String> now = users.names();
     if (names == null) {
@@ -89,7 +89,7 @@ final class CallLog {
     }
   }
 
-  /** Logs a grave request before it has any effect, because its caller may not wait for the end. */
+  /** Logs a dangerous request before it has any effect, because its caller may not wait for the end. */
   void began(Origin origin, Object request) {
     List<String> deeds = deeds(request, MAX_UNCHECKED_LINES);
     for (int i = 0; i < deeds.size(); i++) { // no iterator for the many calls that have none

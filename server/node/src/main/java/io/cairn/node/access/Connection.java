@@ -14,8 +14,7 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The other end of a connection to the client port. Its certificate is judged once, because a
- * connection outlives the renewal of certificates and authorities.
+ * The remote end of a connection to the client port. Its certificate is checked only once, because a connection outlives the renewal of certificates and CAs.
  *
  * @param commonName the name in the certificate of a client or node; null if it has shown none
  */

@@ -1,6 +1,6 @@
 package io.cairn.node.access;
 
-/** The rights that do not concern single keys. Each call needs one. */
+/** A permission that is not about particular keys. Each call needs one. */
 enum Duty {
   /** Learn where the shards are, and make calls whose keys are checked. */
   USE("a role"),

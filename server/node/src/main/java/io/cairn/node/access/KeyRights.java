@@ -12,8 +12,7 @@ import io.cairn.v1.WatchRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the keys of requests. Each check returns null if the user has all rights, and then
- * allocates nothing. Otherwise it returns the first thing that the user may not do.
+ * Checks a user's permissions for the keys of a request. Each check returns null if the user has all of them, and then allocates nothing. Otherwise it returns the first action that is denied.
  */
 final class KeyRights {
 

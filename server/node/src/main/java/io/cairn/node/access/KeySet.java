@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 
-/** The keys that have one of some prefixes. Immutable; its questions allocate nothing. */
+/** The set of all keys that start with one of several prefixes. Immutable; its queries allocate nothing. */
 final class KeySet {
   // Ranges in key order that neither overlap nor touch. An empty end means no upper bound.
   private final byte[][] starts;

@@ -16,8 +16,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The source of calls: a connection, and the token that came on it or the caller that a node names.
- * Each question is answered by the newest access file. Thread-safe.
+ * The source of a call: its connection, and the token that came with it or the caller that a forwarding node names. Each check uses the newest access file. Thread-safe.
  */
 public final class Origin {
   static final Context.Key<Origin> CURRENT = Context.key("cairn-origin");

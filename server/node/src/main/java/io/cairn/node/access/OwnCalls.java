@@ -12,8 +12,7 @@ import io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shows the {@link Sampler} the calls of the program that embeds this node, which do not pass the
- * guard. Only calls that begin during a recording are wrapped.
+ * Reports to the {@link Sampler} the calls of the program that embeds this node, which bypass the access checks. Only calls that begin during a recording are wrapped.
  */
 public final class OwnCalls implements ClientInterceptor {
   private final Sampler sampler;

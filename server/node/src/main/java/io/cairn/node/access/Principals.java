@@ -15,9 +15,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The text in which a node names a caller to other nodes. A principal has what the caller has
- * shown, not a user's name, so each node finds the user in its own access file. It may have a
- * token: never log it.
+ * Encodes the identity of a caller for other nodes. A principal holds the caller's credentials rather than a user name, so each node looks the user up in its own access file. It may contain a token, and must never be logged.
  */
 public final class Principals {
   /** The node itself, or any caller in a cluster without TLS. */

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** The rights that one role gives: prefixes to read, prefixes to write, and duties. */
+/** The permissions that one role grants: prefixes to read, prefixes to write, and privileges. */
 record Role(List<ByteString> read, List<ByteString> write, Set<Duty> duties) {
   private static final List<ByteString> EVERY_KEY = List.of(ByteString.EMPTY);
 

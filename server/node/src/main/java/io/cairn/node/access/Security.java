@@ -19,7 +19,7 @@ import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The node's TLS files and access file, and the thread that reads them again. Any thread. */
+/** The node's TLS files and access file, and the thread that reloads them. Thread-safe. */
 public final class Security implements AutoCloseable {
   private static final long LOOK_MILLIS = 1_000;
 
@@ -106,7 +106,7 @@ public final class Security implements AutoCloseable {
     return tls == null ? Double.NaN : (double) tls.timeLeft(Instant.now()).toSeconds();
   }
 
-  /** Returns the files that are not in use, and a certificate that has ended. */
+  /** Returns a message for each file that could not be loaded, and for an expired certificate. */
   public List<String> problems() {
     return Stream.of(
             access.problemOrNull(),

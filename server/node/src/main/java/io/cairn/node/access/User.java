@@ -6,7 +6,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 
-/** A user with the sum of the rights of its roles. Immutable. */
+/** A user, with the combined permissions of its roles. Immutable. */
 record User(String name, KeySet read, KeySet write, Set<Duty> duties) {
   static final String ANONYMOUS = "anonymous";
 

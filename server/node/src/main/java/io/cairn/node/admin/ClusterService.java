@@ -189,7 +189,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
           Set<Integer> aside = node.networkStatus().getAsideMap().keySet();
           new OperatorChange(node.cluster().quorum(), aside, header(), observer).begin(request);
         };
-    // The quorum's members judge the caller. Then the nodes that must carry out the change may
+    // The quorum's members authorise the caller. Then the nodes that must carry out the change may
     // object.
     Runnable allowed = () -> node.cluster().objections().check(request, propose, refuse);
     node.cluster().accessFiles().approve(question().setChange(request).build(), allowed, refuse);

@@ -20,8 +20,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks the members of the metadata quorum about their access files. It compares them with this
- * node's file, and has them judge the requests that the members carry out together. Any thread.
+ * Compares this node's access file with those of the quorum's members, and has the members authorise the requests that they carry out together. Thread-safe.
  */
 public final class AccessExchange {
   private static final long COMPARE_EVERY_MILLIS = 3_000;

@@ -6,7 +6,7 @@ import io.cairn.replication.core.host.History;
 import io.cairn.replication.core.placement.Placement;
 import java.io.IOException;
 
-/** The node's shards, as the {@link SnapshotFetcher} needs them. */
+/** Gives the {@link SnapshotFetcher} access to the node's shards. */
 record CopiedReplicas(Shards shards, Runnable onReopened) implements SnapshotFetcher.Replicas {
 
   @Override

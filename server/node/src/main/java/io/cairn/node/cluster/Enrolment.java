@@ -17,8 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Registers this process with its cluster, and stops the node if {@link Registration} says that it
- * has no place there. Used by the cluster's thread.
+ * Registers this process with its cluster, and stops the node if {@link Registration} finds that it must not run. Used only by the cluster's thread.
  */
 final class Enrolment {
 
@@ -33,7 +32,7 @@ final class Enrolment {
           + " metadata must run, and reach it. If they are lost for good, keep this node's data"
           + " directory: `cairn backup salvage` reads it.";
 
-  /** The log has that problem once it has lasted this long. */
+  /** A failure to register is logged once it has lasted this long. */
   private static final long NOT_TAKEN_IN_TICKS = 15_000 / Shards.TICK_MILLIS;
 
   interface Proposer {

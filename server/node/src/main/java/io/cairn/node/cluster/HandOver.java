@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * Waits until the cluster no longer needs this node, which is stopping. Its replicas keep working
+ * Waits during a graceful shutdown until the cluster no longer needs this node. Its replicas keep working
  * meanwhile, because no write is committed without a replica that still counts as in sync.
  */
 record HandOver(int self, Shards shards) {

@@ -24,8 +24,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The metadata quorum as this node uses it: it knows the {@link Hearsay}, and lets {@link
- * PlannedMoves} prepare each proposal.
+ * This node's access to the metadata quorum. It includes what {@link Hearsay} has learned from other nodes, and lets {@link PlannedMoves} prepare each proposal.
  */
 final class NodeQuorum implements MetadataQuorum, PlannedMoves.Host {
   private final MetadataQuorum quorum;

@@ -33,8 +33,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks the nodes that would have to carry out an operator's change whether their disks allow it,
- * which the metadata cannot tell. A node objects to leading a shard of which it has no store, and
+ * Checks an operator's change before it is proposed, by asking the affected nodes whether their disks allow it. The metadata cannot tell that. A node objects to leading a shard of which it has no store, and
  * to a split that does not fit on its disk. The {@link ForcedLeaderRule} compares their logs. Any
  * thread.
  *
@@ -121,7 +120,7 @@ public record Objections(
         .orElse(null);
   }
 
-  /** A silent node does not prevent a split, but it is not forced to lead unseen. */
+  /** A node that does not answer does not prevent a split, but it cannot be forced to lead. */
   private CompletableFuture<AccessAnswer> ask(int nodeId, ChangeRequest change) {
     AccessAnswer ifSilent =
         answerWith(

@@ -24,8 +24,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Proposes the division of the shards that {@link SizeSplits} finds too large, and reports those
- * that have no room for it. Used by the thread that measures them.
+ * Proposes a split of the shards that {@link SizeSplits} finds too large, and reports those that lack the disk space for it. Used only by the thread that measures them.
  */
 final class SizeWatch {
   private static final Logger LOG = LoggerFactory.getLogger(SizeWatch.class);

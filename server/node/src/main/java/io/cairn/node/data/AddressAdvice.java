@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The cause and the cure when a node cannot listen on an address, or cannot be reached there. */
+/** Explains why a node cannot listen on an address or be reached there, and how to fix that. */
 public final class AddressAdvice {
 
   private AddressAdvice() {}

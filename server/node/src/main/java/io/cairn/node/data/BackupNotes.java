@@ -241,7 +241,7 @@ public final class BackupNotes {
       if (note.getEnded()) {
         continue;
       }
-      // A note from the future counts as old: a wrong clock must not silence the alert.
+      // A note with a future date counts as old, so that a wrong clock cannot suppress the alert.
       long ageMillis = Math.abs(clock.millis() - note.getTimeMillis());
       switch (note.getSubjectCase()) {
         case CUT ->

@@ -13,11 +13,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides whether failed work on a shard's files is repeated: always if {@link DiskErrors} finds
- * the disk full, and otherwise once. Any thread; each call may wait for the disk.
+ * Decides whether to retry failed work on a shard's files: always if {@link DiskErrors} finds the disk full, and otherwise once. Thread-safe; each call may wait for the disk.
  */
 public final class DiskRoom {
-  /** Work that has filled the disk may have deleted this much again when it failed. */
+  /** A disk with less free space counts as full, because the work that filled it may have deleted this much again when it failed. */
   private static final long LEAST_BYTES = 64 << 20;
 
   private static final long FORGIVEN_NANOS = TimeUnit.MINUTES.toNanos(10);
@@ -26,7 +25,7 @@ public final class DiskRoom {
 
   private record Forgiven(Throwable failure, long atNanos) {}
 
-  /** The last failure of each shard that was let pass although the disk had room. */
+  /** The last failure of each shard that was retried although the disk had free space. */
   private final Map<Integer, Forgiven> forgiven = new ConcurrentHashMap<>();
 
   private volatile boolean lackedInodes;

@@ -58,7 +58,7 @@ public record NodeIdentity(
     return new NodeIdentity(clusterId, clusterName, nodeId, storeId, newLevel, randomId);
   }
 
-  /** The level rises too: an earlier release would not find the quorum's data, and vote anew. */
+  /** Also raises the level, so that an earlier release refuses the directory. It would not find the quorum's data, and would vote a second time. */
   NodeIdentity withRandomId(String id) {
     int needed = Math.max(level, FeatureLevel.CLUSTER_ID);
     return new NodeIdentity(clusterId, clusterName, nodeId, storeId, needed, id);

@@ -10,8 +10,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Keeps other users out of a data directory. Closing the folders covers every file inside,
- * whichever library or release has created it. Folders that the node creates later are private from
+ * Keeps other users out of a data directory. Removing their permissions from the folders covers every file inside, whichever library or release has created it. Folders that the node creates later are private from
  * the start.
  */
 final class PrivateData {
@@ -27,9 +26,8 @@ final class PrivateData {
   }
 
   /**
-   * Closes the directory, and those of its folders with data that are links to other disks. The
-   * root of a volume may belong to another user, as with Kubernetes' fsGroup. Then all folders with
-   * data are closed instead.
+   * Makes the directory private, and those of its data folders that are links to other disks. The
+   * root of a volume may belong to another user, as with Kubernetes' fsGroup. Then all data folders are made private instead.
    */
   static void close(Path directory, Chmod chmod) throws IOException {
     boolean isClosed = tryClose(directory, chmod);
@@ -56,7 +54,7 @@ final class PrivateData {
     return folders.stream().filter(Files::isDirectory).toList();
   }
 
-  /** Returns false if other users can still enter. A group that shares the folder may. */
+  /** Returns false if other users can still enter. A group that shares the folder is allowed to. */
   private static boolean tryClose(Path folder, Chmod chmod) throws IOException {
     try {
       chmod.makePrivate(folder);

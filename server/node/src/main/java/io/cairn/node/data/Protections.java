@@ -7,8 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * A data directory's memory of how its node keeps strangers out, so that a lost setting does not
- * open it. Each fact is an empty file, which has no contents that could be damaged.
+ * Records in the data directory which security settings its node has used, so that losing a setting does not silently open the node. Each marker is an empty file, which has no contents that could be damaged.
  */
 public final class Protections {
   private final Path accessFile;

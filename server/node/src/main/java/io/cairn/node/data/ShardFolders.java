@@ -153,7 +153,7 @@ public final class ShardFolders {
   }
 
   /**
-   * Store ids are random, so a text that has three quarters of this one is a damaged copy of it.
+   * Store ids are random, so a text that matches three quarters of this one is a damaged copy of it.
    */
   private boolean isOurs(String owner) {
     long same =
@@ -329,7 +329,7 @@ public final class ShardFolders {
     Path folder = deleted.poll();
     try {
       if (folder != null) {
-        deleted.add(folder); // to the end, so that one that resists holds up no other
+        deleted.add(folder); // moved to the end, so that a folder that cannot be deleted delays no other
         if (deleteSomeIn(folder)) {
           ends.write(); // until then the empty folder shows that the shard is not missing
           DurableFiles.delete(folder);

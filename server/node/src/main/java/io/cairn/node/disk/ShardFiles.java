@@ -18,8 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Judges the log and the store of a closed shard together. Opening either one deletes what looks
- * like the remains of a crash, so damage must be found before.
+ * Checks the log and the store of a closed shard against each other. Opening either one deletes what looks like the leftovers of a crash, so damage must be found before that.
  */
 final class ShardFiles {
   /**

@@ -20,7 +20,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs {@link Continuation} on this node's shards, and puts its answers on the wire. Any thread.
+ * Opens change feeds on this node's shards through {@link Continuation}, and converts its results to messages. Thread-safe.
  */
 final class FeedOpener {
 

@@ -57,8 +57,7 @@ final class Subscription extends OpenFeed {
   private static final long BEHIND_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * For each byte of a copy, so many bytes of changes may be sent out of turn. The log is trimmed,
-   * and the store is not, so changes are more urgent. But the copy must end too.
+   * For each byte of the initial copy, this many bytes of changes may be sent ahead of it. Changes are more urgent, because the log is trimmed and the store is not, but the copy must finish too.
    */
   private static final int CHANGES_PER_COPY = 7;
 

@@ -7,8 +7,7 @@ import io.cairn.v1.WatchResponse;
 import java.util.function.Supplier;
 
 /**
- * The changes of any shards that a subscription has read for its next message. Each message has the
- * cursor of all shards, so a message for each shard would cost more with every shard. One thread.
+ * The changes that a subscription has read from any of its shards, collected for its next message. Each message carries the cursor of all shards, so one message per shard would get more expensive with every shard. Not thread-safe.
  */
 final class UnsentChanges {
   private final boolean joinsShards;

@@ -57,8 +57,7 @@ final class WatchCaller implements Refusable {
   }
 
   /**
-   * Sets what is offered the feed if this node cannot continue it. It returns true if it takes
-   * over.
+   * Sets the handler that is offered the feed if this node cannot continue it. The handler returns true if it takes over.
    */
   void setSuccessor(@Nullable Predicate<FailureStatus> newSuccessor) {
     successor = newSuccessor;

@@ -23,7 +23,7 @@ public final class Admission {
    */
   public static final int CALL_BYTES = 512;
 
-  /** If the heap has no room beside the limit, unread results may keep one part in this many. */
+  /** If the heap has no room beyond the limit, unread results may keep the limit divided by this number. */
   private static final int KEPT_PARTS = 4;
 
   /** A call or a stream whose results hold bytes of this budget. */
@@ -44,7 +44,7 @@ public final class Admission {
   /** Admits a call. Returns null, or the reason why it is refused. */
   public @Nullable Failure enterOrRefuse(long bytes) {
     boolean fits = tryTake(bytes);
-    if (closed) { // asked last, so that a stop sees the bytes of each call that it has let in
+    if (closed) { // checked last, so that a shutdown sees the bytes of each call that was admitted
       leave(fits ? bytes : 0);
       return Failure.SHUTTING_DOWN;
     }

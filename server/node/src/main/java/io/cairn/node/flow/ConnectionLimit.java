@@ -124,7 +124,7 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
       channel.unsafe().closeForcibly(); // close() needs an event loop, which it lacks yet
     }
 
-    /** Passes by gRPC, which would wait for the caller. The port accepts no more until then. */
+    /** Closes the connection below gRPC, which would wait for the caller. The port accepts no more connections until then. */
     @Override
     public void close() {
       listening.config().setAutoRead(false);

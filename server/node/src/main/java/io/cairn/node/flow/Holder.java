@@ -4,7 +4,7 @@ import java.util.Collection;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A stream that holds a part of a resource until its client reads. Any thread. */
+/** A stream that holds a part of a resource until its client reads, and can be evicted to free it. Thread-safe. */
 public interface Holder {
   /** A stream counts as idle once its client has taken nothing for so long. */
   long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);

@@ -46,9 +46,7 @@ public record InputWait(long waitedNanos, long formerNanos) {
   }
 
   /**
-   * True if the queue stands, by the same measure as the other queues: even the shorter of the two
-   * waits is more than half of the timeout. A pause lengthens only one of them, and so does a
-   * burst.
+   * True if this is a standing queue, by the same measure as for the other queues: even the shorter of the two waits exceeds half of the timeout. A pause or a burst lengthens only one of them.
    */
   public boolean stands(long timeoutNanos) {
     return Math.min(waitedNanos, formerNanos) > Math.max(0, timeoutNanos) / 2;

@@ -8,8 +8,7 @@ import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Stream;
 import java.util.function.IntSupplier;
 
 /**
- * The way of a stream's messages to its client. gRPC reports only that a whole message has left, so
- * it cannot tell a large message on a slow link from one that nobody reads.
+ * Observes how a stream's messages flow to its client. gRPC reports only that a whole message has left, so it cannot tell a large message on a slow link from one that nobody reads.
  *
  * @param connection the same object for all streams of a connection
  * @param window the stream's HTTP/2 flow-control window, which changes as its bytes leave or are
@@ -19,7 +18,7 @@ public record Outflow(Object connection, IntSupplier window) {
   private static final Outflow UNKNOWN = new Outflow(new Object(), () -> 0);
   private static final Context.Key<Outflow> CURRENT = Context.keyWithDefault("outflow", UNKNOWN);
 
-  /** Returns that of the stream whose headers this thread is decoding. */
+  /** Returns the instance for the stream whose headers this thread is decoding. */
   public static Outflow ofNewStream() {
     Channel channel = InputQueue.decodedChannelOrNull();
     Http2ConnectionHandler handler =

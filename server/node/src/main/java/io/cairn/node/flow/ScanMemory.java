@@ -106,7 +106,7 @@ public final class ScanMemory {
 
     /**
      * A connection may hold only as much as remains free, so slow links leave room for the others.
-     * The last quarter is for small messages, and for the large one that crosses the mark.
+     * The last quarter is for small messages, and for the large one that crosses the threshold.
      */
     boolean leaveRoomFor(Claim claim) {
       long ownBytes = byConnection.getOrDefault(claim.outflow.connection(), 0L);

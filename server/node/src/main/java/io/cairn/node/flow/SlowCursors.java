@@ -44,16 +44,16 @@ public final class SlowCursors {
   /** The last fifth of the room is for the writes that come before a compaction frees the rest. */
   private static final int TIMES_THE_ROOM = 4;
 
-  /** Even on a full disk, readers may keep one part in this many of the reserve. */
+  /** Even on a full disk, readers may keep the reserve divided by this number. */
   private static final int RESERVE_PARTS = 32;
 
-  /** A measurement is exact to about one part in this many of the limit. */
+  /** A measurement is accurate to about the limit divided by this number. */
   private static final int SAMPLES_PER_LIMIT = 16;
 
   private static final int LEAST_SAMPLES = 16;
   private static final int MOST_SAMPLES = 2048;
 
-  /** Measurements take at most one part in this many of the time. */
+  /** Measurements take at most the elapsed time divided by this number. */
   private static final int TIME_PARTS = 10;
 
   private record Reader(long firstCheck, long lastReadCheck) {}

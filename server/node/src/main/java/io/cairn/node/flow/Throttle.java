@@ -5,8 +5,7 @@ import java.util.ArrayDeque;
 import java.util.function.Consumer;
 
 /**
- * Slows down the writers of a store whose compactions fall behind, by holding back the news that
- * their writes are done. The rate falls smoothly as the {@link KeyValueStore#backlog} grows, and so
+ * Applies backpressure to the writers of a store whose compactions fall behind, by delaying the acknowledgements of their writes. The rate falls smoothly as the {@link KeyValueStore#backlog} grows, and so
  * it settles where compactions keep up. The writes themselves are not delayed, so no read, split or
  * new leader waits for them.
  *

@@ -1,6 +1,6 @@
 package io.cairn.node.flow;
 
-/** Limits recurring work to a share of the time: the longer it took, the longer it rests. */
+/** Limits recurring work to a fraction of the time: the longer a run took, the longer the pause after it. */
 public final class TimeShare {
 
   private final int parts;

@@ -3,7 +3,7 @@ package io.cairn.node.forward;
 import io.cairn.node.request.Caller;
 import io.cairn.node.trace.Trace;
 
-/** Stands in for a caller, to act on the failures of its request before the caller gets them. */
+/** Wraps a caller, to intercept the failures of its request before the caller gets them. */
 abstract class FailureFilter<R> implements Caller<R> {
   final Caller<R> caller;
 

@@ -24,9 +24,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call with one answer, from a client that does not route. If this node has the shard, it tries
- * first, with this object as the caller. Otherwise, or if that fails in a way that a retry may
- * cure, the {@link Relay} takes over.
+ * A unary call from a client that does not route its requests. If this node has the shard, it tries the call locally first, with this object as the caller. Otherwise, or if that fails in a way that a retry may fix, the {@link Relay} forwards the call.
  */
 final class ForwardedCall<Q, R> extends FailureFilter<R> implements Runnable {
 

@@ -11,7 +11,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way of one kind of request to other nodes.
+ * Describes how one kind of request is forwarded to other nodes.
  *
  * @param isLocal true if this node can probably answer by itself
  * @param ids null if the request cannot have a write id

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
 
-/** The side that finds the nodes for a call, as the call's headers tell. */
+/** Whether the client or the node routes a call, as the call's headers say. */
 public enum Routing {
   /** The client has turned forwarding off. */
   CLIENT,

@@ -18,7 +18,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The calls of a table, but they refuse to clear a range without bounds. On the wire, an empty
+ * Wraps the table of calls so that it refuses to clear a range without bounds. On the wire, an empty
  * prefix or a forgotten range looks the same as all keys. Only Cairn's Java client is exempt: it
  * tells them apart itself, and nodes forward through it.
  */

@@ -9,8 +9,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * The messages that wait for the event loop of a link. With many busy shards they are many and
- * small, and gRPC takes longer for each than its replica does. So they leave as one. Not
+ * Batches the messages that wait for the event loop of a link. With many busy shards they are numerous and small, and gRPC spends more time on each than its replica does, so they are sent as one message. Not
  * thread-safe.
  */
 final class Outbox {

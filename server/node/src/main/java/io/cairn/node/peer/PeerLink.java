@@ -42,8 +42,7 @@ final class PeerLink implements AutoCloseable {
   private static final long LAST_WORDS_MILLIS = 100;
 
   /**
-   * Fills a jumbo frame, and fits in TCP's initial window. The greeting has it, and so do two
-   * probes a second unless the node rests. A path that drops only large packets would otherwise
+   * Padding that fills a jumbo frame, and fits in TCP's initial window. The greeting has it, and so do two probes a second unless the node is idle. A path that drops only large packets would otherwise
    * look healthy.
    */
   private static final ByteString PADDING = ByteString.copyFrom(new byte[9_216]);

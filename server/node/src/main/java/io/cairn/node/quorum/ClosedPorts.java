@@ -14,8 +14,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Names the members that answer on their peer port but not on their metadata port, while that may
- * be what keeps the cluster from working. Used by the quorum's thread.
+ * Reports the members that answer on their peer port but not on their metadata port, while that may be what keeps the cluster from working. Used only by the quorum's thread.
  */
 final class ClosedPorts {
   private static final Logger LOG = LoggerFactory.getLogger(ClosedPorts.class);
@@ -60,7 +59,7 @@ final class ClosedPorts {
 
   /** Called each second with the members whose metadata port does not answer. */
   void onRound(Set<Integer> unreached) {
-    // Without a majority the cause is another, and a member may not have opened its port yet.
+    // Without a majority the cause lies elsewhere, and a member may not have opened its port yet.
     boolean majorityRuns = 2 * (running.size() + 1) > others.size() + 1;
     List<String> found = new ArrayList<>();
     for (NodeConfig.Member other : others) {

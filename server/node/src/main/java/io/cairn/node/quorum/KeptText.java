@@ -10,7 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A small file whose text is also in memory, so that it can be checked and rewritten. Any thread.
+ * A small file whose text is also cached in memory, so that it can be checked and rewritten. Thread-safe.
  */
 final class KeptText {
   private static final Logger LOG = LoggerFactory.getLogger(KeptText.class);

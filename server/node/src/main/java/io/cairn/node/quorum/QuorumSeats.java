@@ -14,8 +14,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Changes the members of the metadata quorum, while this node is the controller. Replaces members
- * that lost their disk and removes those that will not return.
+ * Changes the membership of the metadata quorum, while this node is the controller. It replaces members that have lost their disk, and removes those that will not return. A member's entry in Raft's configuration is called its <i>seat</i>.
  */
 final class QuorumSeats {
   private static final Logger LOG = LoggerFactory.getLogger(QuorumSeats.class);

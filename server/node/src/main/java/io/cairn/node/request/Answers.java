@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Makes the headers of answers, and turns failures into sentences for clients. */
+/** Builds the headers of responses, and turns failures into error messages for clients. */
 public final class Answers {
   private static final Logger LOG = LoggerFactory.getLogger(Answers.class);
   private static final int HEADERS = 256;
@@ -242,7 +242,8 @@ public final class Answers {
     if (answer.getSerializedSize() <= maxBytes) {
       return answer;
     }
-    // The keys in the positions must not make an answer too large. The shards say less, safely.
+    // The keys in the positions must not make a response too large. Positions by shard are less
+    // exact, but safe.
     MultiGetResponse.Builder smaller = answer.toBuilder();
     smaller.getSeenBuilderList().forEach(seen -> seen.clearStart().clearEnd());
     MultiGetResponse built = smaller.build();

@@ -92,7 +92,7 @@ public final class Arrival extends ServerStreamTracer {
   public void inboundWireSize(long more) {
     arrivedBytes += more;
     if (call != null && arrivedBytes > FREE_BYTES) {
-      // A first frame may be all. A refusal ends a stream with all its operations.
+      // The first frame may be the whole request. A refusal ends a stream with all its operations.
       count(more, arrivedBytes > more && arrivedBytes > (isStream() ? BATCH_BYTES : SMALL_BYTES));
     }
   }

@@ -19,7 +19,7 @@ import io.grpc.Status;
 import java.util.List;
 
 /**
- * Stands before every service of the client port, so that no request can exhaust the node's memory.
+ * Intercepts every service of the client port, so that no request can exhaust the node's memory.
  * Each call has an {@link Arrival}, and each request passes the {@link RequestParser}. The server
  * must run its calls on the event loops, and have this as a tracer.
  */

@@ -6,8 +6,7 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells the sender of a stream that its client takes messages again, or has gone. gRPC accepts such
- * handlers only at the start of a call, but a stream changes its sender when it is forwarded.
+ * Wakes the sender of a stream when its client accepts messages again, or has cancelled. gRPC accepts such handlers only at the start of a call, but a stream changes its sender when it is forwarded.
  */
 public final class Wakeups {
 

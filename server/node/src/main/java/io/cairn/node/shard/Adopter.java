@@ -76,7 +76,7 @@ public final class Adopter implements Host {
     advance(1);
   }
 
-  /** Looks again after the pause. It grows, because a full store may be waited for all day. */
+  /** Checks again after a pause. The pause grows, because a full store may be awaited all day. */
   private void advance(long pauseMillis) {
     shards.rest().disturb();
     if (nextStep != null) {

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * limits.max-unapplied} bytes wait here.
  */
 final class Applier {
-  /** A wish for a cursor on the store as it is after the first record that reaches the offset. */
+  /** A request for a cursor on the store as it is after the first record that reaches the offset. */
   private record Halt(
       long offset, Supplier<StoreCursor> opener, CompletableFuture<@Nullable StoreCursor> cursor) {}
 
@@ -97,7 +97,7 @@ final class Applier {
     }
   }
 
-  /** Has the store's {@link #backlog} and errors looked at, which otherwise only a batch does. */
+  /** Triggers a check of the store's {@link #backlog} and errors, which otherwise only a batch does. */
   void measure() {
     askForTurn();
   }

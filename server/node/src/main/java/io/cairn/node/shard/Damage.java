@@ -22,9 +22,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The shards in which this node has found damage. Logs and stores remember what any caller has met,
- * and {@link #collect} gathers that. {@link io.cairn.replication.core.host.Repairs} decides what
- * follows. Any thread.
+ * The shards in which this node has found damaged files. Logs and stores remember the damage that any caller has met, and {@link #collect} gathers it. {@link io.cairn.replication.core.host.Repairs} decides what to do. Thread-safe.
  */
 public final class Damage {
   private static final Logger LOG = LoggerFactory.getLogger(Damage.class);

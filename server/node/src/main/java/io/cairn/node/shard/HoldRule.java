@@ -3,9 +3,7 @@ package io.cairn.node.shard;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides how long a {@link ReplyLane} holds new proposals back, so that their records are larger:
- * while fewer wait than are under way. So a lone write never waits, and a slow disk always has a
- * second group to force. Used by the lane's thread.
+ * Decides how long a {@link ReplyLane} lets new proposals linger, so that they form larger records. They linger while fewer are waiting than are in flight. A lone write therefore never waits, and a slow disk always has a second group to fsync. Used only by the lane's thread.
  */
 final class HoldRule {
 
@@ -17,7 +15,7 @@ final class HoldRule {
   private long heldSinceNanos;
   private int underWay;
 
-  /** Only the proposals that were released in this era count as under way. */
+  /** Only the proposals that were released in this era count as in flight. A stall begins a new era. */
   private long era = 1;
 
   void onHeld(int bytes, long arrivedNanos) {

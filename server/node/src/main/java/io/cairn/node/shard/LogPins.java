@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 
-/** The copies of a store for which its log keeps records. Any thread may use it. */
+/** Keeps a log from being trimmed while copies of its store still need the records. Thread-safe. */
 public final class LogPins {
   private final List<Pin> pins = new CopyOnWriteArrayList<>();
 

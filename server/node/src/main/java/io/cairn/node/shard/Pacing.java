@@ -13,9 +13,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * Passes the pace of a replica's store on to the writers, through a {@link Throttle}. A leader
- * holds back its confirmations. A follower holds back the news that its log is durable, and so its
- * acknowledgements. To the protocol these are a slow network and a slow disk. While the sweep of
+ * Applies backpressure from a replica's store to the writers, through a {@link Throttle}. A leader delays its responses. A follower delays the report that its log is durable, and therefore its acknowledgements. To the protocol these look like a slow network and a slow disk. While the sweep of
  * expired keys is late, a leader also holds back the confirmations of new expiring keys. Used by
  * the thread that runs the replica.
  */

@@ -17,7 +17,7 @@ public abstract sealed class PendingCall extends Wait permits PendingWrite, Pend
   /** The era in which a {@link HoldRule} released it; 0 if none did. */
   long era;
 
-  // Its way through the replica, noted by the thread that runs that
+  // The call's progress through the replica, recorded by the thread that runs the replica
 
   /** Null until the replica takes the call. */
   private @Nullable ReplicaStalls stalls;

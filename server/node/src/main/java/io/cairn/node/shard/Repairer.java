@@ -53,7 +53,7 @@ public final class Repairer implements RepairHost {
   private final Set<Integer> copied = ConcurrentHashMap.newKeySet();
 
   /**
-   * @param advanceAll calls {@link #advance}, and then advances the adoption
+   * @param advanceAll calls {@link #advance}, and then advances the reconciler
    */
   Repairer(
       Shards shards,

@@ -35,7 +35,7 @@ final class ReplicaRuntime {
   final NodeThread catchUp;
 
   /**
-   * Does that for in-sync followers. Commits wait for them, so they must not queue behind the
+   * Reads the log for in-sync followers. Commits wait for them, so they must not queue behind the
    * megabytes that another node lacks.
    */
   final NodeThread inSyncReads;

@@ -19,8 +19,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The place of a shard's replica on this node: a {@link RunningReplica}, or a placeholder that
- * refuses all requests. Exchanges the two, and gives each the shard's keys and the newest metadata.
+ * Holds a shard's replica on this node: a {@link RunningReplica}, or a placeholder that refuses all requests. It swaps between the two, and gives each the shard's keys and the newest metadata.
  * Any thread.
  */
 final class ReplicaSlot {

@@ -269,7 +269,7 @@ final class RunningReplica {
       return DamagedReplica.DIVERGED;
     }
     RuntimeException repeated = store.takeRepeatedFailureOrNull();
-    // A member gives way to a sound replica, whatever keeps its store from working.
+    // A cluster member yields to a healthy replica, whatever keeps its store from working.
     if (repeated != null && (node.config.cluster() != null || Damage.isCauseOf(repeated))) {
       return repeated.getMessage();
     }

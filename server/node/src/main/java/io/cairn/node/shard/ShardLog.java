@@ -24,8 +24,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The work on a shard's log. It takes turns on the threads of the {@link LogWriter}. One thread at
- * a time has the turn, so the state needs no lock.
+ * Carries out the appends, fsyncs, truncations and trims of a shard's log. It runs in short tasks, called turns, on the threads of the {@link LogWriter}. Only one turn runs at a time, so the state needs no lock.
  *
  * <p>Its queue holds at most {@code log.max-unsynced-records} records, and one trim for each flush
  * of the store. Any failure is final: it is not retried, and it stops the node. A full disk is not
@@ -74,7 +73,7 @@ final class ShardLog {
   /** The number of truncations ({@link #cuts}) before the group that is being appended. */
   private int cutsReported;
 
-  /** The replica's newest word on the records that may be deleted. */
+  /** The replica's latest decision about which records may be deleted. */
   private volatile Effect.TrimLog unneeded = new Effect.TrimLog(0);
 
   /** True if the first pending log operation is being retried after it found the disk full. */

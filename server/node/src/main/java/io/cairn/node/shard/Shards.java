@@ -476,7 +476,7 @@ public final class Shards {
     return table().of(array, position, length);
   }
 
-  /** Stops shards on which no chores work. */
+  /** Stops shards on which no periodic tasks work. */
   public void stop(long timeoutMillis) {
     stop(timeoutMillis, () -> {}, () -> {});
   }

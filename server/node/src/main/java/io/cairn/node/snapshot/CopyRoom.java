@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The disk space for the copy of one shard. The old store normally stays until the copy is
+ * Finds disk space for the incoming copy of one shard. The old store normally stays until the copy is
  * complete. It is deleted earlier only if all of this holds (I16):
  *
  * <ul>

@@ -12,12 +12,12 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Keeps the keys that a split has given to another shard out of a shard's copies. On the source,
+ * Removes the keys that a split has given to another shard before a shard is copied. On the source,
  * both parts share their files. A receiver would need the whole space for each part, and more space
  * to drop the other part's keys. Only one thread at a time may call {@link #maybeDrop}.
  */
 final class SplitRemains {
-  /** Remains below one part in this many of the shard's own data are not worth a compaction. */
+  /** Leftovers that are smaller than the shard's own data divided by this number are not worth a compaction. */
   private static final int LEAST_PART = 8;
 
   private static final long NO_SPLIT = -1;

@@ -15,8 +15,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 
 /**
- * The health of a node, for its status and its probes. grpc.health.v1 reports readiness for the
- * whole node (the empty name) and for each service. Under the name {@code servez} it reports
+ * Computes a node's health for its status and its HTTP probes, and publishes it through gRPC's health service. Each probe has a method that lists its problems, and passes if the list is empty. <p>grpc.health.v1 reports readiness for the whole node (the empty name) and for each service. Under the name {@code servez} it reports
  * whether the node can serve calls.
  */
 public final class HealthBoard {
@@ -60,12 +59,13 @@ public final class HealthBoard {
     return health;
   }
 
+  /** Returns why the process must be restarted, for {@code /livez}. */
   public List<String> deadBecause() {
     FailStop.Failure failure = failStop.failureOrNull();
     return failure == null ? List.of() : List.of(failure.reason());
   }
 
-  /** Returns why the next node must not be restarted yet. */
+  /** Returns why a rolling restart must wait for this node, for {@code /readyz}. */
   public List<String> unreadyBecause(boolean isStrict) {
     List<String> reasons = inactiveBecause();
     if (reasons.isEmpty()) {
@@ -74,7 +74,7 @@ public final class HealthBoard {
     return reasons.isEmpty() ? cluster.get().waitedForBecause(isStrict) : reasons;
   }
 
-  /** Returns why this node should get no calls. In a cluster it needs no replica: it forwards. */
+  /** Returns why this node should get no calls, for {@code /servez}. A node in a cluster can serve without a working replica, because it forwards calls. */
   public List<String> cannotServeBecause() {
     List<String> reasons = inactiveBecause();
     if (!reasons.isEmpty()) {

@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * The problems that a node has at one moment, one sentence for each cause.
+ * The current problems of a node, one sentence for each cause.
  *
  * @param own those that hinder this node, the gravest first
  * @param unreachable those that say that another node cannot be reached, each with that node

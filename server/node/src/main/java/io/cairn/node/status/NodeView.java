@@ -13,8 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The parts of a node whose shards are open, and the facts that operators learn from them. Any
- * thread.
+ * A read-only view of a running node, from which its status and its gauges are computed. Thread-safe.
  *
  * @param warnings what the checks at the start have found, one sentence each
  * @param startedNanos by {@link System#nanoTime}

@@ -86,8 +86,7 @@ public final class NodeThread extends ScheduledThreadPoolExecutor
   }
 
   /**
-   * Runs the task again and again, with this pause before each run. Runs that a stall has cost are
-   * not made up for: they would all come before the heartbeats that arrived meanwhile.
+   * Runs the task repeatedly, with this pause before each run. Runs that were missed during a stall are skipped, because they would all come before the heartbeats that arrived meanwhile.
    */
   public void every(long pauseMillis, Runnable task) {
     scheduleWithFixedDelay(task, pauseMillis, pauseMillis, TimeUnit.MILLISECONDS);

@@ -20,7 +20,7 @@ public final class Pace {
     this.isOver = isOver;
   }
 
-  /** Waits until the bytes of the previous call are paid for. */
+  /** Waits until the rate limit allows for the bytes of the previous call. */
   public void take(long bytes) {
     long now = System.nanoTime();
     while (nextNanos - now > 0 && !isOver.getAsBoolean()) {

@@ -6,7 +6,7 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts off wake-ups until a thread has stepped all replicas that it has work for. The log thread,
+ * Batches wake-ups: within a <i>round</i>, a thread defers waking other threads until it has stepped all replicas that it has work for. The log thread,
  * each link and each lane are then woken once, and find the work of all shards.
  *
  * <p>Within a round, a thread must not wait for anything.

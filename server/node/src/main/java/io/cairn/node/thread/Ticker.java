@@ -6,8 +6,7 @@ import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a task regularly, like {@link NodeThread#every}. The task may sleep through several periods
- * while it expects no work, because a wake-up costs more than most checks.
+ * Runs a task periodically, like {@link NodeThread#every}. The task can ask to sleep for several periods while it expects no work, because waking a thread costs more than most checks.
  */
 public final class Ticker {
   private final NodeThread thread;
@@ -16,7 +15,7 @@ public final class Ticker {
 
   // Used only by the thread
   private long ranNanos = System.nanoTime();
-  private int periods;
+  private int periods; // the length of the current sleep; 0 before the start
   private @Nullable Future<?> next;
 
   /**
@@ -29,8 +28,7 @@ public final class Ticker {
   }
 
   /**
-   * Starts the ticker, or cuts a long sleep short: the next run comes one period after the last,
-   * and counts as one. Any thread.
+   * Starts the ticker, or ends a sleep of several periods early. The task then runs one period after its previous run, or at once if that time has passed, and is told that it has slept for one period. May be called from any thread.
    */
   public void wake() {
     thread.execute(() -> {

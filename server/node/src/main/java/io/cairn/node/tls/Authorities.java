@@ -9,7 +9,7 @@ import java.util.List;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 
-/** The certificates of one file of authorities, and the check that trusts them. */
+/** The CA certificates of one file, and the trust manager that accepts what they have signed. */
 record Authorities(List<X509Certificate> certificates, X509ExtendedTrustManager trust) {
 
   /** The key exchange of TLS 1.3, as Java names it. */

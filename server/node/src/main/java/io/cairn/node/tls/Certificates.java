@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
-/** The contents of the TLS files at one moment, checked against each other. Immutable. */
+/** The contents of the TLS files as they were loaded together, checked against each other. Immutable. */
 final class Certificates {
   private static final Comparator<X509Certificate> BY_END =
       Comparator.comparing(X509Certificate::getNotAfter);
@@ -46,7 +46,7 @@ final class Certificates {
   final SslContext clientPort;
   final SslContext peerPort;
 
-  /** The certificates that the node cannot do without, in the order of their ends. */
+  /** The certificates that the node cannot do without, in the order of their expiry. */
   final List<X509Certificate> needed;
 
   private final Map<Setting, Path> files;

@@ -12,7 +12,7 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
-/** Checks a handshake's signatures, and then whether the port is for that certificate. */
+/** Checks the signatures of a handshake's certificate, and then whether that certificate may use the port. */
 final class CurrentTrust extends X509ExtendedTrustManager {
   private final Supplier<Authorities> authorities;
   private final Function<List<X509Certificate>, @Nullable String> objection;

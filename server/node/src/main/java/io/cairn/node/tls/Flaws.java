@@ -16,8 +16,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the reasons why callers would refuse the node's certificate. Each continues a sentence that
- * names the file. A renewal must add none. A start has no older files, so it reports them.
+ * Finds the reasons why callers would refuse the node's certificate. Each reason continues a sentence that names the file. A renewal is rejected if it would add one. At startup there are no older files to fall back on, so the reasons are only reported.
  */
 final class Flaws {
   /** The extended key usages serverAuth and anyExtendedKeyUsage. */
@@ -84,7 +83,7 @@ final class Flaws {
     return flaws;
   }
 
-  /** Returns a flaw that the renewal would add, or null. */
+  /** Returns a problem that the renewal would add, or null. */
   @Nullable String addedOrNull(Certificates former, Certificates next) {
     List<String> added = of(next);
     if (!added.isEmpty()) {
@@ -93,7 +92,7 @@ final class Flaws {
     if (!added.isEmpty()) {
       return added.get(0);
     }
-    // The other nodes still judge as this one did before.
+    // The other nodes still use the CAs that this node had before.
     String objection = !hasPeers ? null : former.rule.objectionOrNull(next.chain, former);
     if (objection != null && former.peers != null && former.peers.acceptNode(next.chain)) {
       return objection + ", so other nodes would refuse it";
@@ -139,7 +138,7 @@ final class Flaws {
     return certificate.getSubjectX500Principal().equals(certificate.getIssuerX500Principal());
   }
 
-  /** Unless the former certificate had the host of {@code listen}, clients may use any of its. */
+  /** Returns a host that clients may use and the renewal lacks, or null. Unless the former certificate had the host of {@code listen}, clients may use any host that it had. */
   private @Nullable String droppedHostOrNull(Certificates former, Certificates next) {
     List<String> used =
         !listen.isWildcard() && serves(former, listen.host())

@@ -16,8 +16,7 @@ import javax.naming.ldap.Rdn;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides for all three ports whether a certificate is a node's. A signature of {@code tls.peer-ca}
- * is not enough, because that authority may sign for clients too. Thread-safe.
+ * Decides for all three ports whether a certificate belongs to a node. A signature of {@code tls.peer-ca} is not enough, because that CA may sign for clients too. Thread-safe.
  */
 public final class NodeRule {
   private final List<String> allowedNames;

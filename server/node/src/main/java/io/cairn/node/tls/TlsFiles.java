@@ -103,7 +103,7 @@ public final class TlsFiles {
     }
   }
 
-  /** Takes files that have changed, and logs once a day if a certificate ends soon. */
+  /** Reloads the files if they have changed, and logs once a day if a certificate expires soon. */
   public synchronized void look() {
     Certificates former = files.value();
     boolean isNew = files.look();
@@ -218,12 +218,12 @@ public final class TlsFiles {
     return refused == null ? flaw : refused;
   }
 
-  /** Returns the time until the first needed certificate ends; negative after that. */
+  /** Returns the time until the first needed certificate expires; negative after that. */
   public Duration timeLeft(Instant now) {
     return Duration.between(now, Certificates.end(files.value().needed.get(0)));
   }
 
-  /** Returns a sentence if a needed certificate ends soon or has ended, else null. */
+  /** Returns a sentence if a needed certificate expires soon or has expired, else null. */
   public @Nullable String endingOrNull(Instant now) {
     for (X509Certificate needed : files.value().needed) {
       Instant end = Certificates.end(needed);

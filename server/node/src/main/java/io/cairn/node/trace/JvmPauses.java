@@ -3,8 +3,7 @@ package io.cairn.node.trace;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Finds the times at which this process did not run, by a timer that comes late. Unlike the garbage
- * collector's notifications, that also shows a CPU quota, swapping and a frozen virtual machine.
+ * Detects pauses of this process, from a timer that fires late. Unlike the garbage collector's notifications, this also reveals a CPU quota, swapping and a frozen virtual machine.
  */
 public final class JvmPauses {
   /** The timer's period, and the lateness from which it counts as a pause. */

@@ -19,8 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Times small syncs and reads, so that the node knows its disk even without work. Errors are left
- * to those who use the disk for data. One thread probes; any thread may ask.
+ * Times small fsyncs and reads, so that the node notices a slow disk even while it is idle. Errors are ignored here, and left to the code that uses the disk for data. One thread probes; any thread may read the results.
  */
 final class DiskProbe {
   private static final Logger LOG = LoggerFactory.getLogger(DiskProbe.class);

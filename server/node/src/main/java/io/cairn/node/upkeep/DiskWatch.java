@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Watches the node's disk. All shards share it, so each of its troubles is reported once. */
+/** Monitors the node's disk. All shards share it, so each of its problems is reported once. */
 public final class DiskWatch {
   private static final Logger LOG = LoggerFactory.getLogger(DiskWatch.class);
 

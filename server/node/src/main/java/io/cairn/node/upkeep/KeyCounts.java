@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
 final class KeyCounts {
   private static final Logger LOG = LoggerFactory.getLogger(KeyCounts.class);
 
-  /** Estimates take one part in this many of the thread's time. */
+  /** Estimates take at most the thread's time divided by this number. */
   private static final int TIME_PARTS = 250;
 
   /** Small, because all that an idle node has saved is spent in the first seconds of a load. */

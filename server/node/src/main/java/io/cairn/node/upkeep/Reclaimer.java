@@ -18,7 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives the space of deleted and replaced data back to the disk. The stores take turns. In its
+ * Frees the disk space of deleted and overwritten data. The stores take turns. In its
  * turn, a store is compacted if much of it is deleted or the disk is short of space, and then
  * {@linkplain KeyValueStore#collectGarbage searched for other garbage}. It is also compacted here
  * if the disk has no room for its own compactions. Used by one thread.
@@ -49,7 +49,7 @@ final class Reclaimer {
   /** Lets {@link SlowCursors} end the readers for which a compaction would keep what is deleted. */
   private static final long READERS_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-  /** Searches that find little take one part in this many of the thread's time. */
+  /** Searches that find little take at most the thread's time divided by this number. */
   private static final int SEARCH_PARTS = 50;
 
   /** Limits how long one slow step of a search delays the next. */
@@ -74,7 +74,7 @@ final class Reclaimer {
   }
 
   /**
-   * Gives turns until a store has had work to do, because the free space may be another then.
+   * Gives turns until a store has had work to do, because the free space may have changed then.
    * Returns true if one had.
    */
   boolean takeTurns(List<KeyValueStore> stores, long freeBytes, boolean isShort) {

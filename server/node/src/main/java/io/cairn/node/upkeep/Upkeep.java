@@ -29,13 +29,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The chores that a node does regularly for its shards and its disk, and their latest findings. Any
- * thread may ask for those.
+ * The tasks that a node runs periodically for its shards and its disk, and their latest results. Any thread may read the results.
  */
 public final class Upkeep {
   /**
-   * The threads, named {@code cairn-flush} and so on. The chores of one thread delay each other, so
-   * {@code TICK}, {@code WATCHDOG} and {@code DISK} get none that may wait for the disk.
+   * The threads, named {@code cairn-flush} and so on. The tasks of one thread delay each other, so {@code TICK}, {@code WATCHDOG} and {@code DISK} get none that may wait for the disk.
    */
   private enum On {
     FLUSH,
@@ -52,7 +50,7 @@ public final class Upkeep {
   }
 
   /**
-   * @param pauseMillis before each run; 0 if the chore is turned off
+   * @param pauseMillis before each run; 0 if the task is turned off
    * @param pausesAtRest the number of pauses before each run while the node rests
    */
   private record Chore(On thread, long pauseMillis, int pausesAtRest, Runnable task) {}
@@ -155,7 +153,7 @@ public final class Upkeep {
   }
 
   /**
-   * Starts all chores but the scrub.
+   * Starts all tasks but the scrub.
    *
    * @param hasJoined true once the node can serve calls
    */
@@ -241,7 +239,7 @@ public final class Upkeep {
     thread(On.SCRUB).close();
   }
 
-  /** {@linkplain Shards#stop Stops the shards}, and the chores that work on them. */
+  /** {@linkplain Shards#stop Stops the shards}, and the tasks that work on them. */
   public void stopWithShards(long timeoutMillis) {
     NodeThread reclaiming = thread(On.RECLAIM);
     shards.stop(

@@ -1,4 +1,4 @@
-/** Internal: the chores that a node does regularly for its shards and its disk. */
+/** Internal: the tasks that a node runs periodically for its shards and its disk. */
 @NullMarked
 package io.cairn.node.upkeep;
 

@@ -149,7 +149,7 @@ class OneMomentOverShardsTest {
     assertThat(balances.stream().mapToLong(Long::parseLong).sum()).as("%s", balances).isZero();
   }
 
-  /** Repeats the work on a thread. A merge may take a scan's moment. */
+  /** Repeats the work on a thread. A merge may take a scan's snapshot. */
   private void repeat(Runnable work) {
     AtomicLong done = new AtomicLong();
     Runnable loop =

@@ -49,7 +49,7 @@ class BackupNotesTest {
 
   @ParameterizedTest
   @CsvSource({"60000, PT12M", "0, PT26H"})
-  void aCutBecomesOverdue(long intervalMillis, Duration due) {
+  void theLastRestorePointBecomesOverdue(long intervalMillis, Duration due) {
     BackupNotes notes = open();
     notes.apply(cut(intervalMillis));
     now = now.plus(due);
@@ -59,7 +59,7 @@ class BackupNotesTest {
   }
 
   @Test
-  void aClockThatWasAheadSilencesNothingAndDoesNotWin() {
+  void aRestorePointWithAFutureDateIsOverdueAndIsReplacedByTheNextOne() {
     BackupNotes notes = open();
     notes.apply(cut(0));
     now = now.minus(Duration.ofDays(365));
@@ -69,7 +69,7 @@ class BackupNotesTest {
   }
 
   @Test
-  void aRestoreEndsOnlyAsAWholeAndAnOldCopyDoesNotReviveIt() {
+  void aRestoreEndsOnlyWithAllItsKeysAndStaysEndedAfterAMergeWithOlderNotes() {
     BackupNotes one = open();
     BackupNotes other = open();
     one.apply(begin("a/1"));
@@ -90,7 +90,7 @@ class BackupNotesTest {
   }
 
   @Test
-  void aLeaseThatAnOverlappingRestoreRevokedNeverReturns() {
+  void anOverlappingRestoreRevokesALeasePermanently() {
     BackupNotes notes = open();
     notes.apply(leased(begin("a/"), 1));
     notes.apply(leased(begin("b/"), 2));
@@ -110,7 +110,7 @@ class BackupNotesTest {
   }
 
   @Test
-  void ofRestoresThatBeginAtOnceOnTwoNodesTheLaterHoldsOnBoth() {
+  void bothNodesGiveTheLeaseToTheLaterOfTwoConcurrentRestores() {
     BackupNotes one = open();
     BackupNotes other = open();
     one.apply(leased(begin("a/"), 1));
@@ -122,7 +122,7 @@ class BackupNotesTest {
   }
 
   @Test
-  void aRepeatedRequestKeepsItsLeaseButALateOneTakesNone() {
+  void aRetriedBeginKeepsItsLeaseButIsIgnoredAfterALaterRestore() {
     BackupNotes notes = open();
     BackupsRequest first = leased(begin("a/"), 1).toBuilder().setPlannedStamp(0).build();
     notes.apply(first);

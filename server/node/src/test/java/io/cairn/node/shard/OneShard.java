@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 
-/** One shard with its chores, led by this process alone. */
+/** One shard with its periodic tasks, led by this process alone. */
 record OneShard(Shards shards, Upkeep upkeep, DataDirectory directory) {
   /**
    * Returns once the shard serves.

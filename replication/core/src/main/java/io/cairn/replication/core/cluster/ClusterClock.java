@@ -14,7 +14,7 @@ import java.util.function.LongSupplier;
  * While the clocks agree, it is this node's own.
  *
  * <p>A reading of another clock was taken at some moment of a round trip, and counts as the value
- * closest to this node's clock. So delays and pauses can hide a small skew, but never feign one.
+ * closest to this node's clock. So delays and pauses can hide a small skew, but never invent one.
  *
  * <p>Thread-safe. Reading the time never waits.
  */
@@ -28,7 +28,7 @@ public final class ClusterClock {
   /** Two clocks drift apart by at most one part in this many. */
   private static final long DRIFT_PARTS = 1000;
 
-  /** Another node's wall clock, at a moment between two times of the monotonic clock. */
+  /** A reading of another node's wall clock, taken between two times of this node's monotonic clock. */
   private record Reading(long wallMillis, long askedMillis, long answeredMillis) {}
 
   /**
@@ -55,13 +55,13 @@ public final class ClusterClock {
     return ownMillis(last) + last.latestShiftMillis;
   }
 
-  /** Like {@link #millis}, but the earlier time. So no tie makes an interval longer. */
+  /** Like {@link #millis}, but returns the earlier time after a tied vote, so that a tie never lengthens an interval. */
   public long earliestMillis() {
     Vote last = vote;
     return ownMillis(last) + last.earliestShiftMillis;
   }
 
-  /** If this node's clock is set, that counts only after the next vote. */
+  /** Returns this node's own time. A step of its wall clock takes effect only after the next vote. */
   private long ownMillis(Vote last) {
     long own = wallMillis.getAsLong();
     long expected = last.baseMillis + monotonicMillis.getAsLong();
@@ -99,7 +99,7 @@ public final class ClusterClock {
             steady(vote.latestShiftMillis, shifts.get(shifts.size() / 2)));
   }
 
-  /** Every step of the time costs a record in each shard's log, so noise must cause none. */
+  /** Suppresses jitter, because every step of the time costs a record in each shard's log. */
   private static long steady(long before, long now) {
     return Math.abs(now - before) > TOLERANCE_MILLIS ? now : before;
   }
@@ -122,7 +122,7 @@ public final class ClusterClock {
     return last.latestShiftMillis - last.earliestShiftMillis > TOLERANCE_MILLIS;
   }
 
-  /** Returns a sentence, unless most of the nodes that answer agree with this node's clock. */
+  /** Returns a warning for the operator, unless most of the nodes that answer agree with this node's clock. */
   public synchronized List<String> problems() {
     int voters = 1;
     List<String> differences = new ArrayList<>();

@@ -7,7 +7,7 @@ import io.cairn.replication.core.metadata.ProcessId;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The node around a {@link ClusterMember}: its clock, its state and its messages. */
+/** The clock, state and messaging that a {@link ClusterMember} needs from its node. */
 public interface ClusterHost extends ControllerHost {
 
   /** Returns the monotonic clock, which also runs while the process is paused. */

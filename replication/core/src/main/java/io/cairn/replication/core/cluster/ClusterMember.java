@@ -11,9 +11,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The decisions of one process as a member of its cluster. It exchanges {@link Heartbeats}, judges
- * its {@link Links}, and has the {@link ControllerRole} while it leads the metadata quorum. The
- * node and the simulator pass it their events and ticks, and do its I/O. One thread.
+ * The cluster logic of one node, without I/O. It exchanges {@link Heartbeats}, monitors the network with {@link Links}, and acts in the {@link ControllerRole} while it leads the metadata quorum. The node or the simulator passes it events and ticks, and does its I/O. Not thread-safe.
  */
 public final class ClusterMember {
 

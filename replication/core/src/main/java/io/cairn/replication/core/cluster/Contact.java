@@ -10,8 +10,7 @@ import java.util.List;
  * does not count, or every failover would take all nodes out of a load balancer at once. The node
  * asks at every tick, so a loss is timed from its beginning.
  *
- * <p>Whether the node's own client port is reached must not count, because a probe may be what
- * opens that port. Thread-safe.
+ * <p>The reachability of the node's own client port is ignored, because traffic may be routed to that port only once a health probe succeeds. Thread-safe.
  */
 public final class Contact {
 
@@ -40,7 +39,7 @@ public final class Contact {
   /** Returns why the node can neither answer nor forward some calls; empty if it can. */
   public synchronized List<String> cutOffBecause(
       int self, LinkStatus links, ClusterMetadata metadata, long nowNanos) {
-    // Only the end of a broken link that stands aside gives up its clients.
+    // Of the two ends of a broken link, only the node that stands aside stops serving clients.
     boolean canForward = !links.aside().containsKey(self) || reachesLeaders(self, links, metadata);
     boolean lacksLeader = leaders.isLost(canForward, nowNanos);
     if (majority.isLost(links.reachesMajority(), nowNanos)) {

@@ -7,9 +7,7 @@ import io.cairn.replication.core.metadata.QuorumView;
 import java.util.function.LongSupplier;
 
 /**
- * The metadata and the controller, as the quorum knows them or as other nodes have told them to
- * this node. A member of the quorum whose syncs hang, or whose port is blocked, learns nothing by
- * itself, and would keep its clients from the new leaders. One thread writes; any thread reads.
+ * This node's newest knowledge of the metadata and the controller, from its own Raft member or from other nodes' heartbeats. The second source matters when the Raft member's fsyncs hang or its port is blocked: the node would otherwise never learn of new leaders, and misroute its clients. One thread writes; any thread reads.
  */
 public final class Hearsay {
   final QuorumView quorum;

@@ -38,7 +38,7 @@ public record Heartbeat(
     suspects = List.copyOf(suspects);
   }
 
-  /** False for the report of a process that is well, and suspects no other. */
+  /** False if the sender is healthy and suspects no other process. */
   public boolean hasNews() {
     return !ready || leaving || diskFull || disk.sick() || !suspects.isEmpty();
   }

@@ -159,7 +159,7 @@ final class Heartbeats {
     }
   }
 
-  /** True if the node can be elected, but would not learn of it. */
+  /** True if the node could be elected leader, but would not receive the metadata that says so. */
   private boolean staysBehind(int nodeId, Heartbeat heartbeat) {
     if (!heartbeat.ready()
         || heartbeat.diskFull()

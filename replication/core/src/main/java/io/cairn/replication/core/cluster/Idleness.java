@@ -6,8 +6,7 @@ import io.cairn.replication.core.replica.PeerMessage;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Decides when a node rests, which means that it slows its timers because nothing has happened for
- * some seconds. Each part that gets work or news calls {@link #disturb}. Any thread.
+ * Detects that a node has been idle for some seconds, so that it can slow its timers to save CPU. The node is then said to <i>rest</i>. Each component calls {@link #disturb} when it gets work or news. Thread-safe.
  */
 public class Idleness {
   private final boolean isAllowed;
@@ -24,7 +23,7 @@ public class Idleness {
     return quietTicks.get() >= Timeouts.NODE_REST_TICKS;
   }
 
-  /** Ends the rest, or puts it off. On a busy node this costs one read. */
+  /** Ends the idle state, or restarts the wait for it. On a busy node this costs one read. */
   public final void disturb() {
     if (quietTicks.get() != 0 && quietTicks.getAndSet(0) >= Timeouts.NODE_REST_TICKS) {
       onRestEnded();
@@ -34,7 +33,7 @@ public class Idleness {
   /** Called by the thread that has ended the rest. */
   protected void onRestEnded() {}
 
-  /** Notes work for a replica. Only the rare rounds of a shard at rest do not disturb. */
+  /** Notes an input for a replica. Each input counts as activity, except for the rare heartbeat rounds of an idle shard. */
   public final void onInput(Input input) {
     boolean isRound =
         input instanceof Input.Received received

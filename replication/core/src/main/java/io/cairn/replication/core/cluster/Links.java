@@ -87,7 +87,7 @@ final class Links {
     }
   }
 
-  /** Takes another node's report. That of a second process beside a living one is ignored. */
+  /** Handles another node's report. Ignores it if it comes from a second process while the node's first one is still alive. */
   void onReport(ProcessId from, LinkReport report, ClusterMetadata metadata) {
     NodeMetadata node = metadata.nodes().get(from.nodeId());
     if (node == null || node.process().equals(from)) {
@@ -253,7 +253,7 @@ final class Links {
     return closed;
   }
 
-  /** A process that has ended looks cut off. Its successor may report before it has registered. */
+  /** True if the node runs. An ended process looks like a partitioned one, and its successor may report before it has registered. */
   private boolean runs(NodeMetadata node) {
     return node.nodeId() == self
         ? node.process().equals(setup.self())

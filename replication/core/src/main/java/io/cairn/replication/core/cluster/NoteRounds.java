@@ -12,9 +12,8 @@ import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /**
- * Keeps the notes about backups alike on all nodes, and decides when a node may rely on them. A
- * request first gathers the notes of the others, and a change is then sent to all. Both rounds need
- * a majority of the members. A node that was away catches up by a regular exchange.
+ * Replicates the cluster's backup notes (the last restore point, and unfinished restores) to all nodes, and decides when a node may rely on them. A request first collects the notes of the other nodes, and then sends its change to all. Both rounds need
+ * a majority of the members. A node that was down catches up through a periodic exchange.
  *
  * <p>The note of a restore is also its lease. A node honours it only for a short time after it has
  * gathered the notes of a majority. So a revoked lease is dead once all nodes have the new note, or
@@ -32,7 +31,7 @@ public final class NoteRounds {
   /** How long a node honours leases after the start of its last round that had a majority. */
   private static final long TRUST_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-  /** The same time on another machine, whose clock may run faster by an eighth. */
+  /** The same period as measured on another machine, whose clock may run faster by an eighth. */
   private static final int REVOCATION_MILLIS =
       (int) TimeUnit.NANOSECONDS.toMillis(TRUST_NANOS * 9 / 8);
 

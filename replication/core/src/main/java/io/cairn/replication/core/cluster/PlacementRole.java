@@ -369,8 +369,7 @@ final class PlacementRole {
   }
 
   /**
-   * A transfer holds for some time. It holds for a day whenever its node copes and nothing else has
-   * happened, because following the daily load would gain nothing.
+   * True while a transfer keeps its leader from being moved again. That lasts for a day if the node copes and nothing else has changed, because following the daily load cycle would gain nothing.
    */
   private boolean holds(Transferred transfer) {
     boolean isCalm =

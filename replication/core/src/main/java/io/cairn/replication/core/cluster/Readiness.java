@@ -64,7 +64,8 @@ public final class Readiness {
     }
     if (own != null && own.process().equals(self)) {
       if (!own.alive() && aside != null) {
-        // A distant node stands aside for good, and steps in as soon as another one stops.
+        // A node at another site stands aside permanently, and steps in as soon as another node
+        // stops.
         boolean canStepIn =
             aside == StandAside.Reason.SLOW_LINK
                 && metadata.shards().values().stream()

@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The free space of the node, and the size and load of its shards.
+ * The free disk space of a node, and the size and load of its shards.
  *
  * @param busy true if most of its machine's processor time is used, by the node or by others, or if
  *     its disk limits its reads

@@ -31,7 +31,7 @@ public record Command(
     Frontier read,
     @Nullable BooleanSupplier fence) {
 
-  /** The failed check of an {@link Write.Kind#EXTEND_EXPIRY} that has left its key alone. */
+  /** The number of the failed check if {@link Write.Kind#EXTEND_EXPIRY} changes nothing, because the key already lives longer. */
   public static final int LIVES_LONGER = 2;
 
   /** A command without a fence. */

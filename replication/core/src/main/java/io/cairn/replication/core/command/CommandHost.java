@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A node and its replica of one shard, as a {@link CommandRun} sees them. */
+/** The operations that a {@link CommandRun} needs from its node and from the replica of its shard. */
 public interface CommandHost {
 
   /** The result of {@link #cachedOrNull} for a key that the store must read from its disk. */

@@ -26,10 +26,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs a command, or one shard's part of it, on the shard's leader. It looks up the keys like a
- * read, and proposes the write. The replica brings the {@link Look} up to date and has it judged.
+ * read, and proposes the write. The replica brings the {@link Look} up to date and has the command evaluated against it.
  *
- * <p>If nothing is written, the reply waits like that of a STRONG read. The values behind the
- * judgement must be committed, and it must be certain that no other node led meanwhile.
+ * <p>If nothing is written, the reply waits like that of a STRONG read. The values that were evaluated must be committed, and it must be certain that no other node led meanwhile.
  *
  * <p>One thread at a time: each step hands the run to the next through the {@link CommandHost}.
  */
@@ -40,7 +39,7 @@ public final class CommandRun {
   /** The thread that begins the run looks up at most this number of keys itself. */
   private static final int FEW_KEYS = 16;
 
-  /** A value that is logged again may grow by so much after the lookup, as a busy counter does. */
+  /** The extra space for a value that is logged again, because it may grow after the lookup, as a busy counter does. */
   private static final int SPARE_BYTES = 64;
 
   /**
@@ -128,10 +127,10 @@ public final class CommandRun {
     private boolean lacksNeededValue;
     private List<byte[]> planned = List.of();
 
-    /** The operations as planned, and after the judgement as logged. */
+    /** The operations as planned, and after the evaluation as logged. */
     private List<byte[]> operations = List.of();
 
-    /** Null if the replica has not asked, because it knows the result of an earlier attempt. */
+    /** Null if the replica has not evaluated the command, because it knows the result of an earlier attempt. */
     private @Nullable Judgement judgement;
 
     private long judgedHighWatermark;

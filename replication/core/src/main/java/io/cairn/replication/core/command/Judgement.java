@@ -12,7 +12,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of judging a command against the state of its keys.
+ * The result of evaluating a command against the current state of its keys.
  *
  * @param failedCheck the number of the first check that does not hold, from 1; 0 if all hold
  * @param problem why the command cannot be done; null if it can

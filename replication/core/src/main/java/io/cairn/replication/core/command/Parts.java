@@ -18,7 +18,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** A command split by shard. It takes the judgement of each part, and joins them into one reply. */
+/** A command that is split into one part for each shard. Collects the evaluation of each part, and combines them into one reply. */
 public final class Parts {
 
   /** One shard's part, with the places of its checks and gets in the whole command. */
@@ -113,7 +113,7 @@ public final class Parts {
     }
   }
 
-  /** Takes a problem that the {@linkplain Problem#isJudged judgement} of a part has found. */
+  /** Takes a problem that the {@linkplain Problem#isJudged evaluation} of a part has found. */
   public void add(Problem judged) {
     problem = isTooLarge() ? problem : judged;
   }
@@ -139,8 +139,7 @@ public final class Parts {
   }
 
   /**
-   * Returns the reply to the whole command, which is the one that a single shard would give. But if
-   * a check failed, it has no values: that part locked nothing, so they are of different moments.
+   * Returns the reply to the whole command, which is the one that a single shard would give. But if a check failed, it has no values: that part locked nothing, so the values would not be from one point in time.
    *
    * @param written what all shards have logged
    */

@@ -6,7 +6,7 @@ import io.cairn.replication.core.replica.WriteResult;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The end of a command, or of one shard's part of it. */
+/** The result of a command, or of one shard's part of it. */
 public sealed interface Reply {
 
   /**

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** The step that a shard takes for a command: all of it, or one phase of its commit. */
+/** The work that a shard does for a command: the whole command, or one phase of its two-phase commit. */
 public sealed interface Stage {
 
   /** Returns the id of the proposal. The first of {@link #operations} carries it. */

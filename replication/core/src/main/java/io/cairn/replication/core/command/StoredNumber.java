@@ -4,7 +4,7 @@ import io.cairn.replication.core.record.Key;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/** Numbers as increments store them: a whole number of 64 bits, as decimal text. */
+/** The format in which increments store a number: a 64-bit integer as decimal text. */
 public final class StoredNumber {
   /** The longest text of a number. */
   static final Key LONGEST = text(Long.MIN_VALUE);

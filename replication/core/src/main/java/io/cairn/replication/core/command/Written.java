@@ -135,7 +135,7 @@ public record Written(int shard, long epoch, long offset, List<byte[]> operation
   }
 
   private static boolean isSame(byte[] logged, byte[] operation) {
-    boolean keepsExpiry = Operation.expiry(operation) == Long.MAX_VALUE; // see Judgement.plan
+    boolean keepsExpiry = Operation.expiry(operation) == Long.MAX_VALUE; // see Evaluation.plan
     return Operation.changesOneKey(logged)
         && Operation.key(logged).equals(Operation.key(operation))
         && Operation.isDelete(logged) == Operation.isDelete(operation)
@@ -144,8 +144,7 @@ public record Written(int shard, long epoch, long offset, List<byte[]> operation
   }
 
   /**
-   * Returns the version of each write. It goes by keys, not by places, because the shards may have
-   * changed since the writes were logged. A clear has the version with which it deleted its first
+   * Returns the version of each write. It matches writes by key rather than by position, because the shards may have changed since the writes were logged. A clear has the version with which it deleted its first
    * key.
    */
   static List<Long> versions(List<Write> writes, List<Written> logged) {

@@ -10,7 +10,7 @@ import io.cairn.replication.core.transaction.TransactionId;
 import java.util.function.Consumer;
 
 /**
- * A node and its replica of one shard, as {@link Coordinator} and {@link Participant} see them. No
+ * The operations that {@link Coordinator} and {@link Participant} need from their node and from the replica of their shard. No
  * method blocks. All callbacks run on the thread that calls those two classes.
  */
 public interface CommitNode {

@@ -143,8 +143,7 @@ public final class Coordinator {
   }
 
   /**
-   * @param lastNumber the numbers of transactions count on from here. They become write ids, so a
-   *     client that could predict one could use it first, and that part would count as a retry.
+   * @param lastNumber the number before that of the first transaction. The numbers become write ids, so they must be unpredictable: a client could otherwise use one first, and the transaction's part would count as a retry.
    */
   public Coordinator(int shard, CommitNode node, long lastNumber) {
     this.shard = shard;

@@ -26,8 +26,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command over several shards, on the leader of its deciding shard. The {@link Coordinator} takes
- * it through the commit. Only for the coordinator's thread.
+ * Runs a command that spans several shards, on the leader of its deciding shard. The {@link Coordinator} drives its two-phase commit. Only the coordinator's thread may use it.
  */
 public final class DistributedCommand implements Coordinator.Transaction {
 
@@ -113,12 +112,12 @@ public final class DistributedCommand implements Coordinator.Transaction {
     if (take(shard, reply)) {
       return reply instanceof Answer answer && answer.done() ? Vote.PREPARED : Vote.NOT_MET;
     }
-    // Whatever became of the part, the command is aborted: only a problem says that.
+    // The command is aborted whatever became of the part, and only a problem reports that.
     refusal = reply instanceof Problem ? reply : Problem.ofPart(shard, Refusal.NOT_SERVING);
     return Vote.REFUSED;
   }
 
-  /** Takes the judgement of a part. Returns false if the reply is none. */
+  /** Records the evaluation of a part. Returns false if the reply does not contain one. */
   private boolean take(int shard, Reply reply) {
     if (reply instanceof Answer answer) {
       parts.add(shard, answer);

@@ -26,10 +26,7 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds where the feeds of one request begin or continue on a node. Make one for each request.
- *
- * <p>A place follows its keys. It reads the log of its shard up to a split, and becomes two places
- * there. A merged shard's log is gone, so only a place at its very end continues. That place waits
+ * Resolves where the change feeds of one request start or resume on this node. Create one instance for each request. <p>A {@code Place}, the feed's position in one key range, follows its keys. The feed reads the log of its shard up to a split, where the place becomes two. A merged shard's log is gone, so only a place at its very end continues. That place waits
  * until the neighbour's place has reached the merge, and then the two become one. Whatever these
  * rules cannot follow is refused.
  */

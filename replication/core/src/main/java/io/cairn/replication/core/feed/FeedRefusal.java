@@ -3,7 +3,7 @@ package io.cairn.replication.core.feed;
 import io.cairn.replication.core.position.Bound;
 
 /**
- * Why a node does not begin or continue a change feed.
+ * The reason why a node cannot start or resume a change feed.
  *
  * @param shard the shard that it concerns, or {@link #NO_SHARD}
  * @param message for the user

@@ -6,7 +6,7 @@ import io.cairn.replication.core.position.Bound;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Why a replica cannot continue a feed. */
+/** The reason why a replica cannot continue a change feed. */
 public enum Obstacle {
   /** The replica does not know yet that the feed's last change is committed. */
   AHEAD,

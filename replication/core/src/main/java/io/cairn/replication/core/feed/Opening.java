@@ -7,10 +7,10 @@ import java.util.List;
 public sealed interface Opening permits Opening.Accepted, FeedRefusal {
 
   /**
-   * The feeds of one stream. Their places and the waiting ones are the stream's cursor.
+   * The feeds of one stream. Their positions and the waiting ones make up the stream's cursor.
    *
    * @param feeds one for each shard whose log is read; may be empty
-   * @param waiting places at the end of merged shards. They stay in the cursor until the feed of
+   * @param waiting positions at the end of merged shards. They stay in the cursor until the feed of
    *     the neighbour has reached the merge.
    */
   record Accepted(List<ShardFeed> feeds, List<Place> waiting) implements Opening {}

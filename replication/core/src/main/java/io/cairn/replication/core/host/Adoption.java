@@ -18,9 +18,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings a node's replicas in line with the newest metadata: opens those that come, splits, passes
- * the metadata on, and deletes those that go. It never waits, so a shard whose store is full or
- * busy holds up no other. One for each process; one thread at a time.
+ * Reconciles a node's replicas with the newest metadata: it opens newly assigned replicas, carries out splits, passes the metadata on, and deletes replicas that have moved away. It never blocks, so a shard whose store is full or busy delays no other shard. Each process has one instance, which is not thread-safe.
  *
  * <p>A replica keeps its keys until the shard that takes them over has them on this node (I17). So
  * a new shard is made from whatever its parent has here, also on a node that has missed the split.
@@ -290,7 +288,7 @@ public final class Adoption {
     while (origin != null) {
       int parent = origin.shard();
       if (suspended.contains(parent) && !isUnmade(parent)) {
-        return origin; // nobody knows what its files have until they are mended
+        return origin; // the contents of its files are unknown until they are repaired
       }
       ReplicaStatus status = jobs.contains(parent) ? null : runningOrNull(parent);
       if (status != null && status.logEndOffset() > 0 && !splits.containsKey(parent)) {
@@ -411,7 +409,7 @@ public final class Adoption {
     return areAllWithdrawn;
   }
 
-  /** True if the shard was merged, and a replica that has missed the merge may yet have to lead. */
+  /** True if the shard was merged, and its data must stay because a replica that has missed the merge may still have to lead. */
   private boolean isAwaitedByHeir(int shard) {
     Heirs heirs = Heirs.of(newest, shard);
     return heirs.shards().stream()

@@ -9,7 +9,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The node as its {@link Adoption} needs it. No method waits.
+ * The operations that {@link Adoption} needs from its node. No method blocks.
  *
  * <p>{@link #open}, {@link #split} and {@link #delete} only begin a job. When it has ended, the
  * node calls {@link Adoption#onJobEnded}, but not from within these methods. A job may fail, for

@@ -9,10 +9,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a damaged replica is known to have held. Decides whether its files may be the last copy of
- * confirmed writes (I16).
- *
- * <p>The replica is judged as a sound one is when it joins a leader. The two histories show where
+ * What a damaged replica is known to have held. Decides whether its files may be the last copy of acknowledged writes, and must therefore be kept (invariant I16). <p>The check is the same as for a healthy replica that joins a leader. The two histories show where
  * the logs diverge. A record after that offset counts as confirmed if it is known to be committed,
  * has an EVENTUAL write, or cannot be read. The others are the usual leftovers of a failover.
  *

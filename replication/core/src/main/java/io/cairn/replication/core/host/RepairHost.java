@@ -9,7 +9,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The node as its {@link Repairs} need it. No method waits.
+ * The operations that {@link Repairs} needs from its node. No method blocks.
  *
  * <p>{@link #stop}, {@link #copy}, {@link #reopen} and {@link #discard} only begin a job. When it
  * has ended, the node calls {@link Repairs#onJobEnded}, but not from within these methods.

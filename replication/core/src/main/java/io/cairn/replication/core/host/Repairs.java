@@ -39,7 +39,7 @@ public final class Repairs {
   /** The pause before damaged files are tried again. The operator may mend them meanwhile. */
   private static final long REOPEN_NANOS = 10_000_000_000L;
 
-  /** How long a node that has offered a damaged copy counts as no better than this one. */
+  /** After a node has offered a damaged copy, its replica counts as no better than this one for this long. */
   private static final long DISTRUST_NANOS = 3_600_000_000_000L;
 
   private enum Job {
@@ -49,7 +49,7 @@ public final class Repairs {
     DISCARD
   }
 
-  /** The progress with one suspended shard. */
+  /** The state of the repair of one suspended shard. */
   private static final class Repair {
     @Nullable Job job;
     boolean isStopped;
@@ -132,7 +132,7 @@ public final class Repairs {
   }
 
   /**
-   * A leader stops only in a newer epoch, because it could not resume its own after a reopening.
+   * Proposes that a healthy replica takes over. A damaged leader stops only once there is a newer epoch, because it could not resume its own after it is reopened.
    */
   private void maybeHandOver(
       ClusterMetadata metadata, ShardMetadata agreed, List<Integer> better, long nowNanos) {
@@ -233,7 +233,7 @@ public final class Repairs {
       Repair repair, ClusterMetadata metadata, ShardMetadata agreed, long nowNanos) {
     List<Integer> better = betterOnes(metadata, agreed, nowNanos);
     IsrChange change = changeOrNull(repair, metadata, agreed, better);
-    // If the lead comes back after a resignation, the unchecked members cannot run either.
+    // If leadership returns after a resignation, the unchecked members cannot run either.
     boolean isBack =
         change instanceof IsrChange.Resign
             && repair.resignedEpoch != 0
@@ -267,8 +267,7 @@ public final class Repairs {
   }
 
   /**
-   * The metadata may still name a leader that has just been lost with its disk. If the only
-   * follower that still has its disk left then, no replica could ever be elected, not even after
+   * Proposes the change, but leaves the ISR only if the leader answers. The metadata may still name a leader that has just been lost with its disk. If the only follower that still has its disk then left the ISR, no replica could ever be elected, not even after
    * the operator has mended its files.
    */
   private void propose(IsrChange change, ClusterMetadata metadata) {

@@ -30,7 +30,7 @@ public final class LinkMeter {
   /** A backlog is remembered for this long, because the replicas need time to recover from it. */
   private static final int BACKLOG_TICKS = 40;
 
-  /** The peer sends its probes from a thread with other work, so their silence gets more time. */
+  /** The silence, in timeouts, after which the peer's probes count as missing. It is longer because the peer sends them from a thread that has other work. */
   private static final int UNHEARD_TIMEOUTS = 3;
 
   private static final long NONE = Long.MAX_VALUE;

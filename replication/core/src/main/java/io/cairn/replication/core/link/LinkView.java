@@ -32,7 +32,7 @@ public final class LinkView {
   /** The losses of a good long-distance link stay below this penalty, plus its round trip. */
   private static final long LOSSY_MICROS = 10 * MICROS_PER_LOSS;
 
-  /** An echo waits for a thread about so many times at each end of a link. */
+  /** The approximate number of times that an echo waits for a thread at each end of a link. */
   private static final int WAITS_PER_ECHO = 2;
 
   /** From this rate on, a node's own records may fill the queues of its network. */
@@ -51,7 +51,7 @@ public final class LinkView {
   /** The nodes to which a connection has broken since their last report. */
   private final Set<Integer> doubted = new TreeSet<>();
 
-  /** Outlasts the reports, but not for ever: the node may return with a release that sends none. */
+  /** Kept longer than the reports, but not for ever, because the node may return with a release that sends none. */
   private final Map<Integer, Entry> lastEntries = new TreeMap<>();
 
   /** The nodes at either end of a link on which records queued at the last tick. */
@@ -127,7 +127,7 @@ public final class LinkView {
     return sharedLoad.allowedLosses() > 0;
   }
 
-  /** Returns the lower quartile of all links, since most of them may touch a faulty minority. */
+  /** Returns the lower quartile over all links. A median would not do, because most links may touch a faulty minority of the nodes. */
   private long ofBetterLinks(ToLongBiFunction<Integer, Integer> figure) {
     List<Long> figures = new ArrayList<>();
     for (int a : entries.keySet()) {

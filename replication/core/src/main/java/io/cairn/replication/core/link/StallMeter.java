@@ -4,24 +4,22 @@ import io.cairn.replication.core.link.LinkReport.Stalls;
 import java.util.Arrays;
 
 /**
- * Measures how long work waits for the threads of this process. A garbage collection, a CPU quota
- * or a busy machine delays echoes just as a bad link does, and only the process itself can tell
- * which it was. Not thread-safe.
+ * Measures how long tasks wait for the threads of this process. A garbage collection, a CPU quota or a busy machine delays the replies to network probes just as a bad link does. The process reports these stalls, so that other nodes do not blame its links for them. Not thread-safe.
  */
 public final class StallMeter {
 
   /** A wait of this length is a pause. */
   public static final long PAUSE_MILLIS = 500;
 
-  /** An answer passes several threads, so waits of this length can make a link seem broken. */
+  /** A wait of this length is a stall. A reply passes through several threads, so such waits can make a link seem broken. */
   private static final long STALL_MILLIS = 200;
 
-  /** After a stall, the links need this long to answer again, or to reconnect. */
+  /** How long a stall is still reported after it has ended, because the links need time to answer again or to reconnect. */
   private static final long RECOVERY_MILLIS = 3_000;
 
   private static final long MEMORY_MILLIS = 60_000;
 
-  /** More than a {@link LinkMeter} has, so that waits are remembered as long as their echoes. */
+  /** The number of recent waits that are kept. It exceeds the number of samples in a {@link LinkMeter}, so that a wait is remembered for as long as the probe that it delayed. */
   private static final int SAMPLES = 32;
 
   private final long[] samples = new long[SAMPLES];
@@ -56,7 +54,7 @@ public final class StallMeter {
     return new Stalls(upperQuartileMicros(), stalledMillis, longestMillis);
   }
 
-  /** At least a quarter of the echoes meet no longer wait, and those make the round trip. */
+  /** Returns the 75th percentile of the recent waits. A link's round trip is taken from the fastest quarter of its probes, and at least that many probes have waited no longer than this. */
   private long upperQuartileMicros() {
     long[] sorted = Arrays.copyOf(samples, (int) Math.min(sampleCount, SAMPLES));
     Arrays.sort(sorted);

@@ -53,7 +53,7 @@ public final class RetryWindow {
   private long startOffset;
   private long endOffset;
 
-  /** So many of the newest operations are not in the table yet. */
+  /** The number of newest operations that are not in the hash table yet. */
   private int unindexed;
 
   public RetryWindow(int operations, long offset) {

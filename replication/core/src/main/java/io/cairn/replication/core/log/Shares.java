@@ -4,8 +4,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Divides amounts among the shards of a node, as they come and go: one half equally, and one half
- * by their recent work. So one busy shard among many idle ones gets half. Any thread.
+ * Divides a budget among the shards of a node, as shards come and go. One half is divided equally, and the other half in proportion to recent work, so one busy shard among many idle ones gets about half. Thread-safe.
  */
 public final class Shares {
   /** Work counts for about this many ticks. */
@@ -15,7 +14,7 @@ public final class Shares {
   private final AtomicLong totalWeight = new AtomicLong();
   private volatile int expected;
 
-  /** Counts at least so many members, so that the first ones to join leave enough for the rest. */
+  /** Assumes at least this number of members, so that the first ones to join leave enough for the rest. */
   public void expect(int count) {
     expected = count;
   }

@@ -20,10 +20,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares the links of the nodes, as {@link SickDisks} compares their disks. A node is at fault
- * once it has been outside the {@link HealthySet} for a while. It is cleared after a quiet period,
- * which grows with each relapse of its process. A node is not blamed for what its own start or a
- * pause of its process explains. Not thread-safe.
+ * Finds the nodes whose network links are bad, as {@link SickDisks} does for disks. A node is at fault
+ * once it has been outside the {@link HealthySet} for a while. It is cleared after a quiet period, which grows each time that its process relapses. A node is not blamed for trouble that its own startup or a process pause explains. Not thread-safe.
  */
 final class BadLinks {
 
@@ -93,7 +91,8 @@ final class BadLinks {
             .map(NodeMetadata::nodeId)
             .toList();
     Set<Integer> quick = quickOf(running, metadata, quorum.members());
-    // Lossy links break now and then. Their nodes must not outvote a quick one at that moment.
+    // Lossy links break now and then. While they are broken, their nodes must not outvote a fast
+    // node.
     List<Integer> candidates = new ArrayList<>(running);
     quick.forEach(kept -> candidates.removeIf(other -> view.isBroken(kept, other)));
     connected = choose(candidates, metadata, quorum.members(), view::isBroken);
@@ -118,7 +117,7 @@ final class BadLinks {
       probation.onStalled(view.stalledTicks(nodeId), view.pauseTicks(nodeId));
       probation.cutOffTicks = isCutOff(nodeId) ? probation.cutOffTicks + ticks : 0;
       if (isCutOff(nodeId) && !outvoted.contains(nodeId)) {
-        // The time in which the link only seemed slow counts towards the longer limit alone.
+        // The time in which the link only seemed slow counts only towards the longer limit.
         int limitTicks = probation.cutOffTicks >= timeoutTicks ? timeoutTicks : slowTicks;
         probation.onOutside(Reason.BROKEN_LINK, ticks, limitTicks);
       } else if (isQuick || probation.isDistant) {
@@ -271,7 +270,7 @@ final class BadLinks {
     return faultOrNull(nodeId) == Reason.SLOW_LINK;
   }
 
-  /** Ends quiet periods early if the other members would be no majority. */
+  /** Ends quiet periods early if the remaining members would not form a majority. */
   private void recallWhereNeeded(List<Integer> members) {
     long sound = members.stream().filter(member -> faultOrNull(member) == null).count();
     for (int member : members) {

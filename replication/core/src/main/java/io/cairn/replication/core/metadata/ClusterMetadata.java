@@ -18,9 +18,7 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that the nodes of a cluster have agreed on; immutable. Only {@link #apply} makes the next
- * version. It checks that an epoch has one leader (I3), that epochs and versions grow, and that
- * leaders run.
+ * The cluster metadata: everything that the nodes have agreed on through Raft. Immutable; only {@link #apply} makes the next version. It checks that an epoch has one leader (I3), that epochs and versions grow, and that leaders are alive.
  *
  * @param version counts the changes of the metadata
  * @param level the {@linkplain FeatureLevel feature level}; {@link FeatureLevel#NONE} without nodes

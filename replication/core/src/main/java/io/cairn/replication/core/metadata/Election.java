@@ -3,7 +3,7 @@ package io.cairn.replication.core.metadata;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The rules by which a shard without a leader gets one, and keeps a replica that can lead. */
+/** The rules for electing a shard's leader, and for keeping an electable replica in its ISR. */
 record Election(ClusterMetadata metadata) {
 
   /**
@@ -94,8 +94,7 @@ record Election(ClusterMetadata metadata) {
   }
 
   /**
-   * Chooses among equal replicas, so that the shards of a failed node do not all go to one other.
-   * The multiples of the golden ratio lie evenly between 0 and 1, also if only every third counts.
+   * Breaks ties between replicas, so that the shards of a failed node do not all move to the same node. It uses multiples of the golden ratio, which are evenly spread between 0 and 1 even if only every third one is taken.
    */
   private int turnOf(int shard, int candidates) {
     long fraction = Integer.toUnsignedLong(shard * 0x9E3779B9);

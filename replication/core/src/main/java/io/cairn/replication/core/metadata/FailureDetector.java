@@ -223,7 +223,7 @@ public final class FailureDetector {
     return changes;
   }
 
-  /** A controller to which most members fall silent together should doubt its own link instead. */
+  /** True if the controller hears a majority. If most members fall silent at once, its own link is the likely cause. */
   private boolean hearsMajority() {
     List<Integer> members = standAside.members();
     long recently = Math.max(hintTicks, patience * timeoutTicks / 2);

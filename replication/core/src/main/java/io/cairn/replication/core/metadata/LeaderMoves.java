@@ -3,7 +3,7 @@ package io.cairn.replication.core.metadata;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Finds the leaders that a change replaces on purpose, as opposed to those that have failed. */
+/** Finds the leaders that a metadata change replaces deliberately, as opposed to after a failure. */
 public final class LeaderMoves {
   private LeaderMoves() {}
 

@@ -193,7 +193,7 @@ public final class StandAside {
     if (hasSpare
         && links.isOutside(nodeId)
         && links.outsideTicks(nodeId) < (long) STEP_IN_TIMEOUTS * timeoutTicks()) {
-      return false; // writes wait for the spare, instead of ending below their level
+      return false; // writes wait for the spare replica, instead of failing with BELOW_LEVEL
     }
     return links.isConnected(leader)
         && reachesMajority(leader)

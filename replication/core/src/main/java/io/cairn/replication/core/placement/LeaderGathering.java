@@ -8,9 +8,7 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Decides whether one node should lead all shards. Several leaders divide every batch, and each
- * node syncs and acknowledges each part, so one leader is faster until it runs out of processor
- * time. The reasons for the rules are in docs/internals/decisions/0015-placement.md.
+ * Decides whether one node should lead all shards. Several leaders split every batch of a client, and each node fsyncs and acknowledges each part, so a single leader is faster until it runs out of CPU. The reasons for the rules are in docs/internals/decisions/0015-placement.md.
  *
  * <p>Keeps the history of the load, because {@link Placement} is stateless. It reads no clock. One
  * thread.
@@ -23,12 +21,11 @@ public final class LeaderGathering {
     GATHER
   }
 
-  /** Operations a second of the whole cluster, below which calls rarely share a batch. */
+  /** The cluster's load, in operations per second, below which calls rarely share a batch. */
   private static final long LEAST_LOAD = 1_000;
 
   /**
-   * Leaders do not gather while their gets wait for the disks this long in a second, all added up.
-   * Each disk and each cache then serves its own keys, which one leader would give up.
+   * Leaders stay spread while their gets wait for the disks this many milliseconds per second in total. Each node's disk and cache then serve their own keys, and a single leader would lose that.
    */
   private static final long MOST_READ_MILLIS = 1_000;
 
@@ -79,7 +76,8 @@ public final class LeaderGathering {
       // A few expensive calls, such as long scans, say nothing about the load that one can serve.
       tooMuchLoad = Math.max(tooMuchLoad, isLoaded ? highestLedLoad(metadata, usages) : 0);
     }
-    // Spreading ends the strain, so only a much lower load shows that one leader is enough again.
+    // Spreading ends the CPU shortage, so only a much lower load shows that one leader is enough
+    // again.
     calmTicks = isStrained || (isLoaded && 2 * load >= tooMuchLoad) ? 0 : calmTicks + passedTicks;
     if (calmTicks >= timeouts.coolDownTicks()) {
       tooMuchLoad = 0;

@@ -51,11 +51,7 @@ record LeaderPlacement(
   private static final long MIN_LOAD = 1_000;
 
   /**
-   * A difference of up to a node's measured load divided by this may be noise. Without that margin,
-   * the fluctuations of busy shards would send a quieter one back and forth. A move that also evens
-   * out the number of leaders needs no margin, because the way back does. That is enough only if
-   * the shard has at least half the load of the busiest one on either node, or is quiet: a quiet
-   * one needs both margins for the way back.
+   * A difference of up to a node's measured load divided by this number may be noise. Without that margin, the fluctuations of busy shards would send a quieter shard back and forth. A move that also evens out the number of leaders needs no margin, because the reverse move needs one. That is enough only if the shard has at least half the load of the busiest shard on either node, or is quiet: moving a quiet shard back needs both margins.
    */
   private static final int NOISE_DIVISOR = 8;
 
@@ -108,8 +104,7 @@ record LeaderPlacement(
   }
 
   /**
-   * Gives one more shard to the node that leads the most. That only adds to its lead, so the moves
-   * come to an end. They are slow, so that the node can report when it has enough.
+   * Moves one more shard to the node that already leads the most. Each move only increases that node's share, so the moves come to an end. They are slow, so that the node can report when it is saturated.
    */
   private void gather() {
     Map<Integer, Integer> counts = new TreeMap<>();
@@ -177,7 +172,7 @@ record LeaderPlacement(
           led);
     }
 
-    /** The errors of many shards cancel out, but those of the two busiest ones may add up. */
+    /** Returns the margin for measurement noise. The errors of many shards cancel out, but those of the two busiest shards may add up. */
     private long margin(int leader, int target) {
       long two =
           noiseOf(busiest.getOrDefault(leader, MIN_LOAD))

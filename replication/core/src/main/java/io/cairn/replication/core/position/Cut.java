@@ -6,8 +6,7 @@ import io.cairn.replication.core.record.KeySelection;
 import java.util.List;
 
 /**
- * One moment of the whole cluster: the ends of all logs, at a time when no transaction was in
- * doubt. The versions of a key only grow, so a cut keeps its meaning through splits and merges.
+ * A consistent point in time across all shards, for a restore point or a snapshot read: the ends of all logs at a time when no transaction was in doubt. The versions of a key only grow, so a cut keeps its meaning through splits and merges.
  *
  * @param bounds has a bound for every key
  */
@@ -34,7 +33,7 @@ public record Cut(Frontier bounds) {
   }
 
   /**
-   * True if the change happened before this moment.
+   * True if the change happened before this cut.
    *
    * @param key for a range delete, its first key
    */

@@ -15,7 +15,7 @@ public final class CutArrival {
   public enum State {
     AWAITED,
     REACHED,
-    /** The feed has left the epoch of a bound unseen. The cut must not be used. */
+    /** The feed has moved past the epoch of a bound without being seen in it. The cut must not be used. */
     MISSED
   }
 

@@ -26,7 +26,7 @@ public final class Session {
   /** For each span of the layout, the offset for write ids. Descriptions raise it too. */
   private long[] forWrites = new long[0];
 
-  /** The answers that the layout does not explain, one span for each shard and epoch. */
+  /** The answers that do not match the client's shard map, one span for each shard and epoch. */
   private final List<Span> strays = new ArrayList<>();
 
   /** The answers from before this layout. */

@@ -1,5 +1,5 @@
 /**
- * Internal: positions: how far somebody has seen which keys. Sessions, write ids, scanned ranges
+ * Internal: positions that say how far a reader has seen each range of keys. Sessions, write ids, scanned ranges
  * and cursors all use them. Clients run this code too.
  */
 @NullMarked

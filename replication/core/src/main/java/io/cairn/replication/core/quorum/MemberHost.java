@@ -3,7 +3,7 @@ package io.cairn.replication.core.quorum;
 import java.util.Collection;
 
 /**
- * The effects of {@link MemberLife}, and what it reads from its node. No method may call back
+ * The I/O that {@link MemberLife} needs from its node. No method may call back
  * before it returns.
  *
  * <p>An effect on the disk returns false if the disk is full, and is then repeated. After any other

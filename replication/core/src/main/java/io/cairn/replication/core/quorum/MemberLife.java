@@ -15,8 +15,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides when a member of the metadata quorum may run Raft, and with which files.
  *
- * <p>Raft is safe only if no member forgets a vote or an entry. So a disk that may have forgotten
- * one, because it is empty, damaged or was replaced, must lose its seat before it starts. It then
+ * <p>Raft is safe only if no member forgets a vote or an entry. So a disk that may have forgotten one, because it is empty, damaged or was replaced, must lose its <i>seat</i>, its entry in Raft's configuration, before it starts. It then
  * joins as a new member. The only exception is a new cluster: an empty disk founds the quorum if
  * every other member either has not begun, or has begun with this very disk. (In Kafka, the
  * operator distinguishes these cases when formatting the disk; in etcd, with a setting.)
@@ -45,7 +44,7 @@ public final class MemberLife {
   private static final int TICKS_PER_COMPLAINT = 30;
 
   /**
-   * A node that has lost its disk looks like a rival until its previous process counts as failed.
+   * How many failure timeouts to wait for another process with this node id. After a lost disk, the node's previous process looks like such a rival until it counts as failed.
    */
   private static final int RIVAL_TIMEOUTS = 10;
 
@@ -117,7 +116,7 @@ public final class MemberLife {
       record = FoundingRecord.JOINED; // written once the old seat is vacated
       state = MemberState.VACATING;
     } else if (disk.record() == null && disk.hasRaftFiles()) {
-      // A member with files runs alike whether it has founded or joined.
+      // A member that has files runs the same way whether it founded the quorum or joined it.
       record = new FoundingRecord(!others.isEmpty(), Map.of());
       state = MemberState.CHECKING;
     } else {

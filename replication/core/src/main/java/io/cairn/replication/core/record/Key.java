@@ -79,7 +79,7 @@ public final class Key implements Comparable<Key>, Operation.ByteSource {
     for (; i < end; i++) {
       hash = (hash ^ bytes[i]) * MULTIPLIER;
     }
-    // A product carries bits only upwards, and numbered keys differ in the topmost ones.
+    // Multiplication only carries bits upwards, and numbered keys differ in the topmost bits.
     return (int) (((hash ^ (hash >>> 32)) * MULTIPLIER) >>> 32);
   }
 

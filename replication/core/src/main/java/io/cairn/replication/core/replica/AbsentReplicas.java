@@ -16,10 +16,10 @@ import java.util.List;
  * <p>This is a matter of availability only. Every choice is safe.
  */
 final class AbsentReplicas {
-  /** The long wait, in lag timeouts. A node that stops has left the metadata quorum by then. */
+  /** The long wait, in lag timeouts. By then, a node that is shutting down has left the metadata quorum. */
   private static final int PATIENCE_LAGS = 30;
 
-  /** A silent replica may be slow, or may have failed. In this many lag timeouts that is known. */
+  /** The number of lag timeouts after which it is known whether a silent replica is slow or has failed. */
   private static final int DOUBT_LAGS = 4;
 
   private final Followers followers;

@@ -16,8 +16,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes that were cut off from this replica's log, and that it will offer to the leader: the
- * newest write of each key. They survive a change of role, but not a restart. {@link
+ * The writes that were truncated from this replica's log after a failover, and that it will offer to the new leader to be written again. Only the newest write of each key is kept. They survive a change of role, but not a restart. {@link
  * DoubtfulWrites} are offered first.
  *
  * <p>They take at most {@link ReplicaOptions#maxUnappliedBytes}. Writes beyond that are not
@@ -90,7 +89,8 @@ final class CutOffWrites {
     for (LogRecord record : lost) {
       cursor.wrap(record);
       for (WriteOrigin noted = null; cursor.next(); noted = WriteOrigin.ofNoteOrNull(cursor)) {
-        // A placed write is still offered by the replica that lost it first.
+        // A write that was already written again is still offered by the replica that lost it
+        // first.
         if (cursor.isOfferable() && noted == null) {
           add(toOffer(record, cursor), endOffset);
         }

@@ -10,9 +10,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leader's part in a {@link Cut}. All leaders pause their writes, let the prepared transactions
- * end, and name the end of their logs: the bound. When all have done so, they resume. If no log has
- * grown in between, the bounds were the ends of all logs at one moment.
+ * The leader's part in taking a {@link Cut}, a consistent point across shards. Each leader pauses its writes, lets the prepared transactions finish, and reports the end of its log, called the <i>bound</i>. When all leaders have done so, they resume. If no log has grown in between, the bounds were the ends of all logs at one point in time.
  *
  * <p>One cut at a time holds the writes, and never for longer than {@link #PAUSE_TICKS}.
  */
@@ -48,7 +46,7 @@ final class CutPause {
     return ticksLeft > 0 || moveTicksLeft > 0;
   }
 
-  /** True while nothing at all may be accepted, because the bound is named. */
+  /** True while no operation at all may be accepted, because the bound has been reported. */
   boolean isSealed() {
     return isPausing() && unanswered == null;
   }

@@ -41,10 +41,10 @@ public final class ExpirySweep {
       return false;
     }
 
-    /** Announces the next looks, so that a slow disk can read their keys in parallel. */
+    /** Announces the next lookups, so that a slow disk can read their keys in parallel. */
     default void prefetch(List<Deadline> next) {}
 
-    /** Looks for the newest state of a key, in the store too. */
+    /** Looks up the newest state of a key, in the pending tail and the store. */
     Look look(Key key);
 
     /** Proposes a STRONG write without a write id. Gives its result later, on the same thread. */

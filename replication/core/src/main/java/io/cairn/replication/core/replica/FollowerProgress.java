@@ -69,7 +69,7 @@ final class FollowerProgress {
 
   private long inFlightBytes;
 
-  /** How much its backlog has grown since it was shortest. */
+  /** The growth of the follower's backlog since it was smallest. */
   private long lostGroundBytes;
 
   /**

@@ -23,8 +23,7 @@ import java.util.function.Consumer;
  */
 final class Followers {
   /**
-   * A follower may lose so many of its windows of records in flight before the log stops waiting
-   * for it.
+   * How many windows of in-flight records a follower may fall further behind before the log stops keeping records for it.
    */
   private static final int LOST_WINDOWS = 16;
 

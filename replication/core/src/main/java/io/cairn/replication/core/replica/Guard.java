@@ -32,7 +32,7 @@ public record Guard(Look look, List<byte[]> largest, boolean holdsLocks, Judge j
      */
     @Nullable List<byte[]> operationsOrNull(Look newest);
 
-    /** False if the operations would now be larger than proposed, so the write must look again. */
+    /** False if the operations would now be larger than proposed, so the write must repeat its lookup. */
     default boolean hasRoomFor(Look newest) {
       return true;
     }

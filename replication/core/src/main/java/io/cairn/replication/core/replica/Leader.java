@@ -41,7 +41,7 @@ final class Leader {
   /** The log end when the epoch began. */
   private final long epochStartOffset;
 
-  /** Without shards, once it is applied: each leader of a node may keep another version. */
+  /** Holds no shards once it is applied, to save memory: each leader of a node may keep a different version. */
   private ClusterMetadata metadata;
 
   Leader(ReplicaContext context, ClusterMetadata metadata, ShardMetadata agreed) {

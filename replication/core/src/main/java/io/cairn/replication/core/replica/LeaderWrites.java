@@ -338,8 +338,7 @@ final class LeaderWrites {
   }
 
   /**
-   * Updates the {@link Look} with the newest state of each key. The gathered operations take
-   * precedence, then the pending tail, then the state that the look found. An expired key is
+   * Updates the {@link Look} with the newest state of each key. The gathered operations take precedence, then the pending tail, then the state that the lookup found. An expired key is
    * deleted first.
    *
    * @return the offset of the newest operation that the state depends on

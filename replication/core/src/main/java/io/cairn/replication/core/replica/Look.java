@@ -18,9 +18,7 @@ import org.jspecify.annotations.Nullable;
  * The newest state of some keys, read before proposing a write that depends on them. It lets the
  * replica decide on the write without reading the store.
  *
- * <p>It covers every operation below its end offset. The replica finds those at or above it in the
- * pending tail, and brings the look up to date with them. If some of them have left the tail
- * meanwhile, the write must {@linkplain WriteResult.LookAgain look again}.
+ * <p>It covers every operation below its end offset. The replica finds those at or above it in the pending tail, and brings the lookup up to date with them. If some of them have left the tail meanwhile, the write must {@linkplain WriteResult.LookAgain repeat its lookup}.
  *
  * <p>One thread at a time. After the proposal it belongs to the replica, until the proposal has its
  * result.
@@ -29,7 +27,7 @@ public final class Look {
   /** A range counts as changed if more operations than this were logged since it was read. */
   private static final long MAX_COMPARED = 1_000_000;
 
-  /** So it does if it was read in more pieces than this, each of which costs time to compare. */
+  /** A range also counts as changed if it was read in more pieces than this, because each piece takes time to compare. */
   private static final int MAX_SPANS = 1_000;
 
   private final long epoch;
@@ -40,8 +38,7 @@ public final class Look {
   private boolean rangeChanged;
 
   /**
-   * @param epoch {@link ReplicaStatus#epoch} from before the look
-   * @param endOffset {@link ReplicaStatus#logEndOffset} from before the look
+   * @param epoch {@link ReplicaStatus#epoch} from before the lookup @param endOffset {@link ReplicaStatus#logEndOffset} from before the lookup
    * @param found the newest state of each key; null if the key has no pending operation, so that it
    *     is in the store or does not exist
    */

@@ -5,8 +5,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
- * The memory that all replicas of a node share, beside the {@link ReplicaOptions} of each. The
- * rules are in docs/internals/replica-protocol.md. Any thread.
+ * The memory budget that all replicas of a node share, in addition to the limits in each replica's {@link ReplicaOptions}. The
+ * rules are in docs/internals/replica-protocol.md. Thread-safe.
  */
 public final class NodeBudget {
   /** The most heap for a write in a retry window, with its entry in the kept records. */
@@ -17,7 +17,7 @@ public final class NodeBudget {
 
   private static final long LEAST_IN_FLIGHT_BYTES = 1 << 20;
 
-  /** Within a step, a replica tells the others once it has taken this much more. */
+  /** Within a step, a replica updates the shared counter once its usage has grown by this many bytes. */
   private static final long UNTOLD_BYTES = 64 << 10;
 
   /**
@@ -151,7 +151,7 @@ public final class NodeBudget {
               || ownBytes <= reserveBytes / shares.count());
     }
 
-    /** True if the replica could not take as much again. */
+    /** True if the replica could not double its usage. */
     boolean isTight(long ownBytes) {
       long most = pendingBytes();
       return !mayGrow(2 * ownBytes, most - nodeBytes(ownBytes) - ownBytes, most / 4);

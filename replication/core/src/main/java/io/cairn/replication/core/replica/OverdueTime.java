@@ -12,7 +12,7 @@ final class OverdueTime {
   /** A sweep that keeps up has deleted a key by then, so that reads have no extra work. */
   private static final long GRACE_MILLIS = 500;
 
-  /** Bounds the candidates of a shard that commits nothing. */
+  /** Limits the number of candidate times for a shard that commits nothing. */
   private static final int MOST_CANDIDATES = 32;
 
   private final ReplicaStatus status;
@@ -44,7 +44,7 @@ final class OverdueTime {
     if (isKnown && candidates.size() < MOST_CANDIDATES) {
       long millis = clock.at(isCurrent ? nowNanos : status.freshSinceNanos(nowNanos));
       if (candidates.isEmpty() && status.overdue().millis() == 0) {
-        // Counts without a wait, so that a new leader does not show long-expired keys at first.
+        // Takes effect immediately, so that a new leader does not show long-expired keys at first.
         candidates.add(new ReplicaStatus.Due(epoch, millis - GRACE_MILLIS, acceptedEndOffset));
       }
       candidates.add(new ReplicaStatus.Due(epoch, millis, acceptedEndOffset));

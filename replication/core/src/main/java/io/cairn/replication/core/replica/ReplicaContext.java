@@ -2,7 +2,7 @@ package io.cairn.replication.core.replica;
 
 import io.cairn.replication.core.metadata.ProcessId;
 
-/** The parts of a replica that the leader and the follower share. */
+/** The state of a replica that its leader role and its follower role share. */
 record ReplicaContext(
     ProcessId self,
     int shard,

@@ -146,7 +146,7 @@ public final class ReplicaStatus {
 
   ReplicaStatus() {}
 
-  /** Sets who hears of the writes that have to wait. Call it before the replica's first step. */
+  /** Sets the listener for writes that have to wait. Call it before the replica's first step. */
   public void observeDelays(WriteDelay.Listener listener) {
     delays = listener;
   }
@@ -368,7 +368,7 @@ public final class ReplicaStatus {
     round.incrementAndGet();
   }
 
-  /** Notes that all rounds are acknowledged but the newest {@code open} ones. */
+  /** Notes that all rounds are acknowledged, except for the newest {@code open} rounds. */
   void onRoundsAcked(long open) {
     long acked = round.get() - open;
     if (acked > confirmedRound) {

@@ -12,8 +12,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leader's part when its shard gives keys away: some of them in a division, all of them in a
- * merge. A merge begins with an {@link OutgoingCopy}. In both cases the leader pauses new writes
+ * The leader's part in handing keys to another shard: some of them in a split, all of them in a merge. A merge begins with an {@link OutgoingCopy}. In both cases the leader pauses new writes
  * until all earlier writes are committed and answered. At that point every in-sync replica has the
  * whole log, so both parts of a division can start from it. Only then does the leader propose the
  * {@link SplitChange.Split} or the {@link MergeChange.Merge}.

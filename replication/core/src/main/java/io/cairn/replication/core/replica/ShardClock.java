@@ -37,7 +37,7 @@ public final class ShardClock {
     public static final Mark NONE = new Mark(0, 0);
   }
 
-  /** The same moment on this clock and on the monotonic clock of this process. */
+  /** A pair of simultaneous readings of this clock and of this process's monotonic clock. */
   private record Moment(long millis, long nanos) {}
 
   private volatile @Nullable Moment known;
@@ -52,7 +52,7 @@ public final class ShardClock {
   /** When {@link #heardMillis} arrived; or UNTIMED. */
   private long heardNanos = UNTIMED;
 
-  /** The time of the last input that could tell it, since the last tick; or UNTIMED. */
+  /** The time of the newest input since the last tick that carried a time; UNTIMED if there was none. */
   private long inputNanos = UNTIMED;
 
   ShardClock(Mark mark) {
@@ -82,8 +82,7 @@ public final class ShardClock {
   }
 
   /**
-   * Returns a time that has surely come: that of the last tick, or of the last mark while the clock
-   * is a guess. The leader uses it to decide whether a key has expired.
+   * Returns a time that has certainly passed: that of the last tick, or of the last mark while the clock is a guess. The leader uses it to decide whether a key has expired.
    */
   public long atTick() {
     return isGuess ? mark.millis : tickMillis;

@@ -1,6 +1,6 @@
 package io.cairn.replication.core.replica;
 
-/** The reasons for which a leader makes a write wait that it does not refuse. */
+/** The reasons why a leader may delay a write without refusing it. */
 public enum WriteDelay {
   /** The shard has paused its writes. */
   PAUSE,

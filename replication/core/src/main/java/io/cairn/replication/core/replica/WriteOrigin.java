@@ -7,8 +7,7 @@ import java.nio.ByteOrder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The place where a write was first appended. It tells which of two cut-off writes is newer, also
- * after one of them was placed again: the log then has the origin in a note before the write.
+ * The position in the log at which a write was first appended. It determines which of two truncated writes is newer, even after one of them was written again: a note before the write then records its origin.
  */
 record WriteOrigin(long epoch, long offset) {
   private static final int BYTES = 2 * Long.BYTES;

@@ -39,8 +39,7 @@ public sealed interface WriteResult {
   record NotMet(long epoch, long offset) implements WriteResult {}
 
   /**
-   * Nothing was decided, because the key may have changed since the {@link Look} without a trace in
-   * the pending tail: look again, and propose again.
+   * Nothing was decided, because the key may have changed since the {@link Look} without a trace in the pending tail: repeat the lookup, and propose again.
    */
   record LookAgain() implements WriteResult {}
 

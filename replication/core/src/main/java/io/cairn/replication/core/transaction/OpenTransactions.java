@@ -41,7 +41,7 @@ public final class OpenTransactions {
    */
   public record Decision(TransactionId id, List<Integer> shards) {}
 
-  /** Takes back what an operation at this offset has changed. */
+  /** The undo record for an operation at this offset. */
   private record Change(long offset, Runnable undo) {}
 
   /**

@@ -16,7 +16,7 @@ public record TransactionId(int shard, long epoch, long number)
 
   @Override
   public int compareTo(TransactionId other) {
-    // No Comparator: each lookup of a transaction compares several times.
+    // Avoids a Comparator, because each lookup of a transaction compares several times.
     int byShard = Integer.compare(shard, other.shard);
     int byEpoch = byShard != 0 ? byShard : Long.compare(epoch, other.epoch);
     return byEpoch != 0 ? byEpoch : Long.compare(number, other.number);

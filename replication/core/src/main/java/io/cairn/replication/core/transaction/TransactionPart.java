@@ -51,7 +51,7 @@ public record TransactionPart(List<Key> reads, KeySelection unchanged, List<byte
   }
 
   /**
-   * @throws CorruptRecordException if the bytes are no part
+   * @throws CorruptRecordException if the bytes do not encode a part
    */
   static TransactionPart of(Key bytes) {
     ByteBuffer buffer = ByteBuffer.wrap(bytes.toByteArray());

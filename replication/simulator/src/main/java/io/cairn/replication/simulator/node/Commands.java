@@ -205,7 +205,7 @@ final class Commands implements CommitNode {
     private final Map<String, @Nullable Versioned> scanned;
     private final StrongRead read;
 
-    /** The check that is due if the reply rests on a judgement that has written nothing. */
+    /** The check that is due if the reply rests on an evaluation that has written nothing. */
     private @Nullable Runnable verdict;
 
     /**

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param seen how far the keys of the request were committed
  * @param values the keys that were read; null for an absent one
  * @param scanned the keys that a scan has covered, and the offset up to which it reflects the log
- * @param answer the judgement of a command; null for other requests, and if there is a result
+ * @param answer the evaluation of a command; null for other requests, and if there is a result
  */
 public record Response(
     @Nullable WriteResult result,

@@ -167,7 +167,7 @@ public final class Shards implements Host {
     }
   }
 
-  // For the adoption
+  // For the reconciler
 
   @Override
   public List<Integer> held() {

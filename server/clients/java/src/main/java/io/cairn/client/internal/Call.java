@@ -34,7 +34,7 @@ public final class Call<Q, A, R extends @Nullable Object> extends CompletableFut
 
   private static final String BY_CALLER = "The caller cancelled the call.";
 
-  /** A call that waits out an election or an overload tries last this long before its deadline. */
+  /** A call that waits out an election or an overload makes its last attempt this long before its deadline. */
   private static final long LAST_ATTEMPT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final CallState client;
@@ -54,7 +54,7 @@ public final class Call<Q, A, R extends @Nullable Object> extends CompletableFut
   /** True while the request is at a leader that did not answer an earlier attempt in time. */
   private boolean atSilentLeader;
 
-  /** True if a retry could not recover the answer, so that even silence is no timeout. */
+  /** True if a retry could not recover the answer, so that the attempt does not time out even if the node is silent. */
   private boolean isPatient;
 
   /** True if the call must not wait behind others in this client, such as a lock's renewal. */

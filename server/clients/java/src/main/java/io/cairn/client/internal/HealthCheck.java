@@ -13,11 +13,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /**
- * Leads a connection away from a node that cannot serve, if its address may be a load balancer's.
+ * Moves a connection away from a node that cannot serve, if its address may be a load balancer's.
  * Such a node keeps answering, and a balancer chooses a node only once for each connection.
  *
- * <p>While the connection is in use, its node is asked each second what the balancer asks. Each
- * time it says no, a trial connection is opened. That replaces the old one only if it has reached a
+ * <p>While the connection is in use, the client polls its node's health each second, as the balancer does. After each negative answer, a trial connection is opened. That replaces the old one only if it has reached a
  * node that serves, so EVENTUAL reads go on when the whole cluster has lost its quorum.
  * Thread-safe.
  */

@@ -6,7 +6,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the way to the leaders that a scan of one moment needs, before it begins. */
+/** Finds the routes to the leaders that a snapshot read needs, before it begins. */
 public final class MomentLeaders {
 
   private final CallState client;
@@ -22,7 +22,7 @@ public final class MomentLeaders {
             .toList();
   }
 
-  /** If any leader needs a detour, the node that forwards takes the moment and reads all parts. */
+  /** If any leader needs a detour, the node that forwards takes the snapshot and reads all parts. */
   public Node way(Node first) {
     return client.isLastHop()
         ? client.nodes().embeddedOr(first)

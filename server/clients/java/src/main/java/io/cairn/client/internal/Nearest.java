@@ -7,8 +7,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The choice of the replica that answers fastest. Reads set off the measurements, so a client that
- * is idle, calls only leaders, or ends within a second sends no probes. Thread-safe.
+ * Chooses the replica that answers fastest. Reads trigger the measurements, so a client that is idle, calls only leaders, or ends within a second sends no probes. Thread-safe.
  */
 final class Nearest {
   private static final long FIRST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);

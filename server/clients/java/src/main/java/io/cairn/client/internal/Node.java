@@ -406,7 +406,7 @@ public final class Node {
     }
   }
 
-  /** Calls wait long. A first lookup always replaces the channel, so a live node is spared that. */
+  /** Called when calls wait long. A first lookup always replaces the channel, so a node that still answers is not looked up. */
   void onSlow() {
     if (!pulse.isBeating() || (address != null && address.wasLookedUp())) {
       onLost();

@@ -8,9 +8,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * The attempts that wait for a slow leader, because a second attempt would only add to its load, or
- * could not recover their answer. That leader may be cut off from the cluster, so after a second
- * the client keeps fetching the map from the nodes in turn. It ends such an attempt if another node
+ * Tracks the attempts that keep waiting for a slow leader instead of timing out, because a retry would only add to its load, or could not recover the answer. That leader may be partitioned from the cluster, so after a second the client keeps fetching the shard map from the nodes in turn. It ends such an attempt if another node
  * leads, or if its connection is silent and there is another path. Thread-safe.
  */
 final class PatientCalls {
@@ -22,7 +20,7 @@ final class PatientCalls {
     final Pulse pulse;
     final long sentNanos;
 
-    /** True if the last check found another path. A node that was paused answers until the next. */
+    /** True if the previous check found another path. The attempt ends only at the next check, by which time a node that was only paused has answered. */
     volatile boolean hadOtherPath;
 
     Attempt(Call<?, ?, ?> call, Node node, Pulse pulse, long sentNanos) {

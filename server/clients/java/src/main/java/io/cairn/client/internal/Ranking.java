@@ -7,8 +7,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Nodes in the order of their round trips. A node overtakes another only if it was clearly faster
- * in the last two measurements of both, so neither jitter nor one pause changes the order.
+ * Ranks nodes by their round-trip time. A node overtakes another only if it was clearly faster in the last two measurements of both, so neither jitter nor a single pause changes the order.
  * Thread-safe.
  */
 final class Ranking<N> {
@@ -62,7 +61,7 @@ final class Ranking<N> {
             < Math.min(others.lastNanos, others.earlierNanos);
   }
 
-  /** Puts a node last, until two measurements speak for it again. */
+  /** Ranks a node last, until two measurements show that it is fast again. */
   synchronized void onFailed(N node) {
     List<N> next = new ArrayList<>(order);
     if (next.remove(node)) {

@@ -122,7 +122,7 @@ final class WaitingCalls {
     atSilentLeaders.remove(call);
   }
 
-  /** Moves the calls at silent leaders to detours. One needs both an outage and a current map. */
+  /** Moves the calls that wait for silent leaders to detours. A detour needs both a known outage and a current map. */
   void takeDetours() {
     List.copyOf(atSilentLeaders).forEach(Call::leaveSilentPath);
   }

@@ -16,7 +16,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The client's map, as a watch sees it. */
+/** Adapts the client's shard map to the needs of a watch. */
 public record WatchShards(ShardMap map) implements WatchPlan.Shards {
 
   @Override

@@ -55,7 +55,7 @@ public final class Write {
     valueBytes = 0;
   }
 
-  /** False if only the maker of the id can do something about this failure. */
+  /** False if only the caller that made the write id can recover from this failure. */
   boolean mayOvercome(FailureStatus failure) {
     return givenAttempt == 0 || failure.failure() != Failure.SEEN_OFFSET_TOO_OLD;
   }

@@ -8,8 +8,7 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSessionContext;
 
 /**
- * Gives each connection the newest TLS context. Unlike a context with changing keys, it announces
- * the present authorities, and resumes no session from before a renewal.
+ * Gives each connection the newest TLS context. Unlike a single context with changing keys, this announces the current CAs, and never resumes a session from before a certificate renewal.
  */
 public final class CurrentContext extends SslContext {
   private final Supplier<SslContext> current;

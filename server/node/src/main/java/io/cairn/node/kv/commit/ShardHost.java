@@ -26,7 +26,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Gives commands a shard of this node. Results arrive on one {@link ReplyLane}. */
+/** Implements the host of a command for a shard of this node. Results arrive on one {@link ReplyLane}. */
 class ShardHost implements CommandHost {
   final Shard shard;
   private final Shards shards;

@@ -21,7 +21,7 @@ public final class Expiry implements AutoCloseable {
 
   private static final int PERIODS_AT_REST = 5;
 
-  /** A node ends its rest this long before a key expires, so that the key is not late. */
+  /** An idle node wakes up this long before a key expires, so that the key is deleted on time. */
   private static final long NOTICE_MILLIS = 2 * PERIODS_AT_REST * PERIOD_MILLIS;
 
   private final NodeThread thread;
@@ -35,7 +35,8 @@ public final class Expiry implements AutoCloseable {
   public Expiry(Shards shards, NodeMetrics metrics) {
     thread = new NodeThread("cairn-expiry", shards.failStop());
     nodeRest = shards.rest();
-    // Each deletion goes to its replica at once. At the end of a batch, its look would be outdated.
+    // Each deletion goes to its replica at once, because its lookup would be outdated by the end of
+    // the batch.
     ReplyLane lane = new ReplyLane(thread);
     shards.whenHeld(shard ->
         thread.execute(() ->

@@ -3,9 +3,7 @@ package io.cairn.node.kv.expiry;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides how many keys with a time to live a shard confirms while its sweep is late: half as many
- * as the sweep handles. So the backlog shrinks however fast the writers are, and writers who are
- * slower than that notice nothing. One thread.
+ * Limits the rate at which a shard acknowledges puts with a time to live while its expiry sweep is behind: to half the rate at which the sweep handles keys. The backlog then shrinks however fast the writers are, and slower writers notice nothing. Not thread-safe.
  */
 final class SweepRate {
   static final long LATE_MILLIS = 500;

@@ -14,8 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Has the {@link OverdueKeys} of a snapshot read deleted wherever they are now. The snapshot
- * outlasts splits and changes of leader, so its own replica may no longer be able to. A STRONG read
+ * Deletes the {@link OverdueKeys} of a snapshot read at their current leaders. The snapshot outlasts splits and leader changes, so its own replica may no longer be able to delete them. A STRONG read
  * finds the keys' leaders, and deletes the overdue keys that it meets.
  */
 record CurrentLeaders(Forwarder forwarder) {

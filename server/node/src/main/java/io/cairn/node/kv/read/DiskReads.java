@@ -68,7 +68,7 @@ public final class DiskReads implements Executor {
   /** The most answers that leave together. */
   private static final int GROUP = 64;
 
-  /** A read that is done waits for its group for one part in this many of its time in the queue. */
+  /** A finished read waits for its group for at most its time in the queue divided by this number. */
   private static final int HELD_PARTS = 2;
 
   /** The waiting reads that one thread keeps up with, if they do not sleep. */

@@ -125,7 +125,7 @@ final class ForwardedScan implements Runnable {
       while (entries.hasNext()) {
         ScanEntry next = entries.next();
         Entry entry = next.entry();
-        // Another stream would read another moment, so a scan of one moment cannot wait.
+        // Another stream would read another snapshot, so a snapshot read cannot wait.
         if (!sink.isOneMoment() && !sink.mayAdd(entry.getKey().size(), entry.getValue())) {
           return false;
         }

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** The cursors of open moments that no scan has taken yet. Any thread. */
+/** The cursors of open snapshot reads that no scan has taken yet. Thread-safe. */
 final class HeldCursors {
   static final FailureStatus NOT_HELD =
       FailureStatus.momentLost(

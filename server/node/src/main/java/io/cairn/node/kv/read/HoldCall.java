@@ -28,8 +28,7 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call of {@code Moments/Hold}. It cuts the range's shards that this node leads, and opens a
- * cursor at each bound. However the call ends, their writes continue and unread cursors are closed.
+ * A leader's part of a snapshot read: one call of {@code Moments/Hold}. It briefly pauses the writes of the range's shards that this node leads, and opens a cursor at the end of each log (its <i>bound</i>). However the call ends, the writes resume and unread cursors are closed.
  */
 final class HoldCall implements StreamObserver<HoldRequest>, PauseTurns.Waiter {
 

@@ -41,9 +41,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call of {@code Moments/Open}. It makes one attempt to cut the range's shards, with a {@link
- * HoldCall} at each leader, and keeps those calls open while its client reads. It has a thread, so
- * the length of the pause never depends on the client.
+ * Coordinates a snapshot read: one call of {@code Moments/Open}. It makes one attempt to take a consistent snapshot of the range's shards, with a {@link HoldCall} at each leader, and keeps those calls open while its client reads. It has its own thread, so the length of the write pause never depends on the client.
  */
 final class MomentCall implements StreamObserver<OpenMomentRequest> {
   private static final long HEARTBEAT_MILLIS = 200;
@@ -65,7 +63,7 @@ final class MomentCall implements StreamObserver<OpenMomentRequest> {
   private final CountDownLatch ended = new CountDownLatch(1);
   private boolean hasBegun; // used by gRPC's callbacks
 
-  /** Set once the moment is taken. Until then no other scan can take the place. */
+  /** The scan's slot, which is set once the snapshot is taken. Until then no other scan can take the slot over. */
   private volatile OpenScans.@Nullable Place reading;
 
   // Used by the call's thread
@@ -156,7 +154,8 @@ final class MomentCall implements StreamObserver<OpenMomentRequest> {
     HoldRequest hold = HoldRequest.newBuilder().setMoment(moment).setScan(request).build();
     SortedSet<Integer> leaders = leadersOf(range);
     long version = around.shards().table().metadata().version();
-    // All scans ask for their turns in the same order, so no two wait for each other.
+    // Step 1: get each leader's turn to pause writes. All scans ask in the same order, so they
+    // cannot deadlock.
     for (int id : leaders) {
       RelayedHold call =
           relay.hold(
@@ -195,6 +194,7 @@ final class MomentCall implements StreamObserver<OpenMomentRequest> {
 
   /** Step 3: all leaders resume their writes, and answer once their cursors are open. */
   private void resumeWrites(ScanRange range, Set<Integer> leaders) throws InterruptedException {
+    // Step 3: they resume, and confirm that no log has grown meanwhile.
     holds.forEach(RelayedHold::nextStep);
     await(holds.size(), range, leaders);
   }

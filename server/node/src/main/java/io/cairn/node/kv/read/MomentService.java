@@ -16,9 +16,9 @@ import java.security.SecureRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** The service behind scans of one moment over several shards. Nothing here waits. */
+/** The service behind snapshot reads over several shards. No method blocks. */
 public final class MomentService extends MomentsGrpc.MomentsImplBase {
-  /** An open moment keeps overwritten values on the disks, so a forgotten one must end. */
+  /** An open snapshot keeps overwritten values on the disks, so a forgotten one must end. */
   private static final long MAX_UNREAD_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   private final Forwarder forwarder;
@@ -26,7 +26,7 @@ public final class MomentService extends MomentsGrpc.MomentsImplBase {
   private final HoldCall.Shared shared;
   private final SecureRandom random = new SecureRandom();
 
-  /** Counts down, because the cuts of backups count up. */
+  /** Numbers the write pauses. It counts down, because those of backups count up. */
   private final AtomicLong cuts = new AtomicLong();
 
   public MomentService(

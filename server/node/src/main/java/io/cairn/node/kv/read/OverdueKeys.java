@@ -113,7 +113,7 @@ record OverdueKeys(Shard shard, ReplyLane lane, Executor readers, Answers answer
               }
             }
             case WriteResult.LookAgain _ -> {
-              // Smaller looks take less time, so that a busy store no longer overtakes them.
+              // Smaller lookups take less time, so that a busy store no longer overtakes them.
               deleteInHalves(keys, overdue, then);
             }
             case WriteResult.Refused refused ->

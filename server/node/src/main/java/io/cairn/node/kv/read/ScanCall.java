@@ -163,7 +163,7 @@ final class ScanCall {
     askForTurn();
   }
 
-  /** Like {@link #begin()}, for a part of an open moment. The scan closes the cursor. */
+  /** Like {@link #begin()}, for a part of an open snapshot read. The scan closes the cursor. */
   void begin(HeldCursors.Held held) {
     Seen read = held.read();
     cursor = held.cursor();

@@ -111,8 +111,7 @@ public abstract class ScanSink<R> implements Refusable {
   }
 
   /**
-   * Sets what is offered the scan if this node cannot continue it. It returns true if it takes
-   * over.
+   * Sets the handler that is offered the scan if this node cannot continue it. The handler returns true if it takes over.
    */
   final void setSuccessor(Predicate<FailureStatus> newSuccessor) {
     successor = newSuccessor;
@@ -123,7 +122,7 @@ public abstract class ScanSink<R> implements Refusable {
     return !hasMoment() && successor.test(failure);
   }
 
-  /** Forbids that the scan continues elsewhere once it has begun to read. */
+  /** Makes this a snapshot read, which must not continue on another node once it has begun to read. */
   final void keepToOneMoment() {
     isOneMoment = true;
   }
@@ -136,7 +135,7 @@ public abstract class ScanSink<R> implements Refusable {
     return isOneMoment && !reads.isEmpty();
   }
 
-  /** Returns the failure for the client, which must not invite it to continue a moment. */
+  /** Returns the failure for the client, which must not invite it to resume a snapshot read. */
   final FailureStatus worded(FailureStatus failure) {
     return hasMoment() && failure.failure().isRetryable()
         ? FailureStatus.momentLost(

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The demands of a session read on one shard, taken from its request. */
+/** What a SESSION read must see in one shard, as its request states. */
 final class SessionBounds {
   private final Shard shard;
   private final long maxStalenessNanos;

@@ -1,4 +1,4 @@
-/** Internal: puts, deletes and clears that depend on nothing. */
+/** Internal: unconditional puts, deletes and clears. */
 @NullMarked
 package io.cairn.node.kv.write;
 
