@@ -140,7 +140,7 @@ public final class Main {
               + "-Dthreads=REGEX (those that serve requests)")
   void lockstep(@Parameters(paramLabel = "ARGUMENT", arity = "1..*") List<String> words)
       throws IOException, InterruptedException {
-    require(words.get(0).matches("put|get"), "The load is put or get.");
+    require(words.getFirst().matches("put|get"), "The load is put or get.");
     Map<String, String> settings = new HashMap<>();
     Consumer<Boolean> setSwitch = isOn -> {};
     for (int i = 1; i < words.size(); i++) {
@@ -154,7 +154,7 @@ public final class Main {
     }
     Lockstep.Load load =
         new Lockstep.Load(
-            words.get(0).equals("get"),
+            words.getFirst().equals("get"),
             within(Integer.getInteger("keys", 50_000), 1, 999_999_999),
             within(Integer.getInteger("value-bytes", 128), 1, 16_384),
             settings);

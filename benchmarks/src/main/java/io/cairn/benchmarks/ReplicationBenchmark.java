@@ -99,7 +99,7 @@ public class ReplicationBenchmark {
       }
       settle();
     }
-    if (replicas.get(0).status().highWatermark() == 0) {
+    if (replicas.getFirst().status().highWatermark() == 0) {
       throw new IllegalStateException("the three replicas do not work together");
     }
   }

@@ -82,7 +82,7 @@ final class YcsbCommand {
     if (phases.isEmpty()) {
       throw new UsageException("ycsb needs at least one phase, such as 'all'");
     }
-    if (!isGivenNodes() && !phases.get(0).loads()) {
+    if (!isGivenNodes() && !phases.getFirst().loads()) {
       phases.add(0, Phase.LOAD);
     }
   }

@@ -80,7 +80,7 @@ public record StoreOptions(
         List.of(Compression.LZ4),
         10,
         2000,
-        Math.max(3, Math.min(8, processors))); // 3 are one flush and two compactions
+        Math.clamp(processors, 3, 8)); // 3 are one flush and two compactions
   }
 
   public StoreOptions withWriteBufferBytes(long bytes) {

@@ -76,7 +76,7 @@ record Comparison(List<Score> base, List<Score> head) {
     }
     double change = ratio() - 1;
     if (Math.abs(change) > Math.max(LEAST_CHANGE, Spread.of(ratios()).range())) {
-      boolean faster = (change > 0) == head.get(0).isThroughput();
+      boolean faster = (change > 0) == head.getFirst().isThroughput();
       verdicts.add(faster ? "faster" : "slower");
     }
     double more = headBytes() - baseBytes();

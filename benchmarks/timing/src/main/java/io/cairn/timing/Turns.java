@@ -95,7 +95,7 @@ public final class Turns {
 
   /** Like {@link #report()}, with a ratio for each pair of indexes that the predicate accepts. */
   public String report(BiPredicate<Integer, Integer> isCompared) {
-    String heading = "median (quartiles), rounds: " + sides.get(0).turns.size();
+    String heading = "median (quartiles), rounds: " + sides.getFirst().turns.size();
     StringBuilder table =
         new StringBuilder(
             row(

@@ -157,9 +157,9 @@ public final class BackupDirectory implements AutoCloseable {
     List<OpenRun> open = new ArrayList<>();
     Catalog catalog = catalog();
     List<CutFile> cuts = catalog.cuts();
-    String newest = cuts.isEmpty() ? "" : cuts.get(cuts.size() - 1).run().name();
+    String newest = cuts.isEmpty() ? "" : cuts.getLast().run().name();
     try {
-      for (Run run : Lists.reverse(catalog.runs())) {
+      for (Run run : catalog.runs().reversed()) {
         boolean hasCut = !run.cuts().isEmpty();
         if (run.lastPart() == 0
             || (!hasCut && (!open.isEmpty() || run.name().compareTo(newest) < 0))) {
@@ -263,7 +263,7 @@ public final class BackupDirectory implements AutoCloseable {
               + " has no backup: name the directory that `cairn backup` was given, which has a"
               + " folder for each run.");
     }
-    for (CutFile file : Lists.reverse(cuts)) {
+    for (CutFile file : cuts.reversed()) {
       if (Instant.ofEpochMilli(file.timeMillis()).equals(time)) {
         return open(catalog, file);
       }
@@ -272,12 +272,12 @@ public final class BackupDirectory implements AutoCloseable {
     if (candidates.isEmpty()) {
       throw new BackupException(
           "No backup is so old: the oldest cut is of "
-              + Times.text(cuts.get(0).timeMillis())
+              + Times.text(cuts.getFirst().timeMillis())
               + ".");
     }
     if (time != null) {
       cuts.stream()
-          .skip(cuts.indexOf(candidates.get(0)) + 1L)
+          .skip(cuts.indexOf(candidates.getFirst()) + 1L)
           .filter(cut -> Instant.ofEpochMilli(cut.timeMillis()).isBefore(time))
           .flatMap(cut -> catalog.clockDoubt(cut).stream())
           .findFirst()
@@ -287,14 +287,14 @@ public final class BackupDirectory implements AutoCloseable {
     KeySelection wanted = KeySelection.of(List.of(keys));
     String passedOver =
         " taken during an unfinished restore. --to-time "
-            + Times.text(candidates.get(0).timeMillis())
+            + Times.text(candidates.getFirst().timeMillis())
             + " chooses the newest of them.";
     for (CutFile file : candidates) {
       if (catalog
           .describe(file)
           .filter(cut -> cut.keys(Gap.Kind.RESTORING).overlaps(wanted))
           .isEmpty()) {
-        if (!file.equals(candidates.get(0))) {
+        if (!file.equals(candidates.getFirst())) {
           listener.say("Warning: newer cuts are passed over, because they were" + passedOver);
         }
         return open(catalog, file);
@@ -306,7 +306,7 @@ public final class BackupDirectory implements AutoCloseable {
   /** Finds the cut that an interrupted restore had chosen. */
   Optional<Choice> find(String run, long timeMillis) throws IOException {
     Catalog catalog = catalog();
-    for (CutFile file : Lists.reverse(catalog.cuts())) {
+    for (CutFile file : catalog.cuts().reversed()) {
       if (file.run().name().equals(run) && file.timeMillis() == timeMillis) {
         return Optional.of(open(catalog, file));
       }

@@ -1,6 +1,5 @@
 package io.cairn.backup;
 
-import com.google.common.collect.Lists;
 import io.cairn.backup.files.BadFileException;
 import io.cairn.backup.files.Run;
 import io.cairn.backup.files.Run.CutFile;
@@ -65,7 +64,7 @@ public final class Catalog {
   /** Finds the cuts' numbers. They rise within a run, so the numbers at both ends of a range often determine all between them. */
   private void findNumbers(List<CutFile> stretch) throws IOException {
     int last = stretch.size() - 1;
-    long low = describe(stretch.get(0)).map(StoredCut::number).orElse(-1L);
+    long low = describe(stretch.getFirst()).map(StoredCut::number).orElse(-1L);
     long high = describe(stretch.get(last)).map(StoredCut::number).orElse(-1L);
     if (low < 0 && high < 0 && describe(stretch.get(last / 2)).isEmpty()) {
       return; // an archived run would cost a request for each of its cuts
@@ -144,7 +143,7 @@ public final class Catalog {
 
   /** Returns the newest cut whose file can be read. */
   Optional<StoredCut> newest() throws IOException {
-    for (CutFile cut : Lists.reverse(cuts)) {
+    for (CutFile cut : cuts.reversed()) {
       if (describe(cut).isPresent()) {
         return describe(cut);
       }
@@ -190,7 +189,7 @@ public final class Catalog {
 
   /** Returns the age of the newest cut that has all its parts, no gap and no future date. */
   public Optional<Duration> age() throws IOException {
-    for (CutFile cut : Lists.reverse(cuts)) {
+    for (CutFile cut : cuts.reversed()) {
       if (!isAhead(cut)
           && cut.run().firstMissingPart() > cut.lastPart()
           && describe(cut).filter(stored -> stored.gaps().isEmpty()).isPresent()) {

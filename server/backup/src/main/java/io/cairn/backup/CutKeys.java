@@ -94,7 +94,7 @@ final class CutKeys implements AutoCloseable {
   int lanes() {
     long affordable = Runtime.getRuntime().maxMemory() / HEAP_PER_CHANGE / largestChangeBytes;
     long useful = Math.min(shards, fileBytes / LANE_BYTES);
-    return (int) Math.max(1, Math.min(MOST_LANES, Math.min(affordable, useful)));
+    return Math.clamp(Math.min(affordable, useful), 1, MOST_LANES);
   }
 
   /** Runs all lanes, and returns when they have ended. The first failure interrupts the others. */

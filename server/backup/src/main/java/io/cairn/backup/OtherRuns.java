@@ -1,6 +1,5 @@
 package io.cairn.backup;
 
-import com.google.common.collect.Lists;
 import io.cairn.backup.files.Run;
 import io.cairn.backup.files.Target;
 import java.io.IOException;
@@ -32,7 +31,7 @@ final class OtherRuns {
     this.target = target;
     this.own = own;
     ends =
-        Lists.reverse(listing.lastCuts()).stream()
+        listing.lastCuts().reversed().stream()
             .filter(cut -> !cut.run().name().equals(own))
             .map(cut -> new End(cut.run().name(), cut.name()))
             .toList();

@@ -61,7 +61,7 @@ final class Replay implements AutoCloseable {
     public long ttlMillis() {
       return stored.expiresMillis() == 0
           ? 0
-          : Math.max(1, Math.min(stored.expiresMillis() - nowMillis(), MAX_TTL_MILLIS));
+          : Math.clamp(stored.expiresMillis() - nowMillis(), 1, MAX_TTL_MILLIS);
     }
   }
 

@@ -1,6 +1,5 @@
 package io.cairn.backup;
 
-import com.google.common.collect.Lists;
 import com.google.common.collect.Maps;
 import io.cairn.backup.files.BadFileException;
 import io.cairn.backup.files.Gap;
@@ -64,7 +63,7 @@ final class Retention {
     this.catalog = catalog;
     this.keepMillis = keep.toMillis();
     this.listener = listener;
-    ends = Lists.reverse(catalog.lastCuts());
+    ends = catalog.lastCuts().reversed();
     surelyPastMillis = catalog.nowMillis();
     long latestMillis = 0;
     for (CutFile cut : catalog.cuts()) {
@@ -184,7 +183,7 @@ final class Retention {
       }
     }
     catalog.runs().stream().filter(Run::isLeftover).forEach(spare::add);
-    return Lists.reverse(spare).stream().filter(isCandidate).toList();
+    return spare.reversed().stream().filter(isCandidate).toList();
   }
 
   /** The first cut of a run follows its copy of all keys. */
@@ -219,7 +218,7 @@ final class Retention {
             hasPutByPart.indexOf(true) < lastPartOfCopy(end.run())
                 ? Worth.SOUND
                 : Worth.BEGAN_EMPTY;
-        for (CutFile cut : Lists.reverse(end.run().cuts())) {
+        for (CutFile cut : end.run().cuts().reversed()) {
           if (reader.cut(cut).gaps().isEmpty()) {
             return cut.equals(end) ? ifWhole : Worth.INCOMPLETE;
           }

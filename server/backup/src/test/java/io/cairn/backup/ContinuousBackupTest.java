@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.common.collect.Lists;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.cairn.backup.files.DirectoryTarget;
 import io.cairn.backup.files.Gap;
@@ -144,7 +143,7 @@ class ContinuousBackupTest {
     while (said.stream().noneMatch(line -> line.startsWith("Cut "))) {
       follow.step();
     }
-    return Lists.reverse(directory.catalog().cuts()).get(0).run();
+    return directory.catalog().cuts().reversed().get(0).run();
   }
 
   @Test

@@ -24,12 +24,12 @@ class ComingFromTest {
     List<String> theirs = page.blocks("Java");
     assertThat(ours).hasSize(1);
     assertThat(theirs).hasSize(1);
-    assertThat(ours.get(0).lines().count()).isLessThanOrEqualTo(theirs.get(0).lines().count());
+    assertThat(ours.getFirst().lines().count()).isLessThanOrEqualTo(theirs.getFirst().lines().count());
 
     String classPath = System.getProperty("java.class.path");
     JavaSample.compile(
         JavaSample.IMPORTS
-            + ours.get(0)
+            + ours.getFirst()
                 .replace(
                     "DistributedKVStore.connect(\"localhost:7400\")", "new DistributedKVStore()"),
         "public static void main(String[] args) throws Exception",

@@ -51,7 +51,7 @@ class MemberSampleTest {
               .map(id -> CompletableFuture.supplyAsync(() -> run(main, id), programs))
               .toList();
       List<CairnMember> members = started.stream().map(CompletableFuture::join).toList();
-      try (DistributedKVStore store = members.get(0).store()) {
+      try (DistributedKVStore store = members.getFirst().store()) {
         assertThat(store.keys()).containsExactly("visitor/1", "visitor/2", "visitor/3");
       } finally {
         AtOnce.forEach(members, CairnMember::close);

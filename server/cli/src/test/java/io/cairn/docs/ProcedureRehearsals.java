@@ -118,7 +118,7 @@ class ProcedureRehearsals {
     String archive = requireNonNull(System.getProperty("cairn.old.archive"), "cairn.old.archive");
     String old = archive.replaceAll(".*/cairn-|\\.tar\\.gz$", "");
     type("ln -s '" + archive + "' .");
-    startCluster(blocks(CLUSTER).get(0).replaceAll("cairn-\\d+(\\.\\d+)+", "cairn-" + old));
+    startCluster(blocks(CLUSTER).getFirst().replaceAll("cairn-\\d+(\\.\\d+)+", "cairn-" + old));
     Counters counters = startCounters();
     try (counters) {
       counters.assertCounting();

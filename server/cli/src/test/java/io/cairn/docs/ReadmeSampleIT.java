@@ -36,9 +36,9 @@ class ReadmeSampleIT {
   void theSampleCompilesAndRuns() throws Exception {
     List<String> samples = Markdown.read("README.md").blocks("java");
     assertThat(samples).hasSize(1);
-    assertThat(samples.get(0)).contains(USAGE);
+    assertThat(samples.getFirst()).contains(USAGE);
     JavaSample.compile(
-        samples.get(0),
+        samples.getFirst(),
         "public static void main(String[] args) throws Exception",
         "",
         jars(),

@@ -72,7 +72,7 @@ public final class LocalNodes {
   }
 
   public static int freePort() {
-    return freePorts(1).get(0);
+    return freePorts(1).getFirst();
   }
 
   /** Returns the settings of a node that joins the cluster of a member, outside its quorum. */

@@ -123,7 +123,7 @@ final class NodeServices {
       List<String> reasons = cluster.cannotServeBecause();
       if (dismissals.isDue(reasons, System.nanoTime())) {
         transport.dismissPlainStubs(); // first, so that a watch resumes on a new connection
-        feed.dismissPlainStubs(reasons.get(0));
+        feed.dismissPlainStubs(reasons.getFirst());
       }
     });
     MomentService moments = new MomentService(forwarder, pool, metrics, config.limits());

@@ -46,11 +46,11 @@ class RevokedScanTest {
         putAll(kv);
         Iterator<ScanResponse> scan = begin(kv, Consistency.CONSISTENCY_STRONG);
         Iterator<ScanResponse> moment = begin(kv, Consistency.CONSISTENCY_ONE_MOMENT);
-        assertThat(stores.get(0).openCursors()).hasSizeGreaterThanOrEqualTo(2);
+        assertThat(stores.getFirst().openCursors()).hasSizeGreaterThanOrEqualTo(2);
 
-        stores.get(0).flush();
+        stores.getFirst().flush();
         putAll(kv);
-        await().until(() -> stores.get(0).openCursors().isEmpty());
+        await().until(() -> stores.getFirst().openCursors().isEmpty());
 
         FailureStatus ofScan = TestNodes.failureOf(() -> scan.forEachRemaining(message -> {}));
         assertThat(ofScan.failure()).isEqualTo(Failure.OVERLOADED);

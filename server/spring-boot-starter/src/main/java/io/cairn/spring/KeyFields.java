@@ -92,7 +92,7 @@ final class KeyFields {
     List<Shape> shapes = SHAPES.get(part.getClass());
     return shapes.isEmpty()
         ? null
-        : new KeyFields(shapes.get(shapes.size() - 1), part, any -> false);
+        : new KeyFields(shapes.getLast(), part, any -> false);
   }
 
   Class<?> type() {

@@ -2,7 +2,6 @@ package io.cairn.spring;
 
 import static java.util.stream.Collectors.joining;
 
-import com.google.common.collect.Lists;
 import io.cairn.client.internal.DecimalText;
 import java.io.IOException;
 import java.io.InputStream;
@@ -243,7 +242,7 @@ final class KeyForms {
     List<?> forward = new ArrayList<>(elements);
     return forward.size() > 1
         && replace.test(copy.apply(forward))
-        && !replace.test(copy.apply(Lists.reverse(forward)));
+        && !replace.test(copy.apply(forward.reversed()));
   }
 
   private static Object inOrder(List<?> keys, Map<?, ?> map) {

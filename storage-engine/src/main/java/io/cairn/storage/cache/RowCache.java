@@ -30,7 +30,7 @@ public final class RowCache {
 
   public RowCache(long bytes) {
     int count =
-        Integer.highestOneBit((int) Math.max(1, Math.min(MOST_RINGS, bytes / LEAST_RING_BYTES)));
+        Integer.highestOneBit(Math.clamp(bytes / LEAST_RING_BYTES, 1, MOST_RINGS));
     rings = new RowRing[count];
     Arrays.setAll(rings, _ -> new RowRing(arena, Math.toIntExact(bytes / count)));
   }

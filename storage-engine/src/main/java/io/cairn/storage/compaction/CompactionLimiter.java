@@ -68,7 +68,7 @@ public final class CompactionLimiter {
 
   private long fileBytes(long storeBytes) {
     long wanted = Math.max(writeBufferBytes, Long.highestOneBit(storeBytes / MANY_FILES));
-    return Math.max(LEAST_FILE_BYTES, Math.min(MOST_FILE_BYTES, wanted));
+    return Math.clamp(wanted, LEAST_FILE_BYTES, MOST_FILE_BYTES);
   }
 
   /** Returns the input of a compaction that is sure to fit. */

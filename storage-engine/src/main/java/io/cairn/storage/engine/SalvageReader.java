@@ -131,7 +131,7 @@ public final class SalvageReader implements Closeable {
         manifests.stream()
             .filter(file -> file.toFile().getName().equals(chosen))
             .findAny()
-            .orElse(manifests.get(0));
+            .orElse(manifests.getFirst());
     TableView.share(manifest, copy.resolve(manifest.getFileName()));
     try {
       whole = TableView.of(copy.resolve(manifest.getFileName()));

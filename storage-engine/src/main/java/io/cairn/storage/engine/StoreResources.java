@@ -89,7 +89,7 @@ public final class StoreResources implements AutoCloseable {
     // Write buffers count towards the cache, so one number limits both. They never stall writers:
     // each store's own limit answers BUSY instead.
     long bytes = options.blockCacheBytes() - rowBytes - hintBytes + options.writeBuffersBytes();
-    long parts = Long.highestOneBit(Math.max(1, Math.min(MOST_PARTS, bytes / LEAST_PART_BYTES)));
+    long parts = Long.highestOneBit(Math.clamp(bytes / LEAST_PART_BYTES, 1, MOST_PARTS));
     Cache cache =
         new LRUCache(bytes, Long.numberOfTrailingZeros(parts), false, HIGH_PRIORITY_SHARE);
     return new StoreResources(

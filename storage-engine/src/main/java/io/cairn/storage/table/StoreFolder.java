@@ -80,7 +80,7 @@ public final class StoreFolder {
     if (!namesManifest(path) && hasTables(path)) {
       List<Path> manifests = files(path, "MANIFEST-*[0-9]");
       if (manifests.size() == 1) {
-        DurableFiles.write(path.resolve("CURRENT"), manifests.get(0).getFileName() + "\n");
+        DurableFiles.write(path.resolve("CURRENT"), manifests.getFirst().getFileName() + "\n");
         LOG.warn("store {}: the file CURRENT was damaged or missing, and was made anew", path);
       }
     }

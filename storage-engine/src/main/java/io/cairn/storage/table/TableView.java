@@ -186,7 +186,7 @@ public final class TableView implements AutoCloseable {
   /** Returns an estimate of the number of keys; 0 if there is none. */
   public long estimateKeys() {
     try {
-      return db.getLongProperty(families.get(0), "rocksdb.estimate-num-keys");
+      return db.getLongProperty(families.getFirst(), "rocksdb.estimate-num-keys");
     } catch (RocksDBException unknown) {
       return 0;
     }

@@ -84,7 +84,7 @@ class StoreCorruptionTest {
       found.forEach(tables::add);
     }
     tables.sort(Comparator.comparingLong(file -> file.toFile().length()));
-    return tables.get(tables.size() - 1);
+    return tables.getLast();
   }
 
   private static void flipBit(Path file, long position) throws IOException {
@@ -505,7 +505,7 @@ class StoreCorruptionTest {
     for (Path old : all.subList(0, all.size() - 1)) {
       Files.deleteIfExists(old);
     }
-    return all.get(all.size() - 1);
+    return all.getLast();
   }
 
   private static void cut(Path file, long length) throws IOException {

@@ -396,7 +396,7 @@ final class ActiveSegment implements AutoCloseable {
 
   /** Returns the first page boundary from this position on. */
   private static long pageEnd(long position) {
-    return (position + Disk.PAGE_BYTES - 1) / Disk.PAGE_BYTES * Disk.PAGE_BYTES;
+    return Math.ceilDiv(position, Disk.PAGE_BYTES) * Disk.PAGE_BYTES;
   }
 
   /**

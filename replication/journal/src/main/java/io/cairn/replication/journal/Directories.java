@@ -31,7 +31,7 @@ final class Directories {
   /** Truncates a sealed segment's file, to free the preallocated pages after its end. */
   static void shrink(Path file, long endPosition) throws IOException {
     try {
-      long pages = (endPosition + Disk.PAGE_BYTES - 1) / Disk.PAGE_BYTES;
+      long pages = Math.ceilDiv(endPosition, Disk.PAGE_BYTES);
       DurableFiles.truncate(file, pages * Disk.PAGE_BYTES);
     } catch (NoSuchFileException e) {
       // Deleted meanwhile.

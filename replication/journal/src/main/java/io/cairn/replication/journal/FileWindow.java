@@ -152,7 +152,7 @@ final class FileWindow implements AutoCloseable {
     start = position;
     filled = 0;
     buffer.clear();
-    buffer.limit((int) Math.max(0, Math.min(buffer.capacity(), limit - start)));
+    buffer.limit(Math.clamp(limit - start, 0, buffer.capacity()));
     boolean limited = buffer.limit() < buffer.capacity();
     try {
       read();

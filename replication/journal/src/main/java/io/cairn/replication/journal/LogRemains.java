@@ -71,7 +71,7 @@ public final class LogRemains {
     }
     hideEnd("its log is missing, or has no readable manifest");
     List<SegmentInfo> segments = guessSegments();
-    long start = segments.isEmpty() ? 0 : segments.get(0).baseOffset();
+    long start = segments.isEmpty() ? 0 : segments.getFirst().baseOffset();
     return new Manifest(0, new LogStart(start, 0, 0), segments);
   }
 
@@ -102,7 +102,7 @@ public final class LogRemains {
         if (durable > segment.baseOffset()) { // also if none of its records can be read
           epochEnds.put(segment.epoch(), durable);
         }
-        SegmentInfo next = segments.isEmpty() ? null : segments.get(0);
+        SegmentInfo next = segments.isEmpty() ? null : segments.getFirst();
         SegmentCursor at = new SegmentCursor(window, segment, window.fileBytes());
         while ((next == null || at.nextOffset() < next.baseOffset()) && at.nextOrNull() != null) {}
         if (at.endPosition() > 0 && (next == null || at.lastCrc() == next.previousCrc())) {

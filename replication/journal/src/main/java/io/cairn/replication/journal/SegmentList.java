@@ -33,7 +33,7 @@ record SegmentList(long nextNumber, LogStart start, List<Segment> segments) {
   }
 
   Segment last() {
-    return segments.get(segments.size() - 1);
+    return segments.getLast();
   }
 
   /** End of the last segment, which must be sealed; the log's start if there is none. */

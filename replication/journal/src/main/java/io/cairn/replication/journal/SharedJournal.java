@@ -84,7 +84,7 @@ public final class SharedJournal implements AutoCloseable {
   private SharedJournal(Path directory, JournalOptions ofLogs, Disk disk) throws IOException {
     this.directory = directory;
     this.disk = disk;
-    long segmentBytes = Math.max(512 << 10, Math.min(64 << 20, ofLogs.reserveBytes() / 8));
+    long segmentBytes = Math.clamp(ofLogs.reserveBytes() / 8, 512 << 10, 64 << 20);
     options =
         new JournalOptions(
             segmentBytes,
@@ -200,7 +200,7 @@ public final class SharedJournal implements AutoCloseable {
 
   /** A single log forces its own file just as fast, unless earlier records still wait in it. */
   private boolean isWorthIt() {
-    return group.size() > 1 || (group.size() == 1 && unsettled.contains(group.get(0).active()));
+    return group.size() > 1 || (group.size() == 1 && unsettled.contains(group.getFirst().active()));
   }
 
   private void writeGroup() {
@@ -209,7 +209,7 @@ public final class SharedJournal implements AutoCloseable {
       makeRoom(target);
     }
     // The disk's reserve is for the logs' own files.
-    if (group.get(0).space() != LogSpace.AVAILABLE
+    if (group.getFirst().space() != LogSpace.AVAILABLE
         || (target != null && target.segments().size() > MOST_SEGMENTS)) {
       return;
     }

@@ -77,7 +77,7 @@ final class ChronicleLogProperties {
     }
 
     private long modelEnd() {
-      return model.isEmpty() ? log.startOffset() : model.get(model.size() - 1).endOffset();
+      return model.isEmpty() ? log.startOffset() : model.getLast().endOffset();
     }
 
     private void checkEpochs() {
@@ -146,13 +146,13 @@ final class ChronicleLogProperties {
       log.force();
       log.trim(log.startOffset() + random.nextInt((int) (modelEnd() - log.startOffset()) + 1));
       long start = log.startOffset();
-      while (!model.isEmpty() && model.get(0).endOffset() <= start) {
+      while (!model.isEmpty() && model.getFirst().endOffset() <= start) {
         LogRecord trimmed = model.remove(0);
         crcBefore = trimmed.crc();
         epochBefore = trimmed.epoch();
       }
       if (!model.isEmpty()) {
-        assertThat(model.get(0).baseOffset()).isEqualTo(start);
+        assertThat(model.getFirst().baseOffset()).isEqualTo(start);
       }
     }
 
@@ -200,7 +200,7 @@ final class ChronicleLogProperties {
       assertThat(end).isEqualTo(modelEnd());
       assertThat(log.startOffset()).isEqualTo(start);
       assertThat(log.lastRecordCrc())
-          .isEqualTo(model.isEmpty() ? crcBefore : model.get(model.size() - 1).crc());
+          .isEqualTo(model.isEmpty() ? crcBefore : model.getLast().crc());
       checkEpochs();
       checkContents();
       LogInspector.Summary summary =

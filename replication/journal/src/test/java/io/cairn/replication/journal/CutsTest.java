@@ -171,7 +171,7 @@ final class CutsTest {
     void append(long epoch, int records) {
       for (int i = 0; i < records; i++) {
         held.add(TestLogs.next(log, epoch, 1 + random.nextInt(3_000)));
-        log.append(held.get(held.size() - 1));
+        log.append(held.getLast());
       }
     }
 

@@ -123,7 +123,7 @@ final class DamageTest {
   @Test
   void theLibrarysOwnPagesMayBeLost() throws IOException {
     assertThat(recover(file -> zero(file, 0, 4096))).hasSize(RECORDS);
-    assertThat(recover(file -> zero(file, 4096, positions.get(0)))).hasSize(RECORDS);
+    assertThat(recover(file -> zero(file, 4096, positions.getFirst()))).hasSize(RECORDS);
     assertThat(recover(file -> Arrays.fill(file, 200, 20_000, (byte) 0xff))).hasSize(RECORDS);
   }
 
@@ -319,7 +319,7 @@ final class DamageTest {
     Random random = new Random(7);
     for (int i = 0; i < 400; i++) {
       boolean inRecords = i % 4 != 0;
-      long from = inRecords ? positions.get(0) : 0;
+      long from = inRecords ? positions.getFirst() : 0;
       int at = (int) (from + random.nextInt((int) (end - from)));
       int mask = 1 << random.nextInt(8);
       try {

@@ -44,7 +44,7 @@ class FailedForceTest {
     logs.forEach(log -> log.append(TestLogs.next(log, 1, 100)));
     journal.write(logs);
     logs.forEach(ChronicleLog::force);
-    ActiveSegment segment = logs.get(0).active();
+    ActiveSegment segment = logs.getFirst().active();
 
     failsOnce.set(true);
     switch (who) {
@@ -55,7 +55,7 @@ class FailedForceTest {
 
     assertThat(segment.settle()).isFalse();
     assertThatThrownBy(segment::force).hasMessageContaining("planted");
-    assertThatThrownBy(logs.get(0)::checkUsable).isInstanceOf(ReplicaLog.LogFailedException.class);
+    assertThatThrownBy(logs.getFirst()::checkUsable).isInstanceOf(ReplicaLog.LogFailedException.class);
     logs.forEach(ChronicleLog::close);
     journal.close();
     assertThat(root.resolve("journal")).isNotEmptyDirectory();

@@ -91,8 +91,8 @@ final class JournalRecoveryTest {
   void recordsThatOnlyTheJournalHasAreInspectedAndRestored() throws IOException {
     loseOwnFiles();
     LogInspector.Visitor none = new LogInspector.Visitor() {};
-    assertThat(LogInspector.inspect(logs.get(0), journal, none).records()).isEqualTo(GROUPS);
-    assertThat(Files.readAllBytes(fileOf(logs.get(0)))).as("unchanged").containsOnly(0);
+    assertThat(LogInspector.inspect(logs.getFirst(), journal, none).records()).isEqualTo(GROUPS);
+    assertThat(Files.readAllBytes(fileOf(logs.getFirst()))).as("unchanged").containsOnly(0);
 
     assertThat(recover()).containsExactly(GROUPS, GROUPS, GROUPS - 1);
   }
@@ -121,9 +121,9 @@ final class JournalRecoveryTest {
 
   @Test
   void aLastGroupThatWasAcknowledgedIsNoTornTail() throws IOException {
-    byte[] mark = Files.readAllBytes(logs.get(0).resolve(DurableMark.NAME));
+    byte[] mark = Files.readAllBytes(logs.getFirst().resolve(DurableMark.NAME));
     loseOwnFiles();
-    Files.write(logs.get(0).resolve(DurableMark.NAME), mark);
+    Files.write(logs.getFirst().resolve(DurableMark.NAME), mark);
     damageGroup(GROUPS - 1);
     assertThat(recover()).startsWith(-1);
   }
@@ -133,7 +133,7 @@ final class JournalRecoveryTest {
     loseOwnFiles();
     damageGroup(GROUPS - 1);
     assertThat(
-            LogInspector.inspect(logs.get(0), journal, new LogInspector.Visitor() {}).corruptions())
+            LogInspector.inspect(logs.getFirst(), journal, new LogInspector.Visitor() {}).corruptions())
         .isOne();
     assertThat(recover()).containsOnly(-1);
     try (SharedJournal shared = open();
@@ -143,11 +143,11 @@ final class JournalRecoveryTest {
     assertThat(journal).isEmptyDirectory();
     assertThat(recover()).containsOnly(-1);
 
-    LogRepair repair = new LogRepair(logs.get(0), null, TestLogs.UNSAFE);
+    LogRepair repair = new LogRepair(logs.getFirst(), null, TestLogs.UNSAFE);
     assertThat(repair.repairOrNull(GROUPS - 1, false)).isNull();
     repair.repairOrNull(0, true);
     assertThat(recover()).containsExactly(GROUPS - 1, -1, -1);
-    assertThat(logs.get(0).resolve(IncompleteLogs.NOTE)).doesNotExist();
+    assertThat(logs.getFirst().resolve(IncompleteLogs.NOTE)).doesNotExist();
   }
 
   @ParameterizedTest
@@ -177,7 +177,7 @@ final class JournalRecoveryTest {
     assertThat(recover()).containsExactly(GROUPS, GROUPS, GROUPS - 1);
 
     try (SharedJournal shared = open();
-        ChronicleLog log = open(logs.get(0), shared)) {
+        ChronicleLog log = open(logs.getFirst(), shared)) {
       TestLogs.append(log, 100);
       log.force();
       assertThat(journal).isEmptyDirectory();

@@ -129,11 +129,11 @@ final class JournalUseTest {
   void theReserveOfTheDiskIsLeftToTheLogs() {
     write(100, 100);
     usableBytes = OPTIONS.reserveBytes() - 1;
-    await().until(() -> logs.get(0).space() == LogSpace.DELETES_ONLY);
+    await().until(() -> logs.getFirst().space() == LogSpace.DELETES_ONLY);
     assertThat(write(100, 100)).containsExactly("a", "b");
 
     usableBytes = Long.MAX_VALUE;
-    await().until(() -> logs.get(0).space() == LogSpace.AVAILABLE);
+    await().until(() -> logs.getFirst().space() == LogSpace.AVAILABLE);
     assertThat(write(100, 100)).containsExactly("queue");
   }
 
@@ -151,6 +151,6 @@ final class JournalUseTest {
     await()
         .pollInSameThread()
         .until(() -> write(0, 100, 100).contains("queue") && Files.notExists(firstSegment()));
-    assertThat(logs.get(0).active().isForced()).isTrue();
+    assertThat(logs.getFirst().active().isForced()).isTrue();
   }
 }

@@ -119,7 +119,7 @@ final class SegmentsTest {
         Object file = fileKey(Segment.cycleFile(prepared));
         TestLogs.append(log, epoch + 1, 100);
         List<Segment> segments = log.segments();
-        assertThat(fileKey(segments.get(segments.size() - 1).file())).isEqualTo(file);
+        assertThat(fileKey(segments.getLast().file())).isEqualTo(file);
       }
     }
   }

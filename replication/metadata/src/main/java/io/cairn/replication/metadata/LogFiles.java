@@ -92,14 +92,14 @@ final class LogFiles {
   }
 
   private boolean continues(Path segment, List<LogEntryProto> found) {
-    long first = found.get(0).getIndex();
-    boolean isLast = segment.equals(segments.get(segments.size() - 1));
+    long first = found.getFirst().getIndex();
+    boolean isLast = segment.equals(segments.getLast());
     return (entries.isEmpty() || entries.lastKey() + 1 == first)
         && (segment.endsWith(closedName(found)) || (isLast && segment.endsWith(OPEN + first)));
   }
 
   private static String closedName(List<LogEntryProto> run) {
-    long first = run.get(0).getIndex();
+    long first = run.getFirst().getIndex();
     return "log_" + first + "-" + (first + run.size() - 1);
   }
 
@@ -134,7 +134,7 @@ final class LogFiles {
         && !isUnforced
         && !entries.isEmpty()
         && entries.lastKey() == snapshotIndex + kept.size()) {
-      DurableFiles.force(segments.get(segments.size() - 1)); // a killed process may not have
+      DurableFiles.force(segments.getLast()); // a killed process may not have
       return List.of();
     }
     List<Path> replaced = new ArrayList<>(segments);

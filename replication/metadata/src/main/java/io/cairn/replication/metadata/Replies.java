@@ -33,7 +33,7 @@ final class Replies {
     Reply reply = new Reply(result);
     if (result instanceof ChangeResult.Applied applied) {
       int shards = Math.max(1, applied.metadata().shards().size());
-      while (kept.size() >= Math.max(1, Math.min(MOST_KEPT, KEPT_SHARDS / shards))) {
+      while (kept.size() >= Math.clamp(KEPT_SHARDS / shards, 1, MOST_KEPT)) {
         kept.remove().result = null;
       }
       kept.add(reply);

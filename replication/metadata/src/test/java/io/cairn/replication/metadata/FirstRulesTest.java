@@ -52,7 +52,7 @@ class FirstRulesTest {
 
   @Test
   void aSecondHashedShardIsNotSkippedInSilence() throws IOException {
-    ClusterMetadata metadata = histories().get(0).get(6).after();
+    ClusterMetadata metadata = histories().getFirst().get(6).after();
     assertThatThrownBy(() -> FirstRules.apply(metadata, new CreateShard(1, List.of(1), 0)))
         .hasMessageContaining("cairn migrate");
   }
@@ -62,7 +62,7 @@ class FirstRulesTest {
   @ValueSource(ints = {1, 2})
   void aLogIsReplayedAsByTheReleaseThatTookItOver(int newestLevel, @TempDir Path directory)
       throws Exception {
-    List<Step> history = histories().get(0).subList(0, 30);
+    List<Step> history = histories().getFirst().subList(0, 30);
     List<MetadataChange> log = new ArrayList<>(history.stream().map(Step::change).toList());
     Register successor =
         new Register(

@@ -70,7 +70,7 @@ abstract class MetadataQuorumContract {
       last = applied(Changes.minInsyncReplicas(i));
     }
     ClusterMetadata newest = last;
-    await().atMost(LIMIT).until(() -> early.get(early.size() - 1).equals(newest));
+    await().atMost(LIMIT).until(() -> early.getLast().equals(newest));
     assertThat(early).extracting(ClusterMetadata::version).isSorted().doesNotHaveDuplicates();
     List<ClusterMetadata> late = new CopyOnWriteArrayList<>();
     quorum().listen(late::add);

@@ -26,7 +26,7 @@ class RepliesTest {
       made.add(replies.of(result));
     }
 
-    assertThat(read(made.get(0))).isEqualTo(new ChangeResult.Applied(metadata));
+    assertThat(read(made.getFirst())).isEqualTo(new ChangeResult.Applied(metadata));
     assertThat(((ChangeResult.Applied) read(made.get(1_000))).metadata().version())
         .isEqualTo(metadata.version() - 499);
     assertThat(read(refusal)).isInstanceOf(ChangeResult.Refused.class).isEqualTo(refused);

@@ -107,9 +107,9 @@ final class ConditionBug {
                 public void step(Input input, Consumer<Effect> effects) {
                   for (Input one : oneByOne(input)) {
                     if (one instanceof Input.Read read
-                        && ((PendingRead) read.barriers().get(0).context()).isVerdict()
-                        && mayAnswer(read.barriers().get(0), true, () -> 0)) {
-                      effects.accept(new Effect.CompleteRead(read.barriers().get(0)));
+                        && ((PendingRead) read.barriers().getFirst().context()).isVerdict()
+                        && mayAnswer(read.barriers().getFirst(), true, () -> 0)) {
+                      effects.accept(new Effect.CompleteRead(read.barriers().getFirst()));
                     } else {
                       super.step(one, effects);
                     }

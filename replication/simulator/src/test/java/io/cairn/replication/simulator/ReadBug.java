@@ -49,10 +49,10 @@ final class ReadBug {
                 public void step(Input input, Consumer<Effect> effects) {
                   for (Input one : oneByOne(input)) {
                     if (one instanceof Input.Read read
-                        && read.barriers().get(0).kind() == ReadBarrier.Kind.COMMITTED
+                        && read.barriers().getFirst().kind() == ReadBarrier.Kind.COMMITTED
                         && status().role() == Role.LEADER
-                        && read.barriers().get(0).offset() < status().highWatermark()) {
-                      effects.accept(new Effect.CompleteRead(read.barriers().get(0)));
+                        && read.barriers().getFirst().offset() < status().highWatermark()) {
+                      effects.accept(new Effect.CompleteRead(read.barriers().getFirst()));
                     } else {
                       super.step(one, effects);
                     }
@@ -138,9 +138,9 @@ final class ReadBug {
                   for (Input one : oneByOne(input)) {
                     if (held == null
                         && one instanceof Input.Read read
-                        && read.barriers().get(0).kind() == ReadBarrier.Kind.COMMITTED
-                        && read.barriers().get(0).offset() >= status().highWatermark()) {
-                      held = read.barriers().get(0);
+                        && read.barriers().getFirst().kind() == ReadBarrier.Kind.COMMITTED
+                        && read.barriers().getFirst().offset() >= status().highWatermark()) {
+                      held = read.barriers().getFirst();
                     } else {
                       super.step(one, effects);
                     }
@@ -312,8 +312,8 @@ final class ReadBug {
   private static void answerAtOnce(
       ReadBarrier.Kind kind, Machine real, Input input, Consumer<Effect> effects) {
     for (Input one : MutantMachine.oneByOne(input)) {
-      if (one instanceof Input.Read read && read.barriers().get(0).kind() == kind) {
-        effects.accept(new Effect.CompleteRead(read.barriers().get(0)));
+      if (one instanceof Input.Read read && read.barriers().getFirst().kind() == kind) {
+        effects.accept(new Effect.CompleteRead(read.barriers().getFirst()));
       } else {
         real.step(one, effects);
       }

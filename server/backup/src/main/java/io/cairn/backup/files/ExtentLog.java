@@ -1,6 +1,5 @@
 package io.cairn.backup.files;
 
-import com.google.common.collect.Lists;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -96,7 +95,7 @@ final class ExtentLog implements AutoCloseable {
       position = record.getLong();
       extents.add(Extent.read(record));
     }
-    return Lists.reverse(extents);
+    return extents.reversed();
   }
 
   byte[] blocks(Extent copy) throws IOException {

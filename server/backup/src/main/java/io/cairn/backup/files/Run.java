@@ -159,14 +159,14 @@ public final class Run {
   }
 
   public @Nullable CutFile lastCutOrNull() {
-    return cuts.isEmpty() ? null : cuts.get(cuts.size() - 1);
+    return cuts.isEmpty() ? null : cuts.getLast();
   }
 
   /** Returns the highest number that a part has or that a cut needs; 0 for none. */
   public int lastPart() {
     CutFile cut = lastCutOrNull();
     return Math.max(
-        parts.isEmpty() ? 0 : parts.get(parts.size() - 1), cut == null ? 0 : cut.lastPart);
+        parts.isEmpty() ? 0 : parts.getLast(), cut == null ? 0 : cut.lastPart);
   }
 
   /** Returns the numbers of the parts that exist, in order. */

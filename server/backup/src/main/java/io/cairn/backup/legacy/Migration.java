@@ -102,10 +102,10 @@ public final class Migration {
       Migration migration = new Migration(listener);
       migration.chooseSources(old, !lost.isEmpty());
       migration.checkSpace(to);
-      int nodeId = nodes.get(0).identity().nodeId();
+      int nodeId = nodes.getFirst().identity().nodeId();
       long keys = migration.fill(target, nodeId);
       target.finish();
-      boolean wasCluster = !nodes.get(0).identity().clusterName().isEmpty();
+      boolean wasCluster = !nodes.getFirst().identity().clusterName().isEmpty();
       return new Result(keys, nodeId, wasCluster, old.metadata().settings());
     } catch (StoreException | ReplicaLog.LogFailedException | ReplicaLog.LogFullException failed) {
       throw new IOException("The migration has failed: " + failed.getMessage(), failed);
@@ -147,7 +147,7 @@ public final class Migration {
     listener.onStep("Checking the logs of " + old.shards() + " shards.");
     for (int shard = 0; shard < old.shards(); shard++) {
       List<StoppedReplica> replicas = old.replicas(shard);
-      sources.add(replicas.get(replicas.size() - 1));
+      sources.add(replicas.getLast());
       for (StoppedReplica replica : replicas) {
         startOffset = Math.max(startOffset, replica.logEndOffset() + 1);
         lastEpoch = Math.max(lastEpoch, replica.lastEpoch());

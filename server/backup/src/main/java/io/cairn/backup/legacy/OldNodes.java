@@ -32,7 +32,7 @@ final class OldNodes {
     shards = nodes.stream().mapToInt(StoppedNode::hashedShards).max().orElse(0);
     if (shards == 0) {
       throw new IOException(
-          nodes.get(0).path() + " needs no migration: start the node on it as it is");
+          nodes.getFirst().path() + " needs no migration: start the node on it as it is");
     }
     ClusterMetadata newest = ClusterMetadata.empty();
     for (StoppedNode node : nodes) {
@@ -48,9 +48,9 @@ final class OldNodes {
     Set<Integer> nodeIds = new HashSet<>();
     for (StoppedNode node : nodes) {
       NodeIdentity identity = node.identity();
-      if (!identity.clusterId().equals(nodes.get(0).identity().clusterId())) {
+      if (!identity.clusterId().equals(nodes.getFirst().identity().clusterId())) {
         throw new IOException(
-            node.path() + " and " + nodes.get(0).path() + " are not of the same cluster");
+            node.path() + " and " + nodes.getFirst().path() + " are not of the same cluster");
       }
       NodeMetadata known = metadata.nodes().get(identity.nodeId());
       if (!metadata.nodes().isEmpty()

@@ -107,7 +107,7 @@ public final class Salvage {
       for (int i = 0; i < shards.size(); i++) {
         salvage.read(shards.get(i), folder, shards.size() - i - 1);
       }
-      return salvage.finish(nodes.get(0).identity());
+      return salvage.finish(nodes.getFirst().identity());
     } catch (StoreException | LogFailedException failed) {
       throw new IOException("The salvage has failed: " + failed.getMessage(), failed);
     }

@@ -28,7 +28,7 @@ final class ShardHistory {
    */
   ShardHistory(List<ReplicaRemains> found) {
     replicas = found.stream().sorted(ReplicaRemains.OLDEST_FIRST.reversed()).toList();
-    newest = replicas.get(0).log();
+    newest = replicas.getFirst().log();
     for (int i = replicas.size() - 1; i >= 0; i--) {
       LogRemains log = replicas.get(i).log();
       long common = log.commonEndOffset(newest);
@@ -43,7 +43,7 @@ final class ShardHistory {
   }
 
   int shard() {
-    return replicas.get(0).shard();
+    return replicas.getFirst().shard();
   }
 
   /** The replicas, the newest first. */

@@ -110,7 +110,7 @@ final class ShardSalvage implements Closeable {
 
   /** Returns the range from the shard's first key to its last. */
   KeySelection storedKeys() throws IOException {
-    replay(sources.get(0), store -> store.scan(KeySelection.ALL, (key, record) -> enclose(key)));
+    replay(sources.getFirst(), store -> store.scan(KeySelection.ALL, (key, record) -> enclose(key)));
     return stored == null ? NONE : KeySelection.of(List.of(stored));
   }
 
@@ -167,7 +167,7 @@ final class ShardSalvage implements Closeable {
 
   /** True if the open transactions at the end of the history are known. */
   boolean isCurrent() {
-    return sources.get(0).isCurrent;
+    return sources.getFirst().isCurrent;
   }
 
   KeySelection missing() {

@@ -66,7 +66,7 @@ class BackupFilesTest {
           List<BadFileException> found = new ArrayList<>();
           new RunReader(target, listed).verify(found::add, bytes -> {});
           assertThat(found).hasSize(1);
-          assertThat(found.get(0))
+          assertThat(found.getFirst())
               .hasMessageStartingWith(file + (bad == changed ? " is " : " is truncated"));
         }
       }

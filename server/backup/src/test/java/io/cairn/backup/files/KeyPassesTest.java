@@ -29,7 +29,7 @@ class KeyPassesTest {
         List<StoredChange> part = new ArrayList<>();
         for (int left = random.nextInt(6); left > 0; left--) {
           part.add(change(random, version));
-          sorted.add(part.get(part.size() - 1));
+          sorted.add(part.getLast());
         }
         add(passes, part);
 

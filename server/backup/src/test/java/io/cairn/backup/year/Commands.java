@@ -3,7 +3,6 @@ package io.cairn.backup.year;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import io.cairn.api.KeyRanges;
 import io.cairn.backup.BackupException;
@@ -241,7 +240,7 @@ final class Commands implements AutoCloseable {
               List<Long> times =
                   intact.stream().map(backup -> backup.time().toEpochMilli()).toList();
               assertThat(
-                      Lists.reverse(catalog.cuts()).stream()
+                      catalog.cuts().reversed().stream()
                           .map(Run.CutFile::timeMillis)
                           .filter(times::contains)
                           .toList())

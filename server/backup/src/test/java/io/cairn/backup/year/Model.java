@@ -1,6 +1,5 @@
 package io.cairn.backup.year;
 
-import com.google.common.collect.Lists;
 import com.google.common.collect.Maps;
 import com.google.protobuf.ByteString;
 import io.cairn.backup.files.Run;
@@ -98,7 +97,7 @@ final class Model {
 
   /** Returns the backups that have all their files unchanged, the newest first. */
   List<Backup> intact(Map<String, ByteString> present) {
-    return Lists.reverse(backups).stream().filter(backup -> backup.isIntact(present)).toList();
+    return backups.reversed().stream().filter(backup -> backup.isIntact(present)).toList();
   }
 
   /** True if a cut is there that cannot be restored. */

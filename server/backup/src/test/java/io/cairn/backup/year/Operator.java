@@ -131,7 +131,7 @@ final class Operator implements AutoCloseable {
     if (intact.isEmpty()) {
       return;
     }
-    Backup victim = oneIn(2) ? intact.get(0) : oneOf(intact);
+    Backup victim = oneIn(2) ? intact.getFirst() : oneOf(intact);
     String name = oneOf(victim.files().keySet().stream().sorted().toList());
     byte[] content = Objects.requireNonNull(files.get(name)).toByteArray();
     int at = (int) (random.nextDouble() * content.length);

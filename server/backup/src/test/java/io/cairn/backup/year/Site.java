@@ -44,7 +44,7 @@ final class Site implements AutoCloseable {
   Site(Path folder) {
     this.folder = folder;
     start();
-    firstClient = Recording.client(nodes.get(0));
+    firstClient = Recording.client(nodes.getFirst());
     client = firstClient;
   }
 
@@ -58,7 +58,7 @@ final class Site implements AutoCloseable {
     disks++;
     stop();
     start();
-    client = Recording.client(nodes.get(0));
+    client = Recording.client(nodes.getFirst());
     awaitData(Map.of());
   }
 

@@ -126,7 +126,7 @@ public final class BenchCommand extends ClientCommand {
   }
 
   private int run(List<CairnClient> clients) throws IOException, InterruptedException {
-    CairnClient client = clients.get(0);
+    CairnClient client = clients.getFirst();
     KeySpace keys = data.keySpace();
     if (load) {
       loadKeys(client, keys);

@@ -63,7 +63,7 @@ record BenchPicture(BenchResult result, SvgCanvas canvas) {
 
   /** Returns points whose value is the mean rate since the previous point. */
   private List<Point> throughput(Tally tally) {
-    int group = Math.max(1, (result.seconds() + MAX_POINTS - 1) / MAX_POINTS);
+    int group = Math.max(1, Math.ceilDiv(result.seconds(), MAX_POINTS));
     List<Point> points = new ArrayList<>();
     for (int from = 0; from < result.seconds(); from += group) {
       int to = Math.min(result.seconds(), from + group);
@@ -86,9 +86,9 @@ record BenchPicture(BenchResult result, SvgCanvas canvas) {
       List<Point> points = percentiles(latencies);
       lines.add(new Line(tally.share().name(), points));
       if (!points.isEmpty()) {
-        decades = Math.max(decades, points.get(points.size() - 1).x());
-        smallest = Math.min(smallest, points.get(0).y());
-        largest = Math.max(largest, points.get(points.size() - 1).y());
+        decades = Math.max(decades, points.getLast().x());
+        smallest = Math.min(smallest, points.getFirst().y());
+        largest = Math.max(largest, points.getLast().y());
       }
     }
     new Chart(

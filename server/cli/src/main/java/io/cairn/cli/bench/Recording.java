@@ -29,7 +29,7 @@ final class Recording {
     this.windowStartNanos = windowStartNanos;
     this.windowEndNanos = windowStartNanos + windowNanos;
     long second = TimeUnit.SECONDS.toNanos(1);
-    int seconds = Math.toIntExact((windowNanos + second - 1) / second);
+    int seconds = Math.toIntExact(Math.ceilDiv(windowNanos, second));
     mix.shares().forEach(share -> tallies.add(new Tally(share, seconds)));
   }
 

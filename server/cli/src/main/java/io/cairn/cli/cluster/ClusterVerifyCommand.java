@@ -265,7 +265,7 @@ final class ClusterVerifyCommand extends ClientCommand {
     return groups.size() == 2 && odd.size() == 1
         ? sentence
             + ". Then `cairn cluster remove "
-            + odd.get(0).get(0)
+            + odd.getFirst().get(0)
             + " --shards "
             + shard
             + "` has the odd one copied again"

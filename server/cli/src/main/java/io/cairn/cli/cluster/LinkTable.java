@@ -69,7 +69,7 @@ final class LinkTable {
     if (measured.isEmpty()) {
       return "";
     }
-    Link longest = measured.get(measured.size() - 1);
+    Link longest = measured.getLast();
     return "Round trips: median %s, longest %s (%s). "
         .formatted(
             ClusterLinks.roundTrip(measured.get(measured.size() / 2).micros()),

@@ -93,7 +93,7 @@ final class StatusRound {
       }
     });
     if (statuses.isEmpty() && !refusals.isEmpty()) {
-      throw refusals.get(0); // the cluster may be well; this user may not see that
+      throw refusals.getFirst(); // the cluster may be well; this user may not see that
     }
     return new ClusterView(agreed, statuses, silent);
   }

@@ -96,7 +96,7 @@ final class DemoPlay {
     long endNanos = System.nanoTime() + nanos;
     while (endNanos - System.nanoTime() > 0) {
       long leftNanos = endNanos - System.nanoTime();
-      TimeUnit.NANOSECONDS.sleep(Math.max(0, Math.min(LINE_NANOS, leftNanos)));
+      TimeUnit.NANOSECONDS.sleep(Math.clamp(leftNanos, 0, LINE_NANOS));
       if (leftNanos > LINE_NANOS / 2) {
         show();
       }

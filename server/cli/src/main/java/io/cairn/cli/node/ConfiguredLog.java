@@ -11,7 +11,6 @@ import ch.qos.logback.core.AppenderBase;
 import ch.qos.logback.core.joran.spi.ConfigurationWatchList;
 import ch.qos.logback.core.joran.util.ConfigurationWatchListUtil;
 import ch.qos.logback.core.status.Status;
-import com.google.common.collect.Lists;
 import java.io.File;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -101,7 +100,7 @@ final class ConfiguredLog extends AppenderBase<ILoggingEvent> {
     former.stop();
     next.getLoggerList().forEach(logger -> node.getLogger(logger.getName()));
     // Children come first, so that none inherits a level that neither configuration gives it.
-    for (Logger logger : Lists.reverse(node.getLoggerList())) {
+    for (Logger logger : node.getLoggerList().reversed()) {
       logger.setLevel(next.getLogger(logger.getName()).getEffectiveLevel());
     }
     node.getTurboFilterList().clear();

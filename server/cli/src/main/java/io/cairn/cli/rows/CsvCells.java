@@ -68,10 +68,10 @@ final class CsvCells implements CellReader {
             .mapToObj(each -> Candidate.of(Character.toString(each), rows))
             .sorted(Comparator.comparingLong(Candidate::rows).reversed())
             .toList();
-    String best = candidates.get(0).delimiter();
-    long most = candidates.get(0).rows();
+    String best = candidates.getFirst().delimiter();
+    long most = candidates.getFirst().rows();
     for (Candidate other : candidates.subList(1, candidates.size())) {
-      if (other.rivals(candidates.get(0))) {
+      if (other.rivals(candidates.getFirst())) {
         throw new WrongFileException(
             "has both %s and %s in its rows; name the one between key and value with --delimiter."
                 .formatted(shown(best), shown(other.delimiter())));

@@ -111,7 +111,7 @@ final class TableStart {
               .formatted(lines.get(first), row.get(0), row.get(1)));
     }
     if (beginsWithTitle(first)) {
-      notes.accept("Line " + lines.get(0) + " looks like a title, but is taken as a row.");
+      notes.accept("Line " + lines.getFirst() + " looks like a title, but is taken as a row.");
     }
     if (isAboveNumbers(first)) {
       notes.accept(
@@ -158,7 +158,7 @@ final class TableStart {
 
   private boolean beginsWithTitle(int titleRows) {
     int next = Math.max(1, titleRows);
-    List<String> first = rows.get(0);
+    List<String> first = rows.getFirst();
     return first.size() > 1
         && isSentence(first)
         && (lines.get(next) > lines.get(next - 1) + 1

@@ -29,7 +29,7 @@ public final class Table {
     if (rows.size() == 1) {
       return;
     }
-    int[] widths = new int[rows.get(0).size()];
+    int[] widths = new int[rows.getFirst().size()];
     for (List<String> row : rows) {
       for (int i = 0; i < widths.length; i++) {
         widths[i] = Math.max(widths[i], row.get(i).length());

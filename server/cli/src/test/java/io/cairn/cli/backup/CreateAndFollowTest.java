@@ -104,7 +104,7 @@ class CreateAndFollowTest {
   void followBeginsANewRunIfTheFeedCannotContinue() throws Exception {
     ok("backup", "create", backups.toString());
     Target target = new DirectoryTarget(backups);
-    Run old = runs().get(0);
+    Run old = runs().getFirst();
     RunReader reader = new RunReader(target, old);
     RunWriter continued = RunWriter.after(target, old, reader.part(old.lastPart()));
     continued.flush(new byte[] {1});
@@ -122,7 +122,7 @@ class CreateAndFollowTest {
     try (FollowThread follow = new FollowThread(shell, backups)) {
       follow.awaitCut();
     }
-    Run damaged = runs().get(0);
+    Run damaged = runs().getFirst();
     Files.write(backups.resolve(Run.partName(damaged.name(), damaged.lastPart())), new byte[0]);
     String second;
     try (FollowThread follow = new FollowThread(shell, backups)) {

@@ -47,7 +47,7 @@ final class FollowThread implements AutoCloseable {
     if (result.isDone()) {
       throw new AssertionError(result.get().err());
     }
-    return cutsAfter(timeMillis).get(0);
+    return cutsAfter(timeMillis).getFirst();
   }
 
   private List<CutFile> cutsAfter(long timeMillis) throws IOException {

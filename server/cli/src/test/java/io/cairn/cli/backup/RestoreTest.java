@@ -572,7 +572,7 @@ class RestoreTest {
     restore(
         recorded,
         "--to-time",
-        cuts.get(0).substring(0, cuts.get(0).indexOf('\t')),
+        cuts.getFirst().substring(0, cuts.getFirst().indexOf('\t')),
         "--keep-expired");
     assertThat(rows()).containsExactly("cart/1=apples", "cart/2=pears", "gone=soon", "user/1=Zoë");
 

@@ -86,7 +86,7 @@ class ClusterLinksTest extends DescribedCluster {
   private String problem() {
     List<String> problems = ClusterProblems.of(view()).sentences();
     assertThat(problems).hasSize(1);
-    return problems.get(0);
+    return problems.getFirst();
   }
 
   @Test

@@ -48,11 +48,11 @@ class LeaderBalanceProperties {
     for (int shard = 0; shard < shards; shard++) {
       Collections.shuffle(ids, random);
       List<Integer> inSync = ids.subList(0, 1 + random.nextInt(nodes));
-      boolean led = cluster.getNodes(inSync.get(0) - 1).getAlive();
+      boolean led = cluster.getNodes(inSync.getFirst() - 1).getAlive();
       cluster.addShards(
           ShardDescription.newBuilder()
               .setShard(shard)
-              .setLeader(led ? inSync.get(0) : 0)
+              .setLeader(led ? inSync.getFirst() : 0)
               .addAllInSyncReplicas(inSync));
     }
     return cluster.build();

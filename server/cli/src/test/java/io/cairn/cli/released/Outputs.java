@@ -104,7 +104,7 @@ final class Outputs implements AutoCloseable {
   String run(String command) {
     List<String> words = new ArrayList<>(List.of(command.split(" ", -1)));
     if (!command.startsWith("config")) {
-      words.add("--endpoints=127.0.0.1:" + nodes.get(0).ports().client());
+      words.add("--endpoints=127.0.0.1:" + nodes.getFirst().ports().client());
     }
     return cairn.apply(words);
   }

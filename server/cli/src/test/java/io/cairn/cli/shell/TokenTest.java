@@ -22,7 +22,7 @@ class TokenTest {
   @Test
   void aNewTokenIsPrintedOrKeptInAPrivateFile() throws Exception {
     List<String> printed = new TestShell().run("token", "new").out().lines().toList();
-    assertThat(printed).containsExactly(printed.get(0), Tokens.hash(printed.get(0)));
+    assertThat(printed).containsExactly(printed.getFirst(), Tokens.hash(printed.getFirst()));
 
     Path file = folder.resolve("token");
     String hash = new TestShell().run("token", "new", file.toString()).out().strip();

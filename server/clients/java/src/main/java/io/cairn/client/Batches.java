@@ -169,7 +169,7 @@ final class Batches<S> {
   private void sendBatch(List<S> batch, Round round) {
     Call<?, ?, ?> call =
         batch.size() == 1 && !round.isFenced
-            ? single(entryOf.apply(batch.get(0)))
+            ? single(entryOf.apply(batch.getFirst()))
             : transaction(batch, round.isFenced);
     long sentNanos = System.nanoTime();
     Consumer<@Nullable Object> onAnswer =
@@ -234,7 +234,7 @@ final class Batches<S> {
       }
     }
     Write write = new Write(client, longestKey, longestValue);
-    return call(TXN, entryOf.apply(batch.get(0)), write, id -> txn.setWriteId(id).build());
+    return call(TXN, entryOf.apply(batch.getFirst()), write, id -> txn.setWriteId(id).build());
   }
 
   private <Q, A, R> Call<Q, A, R> call(

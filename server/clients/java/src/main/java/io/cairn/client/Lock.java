@@ -191,7 +191,7 @@ public final class Lock implements AutoCloseable {
   }
 
   private void renewAt(long dueNanos) {
-    long nanos = Math.max(0, Math.min(dueNanos - state.timer().nanoTime(), LONGEST_TICK_NANOS));
+    long nanos = Math.clamp(dueNanos - state.timer().nanoTime(), 0, LONGEST_TICK_NANOS);
     state.timer().schedule(() -> maybeRenew(dueNanos), nanos);
   }
 

@@ -66,7 +66,7 @@ final class Pages<T> implements Iterator<T> {
     isLastPage = bytes < PAGE_BYTES && read.size() < pageSize;
     if (!isLastPage) {
       pageSize = Math.min(LARGEST_PAGE, bytes < PAGE_BYTES ? 4 * pageSize : read.size());
-      rest = rest.after(keyOf.apply(read.get(read.size() - 1)));
+      rest = rest.after(keyOf.apply(read.getLast()));
     }
     return read;
   }

@@ -52,7 +52,7 @@ final class WatchRoute {
             .map(client::wayTo)
             .filter(Node::forwards)
             .toList(); // of all replicas, because a node that nobody asks for is no longer probed
-    return detours.isEmpty() ? null : detours.get(0);
+    return detours.isEmpty() ? null : detours.getFirst();
   }
 
   /** Returns the best node for the shard; null if all candidates have failed. */

@@ -184,7 +184,7 @@ class BalancerTest {
         assertThatThrownBy(() -> client.get(KEY)).isInstanceOf(CairnException.class);
       }
       await().until(() -> !accepted.isEmpty());
-      forward(accepted.get(accepted.size() - 1), first);
+      forward(accepted.getLast(), first);
 
       await().ignoreException(UnavailableException.class).until(() -> client.get(KEY) == null);
     }

@@ -97,7 +97,7 @@ final class ClientFixture implements AutoCloseable {
   }
 
   FakeNode node() {
-    return nodes.get(0);
+    return nodes.getFirst();
   }
 
   static byte[] bytes(String text) {

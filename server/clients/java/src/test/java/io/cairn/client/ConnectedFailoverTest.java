@@ -95,7 +95,7 @@ class ConnectedFailoverTest {
     // The second attempt is sent while the client asks the others who leads.
     assertThat(hanging.writeIds.size() - earlierAttempts).isBetween(1, 2);
     assertThat(cluster.nodes.get(1).applied).isEqualTo(1);
-    assertThat(cluster.nodes.get(1).writeIds.get(0).getAttempt()).isGreaterThan(1);
+    assertThat(cluster.nodes.get(1).writeIds.getFirst().getAttempt()).isGreaterThan(1);
     assertThat(store.get("a", ConsistencyLevel.EVENTUAL)).isEqualTo("c");
   }
 }

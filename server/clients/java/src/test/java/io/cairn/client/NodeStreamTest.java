@@ -331,7 +331,7 @@ class NodeStreamTest {
       assertThat(fixture.node().requests).hasSize(2);
       assertThat(fixture.node().requests.get(1)).isInstanceOf(GetRequest.class);
       assertThat(fixture.node().pipelines).isEqualTo(1);
-      assertThat(fixture.node().writeIds.get(0).getAttempt()).isEqualTo(1);
+      assertThat(fixture.node().writeIds.getFirst().getAttempt()).isEqualTo(1);
     }
   }
 

@@ -237,7 +237,7 @@ class PutAllTest {
     assertThatThrownBy(client.async().putAll(entries("a=1"))::join)
         .hasMessageContaining("100 calls under way");
 
-    calls.get(0).cancel(true);
+    calls.getFirst().cancel(true);
     assertThat(node.cancelled()).isEqualTo(3);
     assertThat(client.async().put(bytes("a"), bytes(""))).isNotDone();
     assertThat(client.async().put(bytes("a"), bytes(""))).isCompletedExceptionally();

@@ -98,7 +98,7 @@ class UnreachableNodeTest {
 
   private WriteId secondWrite(int attempt) {
     return WriteId.newBuilder()
-        .setClientId(node.writeIds.get(0).getClientId())
+        .setClientId(node.writeIds.getFirst().getClientId())
         .setSequence(2)
         .setSeenOffset(1001)
         .setAttempt(attempt)

@@ -172,7 +172,7 @@ public final class Roles {
             .max(
                 Comparator.comparing((String each) -> shard(each).getLeader() == id)
                     .thenComparingLong(each -> ledBy(shard(each).getLeader())))
-            .orElse(homes.get(0));
+            .orElse(homes.getFirst());
     cluster.await(
         "a shard that node " + id + " leads",
         30,

@@ -148,7 +148,7 @@ final class Backups {
         "only the nodes " + survivors.stream().map(Member::id).toList() + " are left",
         cluster.ids());
     members.forEach(Member::kill);
-    Member restarted = survivors.get(0);
+    Member restarted = survivors.getFirst();
     restarted.start();
     bookings.stop();
     cluster.await(

@@ -180,7 +180,7 @@ final class Transfers {
       reads.put(keys.get(i), read.get(i).version());
       values.put(new Version(keys.get(i), read.get(i).version()), read.get(i).text());
     }
-    long place = versions.isEmpty() ? SerializabilityChecker.NOWHERE : versions.get(0);
+    long place = versions.isEmpty() ? SerializabilityChecker.NOWHERE : versions.getFirst();
     synchronized (transactions) {
       transactions.add(new Transaction(invoked, System.nanoTime(), reads, place, versions.size()));
       return transactions.size() - 1;

@@ -132,7 +132,7 @@ final class Round implements Trial.Setting {
   private boolean isBusy(SplittableRandom random) {
     return switch (rows.size()) {
       case 0 -> random.nextBoolean();
-      case 1 -> !rows.get(0).isMeasured();
+      case 1 -> !rows.getFirst().isMeasured();
       default -> rows.stream().noneMatch(row -> row.parts().contains(Row.Part.CALLS));
     };
   }

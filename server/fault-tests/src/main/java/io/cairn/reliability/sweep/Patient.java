@@ -83,7 +83,7 @@ final class Patient implements AutoCloseable {
 
   /** Changes a setting of the next start. */
   void set(String name, String value) {
-    settings.get(0).put(name, value);
+    settings.getFirst().put(name, value);
   }
 
   boolean isMember() {
@@ -104,8 +104,8 @@ final class Patient implements AutoCloseable {
       peers.add(start(settings.get(peers.size() + 1)));
     }
     if (node == null) {
-      settings.get(0).put("data-dir", data.toString());
-      node = start(settings.get(0));
+      settings.getFirst().put("data-dir", data.toString());
+      node = start(settings.getFirst());
     }
   }
 
@@ -134,7 +134,7 @@ final class Patient implements AutoCloseable {
 
   /** Asks this node, and no other one, for its status. */
   StatusResponse status() {
-    String address = Objects.requireNonNull(settings.get(0).get("listen"));
+    String address = Objects.requireNonNull(settings.getFirst().get("listen"));
     try (CairnClient own =
         CairnClient.builder().endpoints(address).deadline(Duration.ofSeconds(5)).build()) {
       return own.status();
@@ -202,7 +202,7 @@ final class Patient implements AutoCloseable {
     Long last = proposedNanos.get(change);
     if (last == null || System.nanoTime() - last > REPEAT_NANOS) {
       proposedNanos.put(change, System.nanoTime());
-      (peers.isEmpty() ? node() : peers.get(0)).cluster().quorum().propose(change);
+      (peers.isEmpty() ? node() : peers.getFirst()).cluster().quorum().propose(change);
     }
   }
 

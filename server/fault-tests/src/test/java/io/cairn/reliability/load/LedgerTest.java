@@ -98,7 +98,7 @@ class LedgerTest {
                   ? CompletableFuture.completedFuture(versions)
                   : CompletableFuture.failedFuture(new IOException());
             });
-    return sent.get(0);
+    return sent.getFirst();
   }
 
   private List<String> wrongWith(@Nullable Stored stored) {

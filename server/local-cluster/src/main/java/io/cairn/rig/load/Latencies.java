@@ -15,7 +15,7 @@ public final class Latencies {
   private final Histogram histogram = new Histogram(SMALLEST_NANOS, LARGEST_NANOS, 3);
 
   public void record(long nanos) {
-    histogram.recordValue(Math.max(0, Math.min(nanos, LARGEST_NANOS)));
+    histogram.recordValue(Math.clamp(nanos, 0, LARGEST_NANOS));
   }
 
   public void add(Latencies others) {

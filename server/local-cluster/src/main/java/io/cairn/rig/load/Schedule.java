@@ -53,7 +53,7 @@ public sealed interface Schedule {
     public long dueWithin(long nanos) {
       // Operation i is due at floor(i * SECOND / perSecond): this many are due before nanos.
       long rest = nanos % SECOND;
-      return nanos / SECOND * perSecond + (rest * perSecond + SECOND - 1) / SECOND;
+      return nanos / SECOND * perSecond + Math.ceilDiv(rest * perSecond, SECOND);
     }
   }
 

@@ -34,11 +34,11 @@ record Connection(String address, boolean isNode, @Nullable String commonName) {
         List<X509Certificate> chain =
             Stream.of(session.getPeerCertificates()).map(X509Certificate.class::cast).toList();
         return tls.isOfNode(chain)
-            ? new Connection(address, true, NodeRule.commonNameOrNull(chain.get(0)))
+            ? new Connection(address, true, NodeRule.commonNameOrNull(chain.getFirst()))
             : new Connection(
                 address,
                 false,
-                tls.isOfClient(chain) ? NodeRule.commonNameOrNull(chain.get(0)) : null);
+                tls.isOfClient(chain) ? NodeRule.commonNameOrNull(chain.getFirst()) : null);
       } catch (SSLPeerUnverifiedException noCertificate) {
         // it may still send a token
       }

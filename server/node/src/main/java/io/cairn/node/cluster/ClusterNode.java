@@ -359,7 +359,7 @@ public final class ClusterNode implements AutoCloseable {
         cluster.members().stream()
             .flatMap(other -> Stream.ofNullable(peers.strangerOrNull(other.nodeId())))
             .toList();
-    return 2 * refusals.size() > cluster.members().size() ? refusals.get(0) : null;
+    return 2 * refusals.size() > cluster.members().size() ? refusals.getFirst() : null;
   }
 
   /** The problems that hinder nothing yet, one sentence each. */

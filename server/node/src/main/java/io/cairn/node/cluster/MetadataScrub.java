@@ -29,7 +29,7 @@ final class MetadataScrub {
 
   void start(NodeThread thread, long everyMillis) {
     if (everyMillis > 0) {
-      thread.every(Math.max(LEAST_MILLIS, Math.min(MOST_MILLIS, everyMillis)), this::scrub);
+      thread.every(Math.clamp(everyMillis, LEAST_MILLIS, MOST_MILLIS), this::scrub);
     }
   }
 

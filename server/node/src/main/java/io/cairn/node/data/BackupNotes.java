@@ -221,7 +221,7 @@ public final class BackupNotes {
   /** Returns the stamp of the last change; 0 for none. */
   public long newestStamp() {
     List<BackupNote> present = notes;
-    return present.isEmpty() ? 0 : present.get(0).getStamp();
+    return present.isEmpty() ? 0 : present.getFirst().getStamp();
   }
 
   /** Writes the notes if they have changed. When this returns, they are on disk. */

@@ -247,7 +247,7 @@ public final class DataDirectory implements AutoCloseable {
           "The directory "
               + path
               + " is not empty and not a Cairn data directory (it holds "
-              + others.get(0)
+              + others.getFirst()
               + " but no node.properties): "
               + NestedDirectories.advice(path, others));
     }

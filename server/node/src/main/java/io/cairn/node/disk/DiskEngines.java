@@ -214,7 +214,7 @@ public final class DiskEngines implements Engines {
           "Shard {}: its operations from offset {} on are not known to be committed, and the leader"
               + " lacks them. They are cut off and kept in {}.",
           shard,
-          leftovers.get(0).baseOffset(),
+          leftovers.getFirst().baseOffset(),
           keepCutOff(shard, leftovers));
     }
   }
@@ -264,8 +264,8 @@ public final class DiskEngines implements Engines {
     saved.remove(shard);
     file.append(records);
     if (!records.isEmpty()) {
-      LogRecord last = records.get(records.size() - 1);
-      long first = records.get(0).baseOffset();
+      LogRecord last = records.getLast();
+      long first = records.getFirst().baseOffset();
       saved.put(shard, new DamagedReplica.Saved(first, last.epoch(), last.endOffset()));
     }
     return file.path().toString();

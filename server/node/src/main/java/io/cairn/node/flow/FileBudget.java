@@ -73,7 +73,7 @@ public final class FileBudget {
   }
 
   private long mostPeerConnections() {
-    return Math.max(128, Math.min(limit / 8, 1_024));
+    return Math.clamp(limit / 8, 128, 1_024);
   }
 
   /** A node whose limit is too low for its shards still takes some clients. */

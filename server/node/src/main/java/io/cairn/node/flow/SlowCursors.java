@@ -134,7 +134,7 @@ public final class SlowCursors {
     Map<Sampling, Map<Set<OpenCursor>, Long>> newer = new HashMap<>();
     for (Subject subject : subjects) {
       long wanted = 2 * Long.highestOneBit(subject.diskBytes / Math.max(1, sampleBytes));
-      int samples = (int) Math.max(LEAST_SAMPLES, Math.min(MOST_SAMPLES, wanted));
+      int samples = Math.clamp(wanted, LEAST_SAMPLES, MOST_SAMPLES);
       Sampling sampling = new Sampling(subject, samples);
       try {
         Map<Set<OpenCursor>, Long> known = measured.get(sampling);

@@ -33,7 +33,7 @@ final class PeerAddresses {
     this.nodeId = nodeId;
     this.addresses = List.copyOf(addresses);
     this.newConnection = newConnection;
-    address = addresses.get(0);
+    address = addresses.getFirst();
     connection = newConnection.apply(address);
   }
 

@@ -54,7 +54,7 @@ public record MemoryPlan(
 
   /** The block cache of an embedded node; small, because the program needs the memory itself. */
   public static long embeddedBlockCacheBytes(long available) {
-    return Math.max(LEAST_CACHE_BYTES, Math.min(available / 32, MOST_EMBEDDED_CACHE_BYTES));
+    return Math.clamp(available / 32, LEAST_CACHE_BYTES, MOST_EMBEDDED_CACHE_BYTES);
   }
 
   /** The memory of the machine, or the lowest limit of the cgroups in which the process runs. */

@@ -96,7 +96,7 @@ public final class Answers {
    * exactly one shard.
    */
   public ResponseHeader header(List<Shard> shards) {
-    return shards.size() == 1 ? header(shards.get(0)) : ofSeveral;
+    return shards.size() == 1 ? header(shards.getFirst()) : ofSeveral;
   }
 
   /** Returns how far an answer has seen these keys of a shard. Call it after reading them. */

@@ -32,7 +32,7 @@ record LostRecords(int shard, Engines engines, ShardMetrics metrics) {
               + " in {}, because the log is about to be deleted.",
           shard,
           count(lost),
-          lost.get(0).baseOffset(),
+          lost.getFirst().baseOffset(),
           keep(lost));
     }
   }

@@ -25,7 +25,7 @@ final class ReopenPause {
     pauseNanos =
         nowNanos - attemptedNanos >= RECOVERED_NANOS
             ? 0
-            : Math.min(MOST_NANOS, Math.max(LEAST_NANOS, 2 * pauseNanos));
+            : Math.clamp(2 * pauseNanos, LEAST_NANOS, MOST_NANOS);
     dueNanos = nowNanos + pauseNanos;
   }
 

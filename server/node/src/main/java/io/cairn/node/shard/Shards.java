@@ -122,7 +122,7 @@ public final class Shards {
   /** Opens the shards in parallel, because most of the time is spent waiting for the disk. */
   private void holdAll(List<Integer> numbers) {
     if (numbers.size() == 1) {
-      hold(numbers.get(0));
+      hold(numbers.getFirst());
       return;
     }
     AtomicReference<@Nullable Throwable> refused = new AtomicReference<>();

@@ -67,7 +67,7 @@ final class Certificates {
     this.rule = rule;
     number = former == null ? 0 : former.number + 1;
     chain = read(Settings.TLS_CERTIFICATE, contents, file -> certificates(file, MAX_CHAIN));
-    X509Certificate own = chain.get(0);
+    X509Certificate own = chain.getFirst();
     key = read(Settings.TLS_KEY, contents, file -> Pem.key(file, own, "tls.certificate"));
     clients = authoritiesOrNull(Settings.TLS_CLIENT_CA, contents);
     peers = authoritiesOrNull(Settings.TLS_PEER_CA, contents);
@@ -193,7 +193,7 @@ final class Certificates {
   }
 
   X509Certificate top() {
-    return chain.get(chain.size() - 1);
+    return chain.getLast();
   }
 
   static String fingerprint(X509Certificate certificate) {

@@ -90,7 +90,7 @@ final class Flaws {
       added.removeAll(of(former));
     }
     if (!added.isEmpty()) {
-      return added.get(0);
+      return added.getFirst();
     }
     // The other nodes still use the CAs that this node had before.
     String objection = !hasPeers ? null : former.rule.objectionOrNull(next.chain, former);

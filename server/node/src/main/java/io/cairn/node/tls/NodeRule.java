@@ -48,7 +48,7 @@ public final class NodeRule {
 
   /** Returns a clause that says why the chain is not a node's, or null if it is. */
   @Nullable String objectionOrNull(List<X509Certificate> chain, Certificates own) {
-    X509Certificate shown = chain.get(0);
+    X509Certificate shown = chain.getFirst();
     if (own.peers == null || !own.peers.acceptNode(chain)) {
       return "is not signed for servers and clients by an authority of tls.peer-ca";
     }
@@ -136,6 +136,6 @@ public final class NodeRule {
     } catch (NamingException malformed) {
       return null;
     }
-    return names.size() == 1 && names.get(0) instanceof String name ? name : null;
+    return names.size() == 1 && names.getFirst() instanceof String name ? name : null;
   }
 }

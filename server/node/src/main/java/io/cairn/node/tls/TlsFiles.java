@@ -97,7 +97,7 @@ public final class TlsFiles {
     flaw =
         found.isEmpty()
             ? null
-            : "Callers may refuse this node: tls.certificate " + found.get(0) + ".";
+            : "Callers may refuse this node: tls.certificate " + found.getFirst() + ".";
     if (flaw != null && !Objects.equals(flaw, before)) {
       LOG.warn("{}", flaw);
     }
@@ -244,7 +244,7 @@ public final class TlsFiles {
         now.chain.size() > 1 ? now.chain.subList(1, 2) : Authorities.above(trusted, own);
     return TlsStatus.newBuilder()
         .setFingerprint(Certificates.fingerprint(own))
-        .setIssuerFingerprint(issuers.isEmpty() ? "" : Certificates.fingerprint(issuers.get(0)))
+        .setIssuerFingerprint(issuers.isEmpty() ? "" : Certificates.fingerprint(issuers.getFirst()))
         .addAllAuthorityFingerprints(trusted.stream().map(Certificates::fingerprint).toList())
         .setSubject(Certificates.name(own))
         .setIssuer(Printable.line(own.getIssuerX500Principal().getName()))

@@ -98,7 +98,7 @@ public final class SlowCalls {
     if (!isLogged(nowNanos - arrivedNanos)) {
       return;
     }
-    Stage longest = parts.get(0).cause().stage();
+    Stage longest = parts.getFirst().cause().stage();
     String more =
         throttles.computeIfAbsent(longest, stage -> new LogThrottle()).passOrNull(nowNanos);
     if (more != null) {
@@ -116,7 +116,7 @@ public final class SlowCalls {
 
   private String details(
       List<Part> parts, Message request, @Nullable Message response, ByteString key) {
-    long leastNanos = Math.min(MILLISECONDS.toNanos(1), parts.get(0).nanos());
+    long leastNanos = Math.min(MILLISECONDS.toNanos(1), parts.getFirst().nanos());
     return parts.stream()
             .filter(part -> part.nanos() >= leastNanos)
             .map(part -> part.cause() + " " + NANOSECONDS.toMillis(part.nanos()) + " ms")

@@ -25,7 +25,7 @@ public final class Stalls {
   /** Notes a stall. If it is the last one again, only the end of that is corrected. */
   public void add(long fromNanos, long toNanos, long offset, int peer) {
     List<Stall> next = new ArrayList<>(latest);
-    Stall last = next.isEmpty() ? null : next.get(next.size() - 1);
+    Stall last = next.isEmpty() ? null : next.getLast();
     if (last != null && last.offset == offset && last.peer == peer && fromNanos < last.toNanos) {
       next.set(next.size() - 1, new Stall(last.fromNanos, toNanos, offset, peer));
     } else {

@@ -33,7 +33,7 @@ public final class Dismissals {
       dueNanos = nowNanos + PAUSE_NANOS;
     } else if (state != State.STARTING && nowNanos - dueNanos >= 0) {
       if (state == State.CUT_OFF) {
-        LOG.info("{} It asks plain gRPC stubs to reconnect", cannotServeBecause.get(0));
+        LOG.info("{} It asks plain gRPC stubs to reconnect", cannotServeBecause.getFirst());
       }
       state = State.DISMISSING;
       dueNanos = nowNanos + PAUSE_NANOS;

@@ -234,7 +234,7 @@ public final class DiskWatch {
     }
     List<String> refusals = held().map(Shard::storeProblemOrNull).filter(Objects::nonNull).toList();
     if (!refusals.isEmpty()) {
-      problems.add(refusals.get(0) + "." + others(refusals));
+      problems.add(refusals.getFirst() + "." + others(refusals));
     }
     return problems;
   }

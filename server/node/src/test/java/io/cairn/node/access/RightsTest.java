@@ -311,7 +311,7 @@ class RightsTest {
     assertThat(RawCall.code(channel("backup"), ClusterGrpc.getBackupsMethod(), note.build()))
         .isEqualTo(Code.OK);
 
-    assertThat(log.get(0)).matches("The node starts with the access file of SHA-256 \\w{12}");
+    assertThat(log.getFirst()).matches("The node starts with the access file of SHA-256 \\w{12}");
     assertThat(log)
         .filteredOn(line -> line.matches("orders .*of-customer.* of 30\\): OK"))
         .hasSize(30);

@@ -143,6 +143,6 @@ class OperatorChangeTest {
     new OperatorChange(quorum, Set.of(3), ResponseHeader.getDefaultInstance(), observer)
         .begin(request.build());
     assertThat(answers).hasSize(1);
-    return answers.get(0);
+    return answers.getFirst();
   }
 }

@@ -77,7 +77,7 @@ class CrowdedScansTest {
     ManagedChannel narrow = TestNodes.narrowChannel(cluster.node(cluster.metadataOf(0).leader()));
     try {
       KvGrpc.KvBlockingStub kv = KvGrpc.newBlockingStub(narrow);
-      ScanRequest large = prefix("a").setAfter(bytes(KEYS.get(0))).build();
+      ScanRequest large = prefix("a").setAfter(bytes(KEYS.getFirst())).build();
       for (int unread = 0; unread < 48; unread++) {
         assertThat(kv.scan(large).next().hasHeader()).isTrue();
       }

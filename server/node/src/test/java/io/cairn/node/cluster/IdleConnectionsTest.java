@@ -86,7 +86,7 @@ class IdleConnectionsTest {
     while (channels.size() < count) {
       channels.addAll(connect(port, 50));
       try {
-        channels.get(channels.size() - 1).read(ByteBuffer.allocate(1)); // the server's greeting
+        channels.getLast().read(ByteBuffer.allocate(1)); // the server's greeting
       } catch (IOException closed) {
         // It was accepted too.
       }

@@ -264,7 +264,7 @@ class MergeTest {
         mergeSoon(cluster);
         awaitShards(cluster, 0);
 
-        WatchOptions from = WatchOptions.all().from(snapshot.get(snapshot.size() - 1).cursor());
+        WatchOptions from = WatchOptions.all().from(snapshot.getLast().cursor());
         try (Watch watch = client.watch(from, batch -> {})) {
           assertThat(watch.ended())
               .failsWithin(PATIENCE)

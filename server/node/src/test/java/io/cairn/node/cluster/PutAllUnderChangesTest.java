@@ -59,7 +59,7 @@ class PutAllUnderChangesTest {
       await().atMost(PATIENCE).until(() -> cluster.metadata().shards().size() == 2);
       digits.set(10);
       awaitProgress(call);
-      int shard = cluster.metadata().shardsByKey().get(0).shard();
+      int shard = cluster.metadata().shardsByKey().getFirst().shard();
       cluster.split(shard, "5");
       awaitProgress(call);
       int leader = cluster.metadataOf(shard).leader();

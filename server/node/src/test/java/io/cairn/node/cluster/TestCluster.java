@@ -153,7 +153,7 @@ public final class TestCluster implements AutoCloseable {
 
   /** The address on which a node outside the quorum can listen to other nodes. */
   String newPeerAddress() {
-    return "127.0.0.1:" + ports.get(ports.size() - 1);
+    return "127.0.0.1:" + ports.getLast();
   }
 
   /** Returns the client, peer and metadata port of a member of the quorum. */
@@ -229,7 +229,7 @@ public final class TestCluster implements AutoCloseable {
       log.append(
           LogRecord.of(
               LogRecord.Type.DATA,
-              epochs.get(epochs.size() - 1).epoch(),
+              epochs.getLast().epoch(),
               log.endOffset(),
               log.lastRecordCrc(),
               0,

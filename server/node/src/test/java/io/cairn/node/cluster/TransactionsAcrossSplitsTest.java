@@ -190,7 +190,7 @@ class TransactionsAcrossSplitsTest {
     return call(kv -> {
       List<ScanResponse> all = new ArrayList<>();
       kv.scan(scan.build()).forEachRemaining(all::add);
-      return all.get(0);
+      return all.getFirst();
     });
   }
 

@@ -52,8 +52,8 @@ class ConnectionLimitTest {
 
         assertThat(watch(server).next().getStatus()).isEqualTo(SERVING);
         assertThat(table.size()).isEqualTo(4);
-        silent.get(0).setSoTimeout(30_000);
-        silent.get(0).getInputStream().readAllBytes(); // returns because the server has closed it
+        silent.getFirst().setSoTimeout(30_000);
+        silent.getFirst().getInputStream().readAllBytes(); // returns because the server has closed it
         health.setStatus("", NOT_SERVING);
         assertThat(watch.next().getStatus()).isEqualTo(NOT_SERVING);
       } finally {

@@ -56,7 +56,7 @@ class FileBudgetTest {
     assertThat(share).isEqualTo(FileBudget.LEAST_TABLE_FILES);
     assertThat(budget.problemOrNull()).contains("refuses connections beyond 599");
 
-    budget.clients().onClosed(clients.get(0));
+    budget.clients().onClosed(clients.getFirst());
     assertThat(budget.clients().admit(clients.get(899), 0)).isTrue();
     budget.check(stores(1));
     assertThat(budget.problemOrNull()).isNull();

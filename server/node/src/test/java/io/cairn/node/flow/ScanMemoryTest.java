@@ -54,7 +54,7 @@ class ScanMemoryTest {
   }
 
   private List<Scan> beginOnOwnConnections(int scans) {
-    return IntStream.range(0, scans).mapToObj(i -> begin(1, i).get(0)).toList();
+    return IntStream.range(0, scans).mapToObj(i -> begin(1, i).getFirst()).toList();
   }
 
   private void runTurns() {

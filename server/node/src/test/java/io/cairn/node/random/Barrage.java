@@ -66,7 +66,7 @@ final class Barrage implements AutoCloseable {
   Barrage(long seed, List<CairnNode> nodes) {
     this.seed = seed;
     this.nodes = nodes;
-    limits = nodes.get(0).config().limits();
+    limits = nodes.getFirst().config().limits();
     random = new Random(seed);
     channels = nodes.stream().map(TestNodes::channel).toList();
     alarm = new StopAlarm(nodes);

@@ -44,7 +44,7 @@ class RandomScriptProperties {
           // With two replicas on three nodes, no node can serve all keys by itself.
           cluster.propose(
               new ReplicaChange.RemoveReplica(
-                  0, cluster.metadata().shardsByKey().get(0).leader() % 3 + 1));
+                  0, cluster.metadata().shardsByKey().getFirst().leader() % 3 + 1));
           Reshaper reshaper = new Reshaper(cluster);
           run(seed, script, nodes, reshaper);
           assertThat(reshaper.splits()).as("splits with seed %d", seed).isGreaterThanOrEqualTo(5);

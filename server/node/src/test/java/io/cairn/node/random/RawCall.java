@@ -129,7 +129,7 @@ final class RawCall extends ClientCall.Listener<ByteString> {
     if (isWatch && begun.get(Run.PATIENCE.toSeconds(), TimeUnit.SECONDS) && !end.isDone()) {
       cancel();
       List<ByteString> messages = List.copyOf(answers);
-      cursors.add(WatchResponse.parseFrom(messages.get(messages.size() - 1)).getCursor());
+      cursors.add(WatchResponse.parseFrom(messages.getLast()).getCursor());
       return true;
     }
     End ended = end.get(Run.PATIENCE.toSeconds(), TimeUnit.SECONDS);

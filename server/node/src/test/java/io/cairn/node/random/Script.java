@@ -164,8 +164,8 @@ final class Script {
       writes.addAll(some(1, 3, () -> new Op.Clear(span())));
     }
     List<Op> others = new ArrayList<>(some(0, 5, this::op));
-    if (!writes.isEmpty() && !writes.get(0).key().isEmpty() && random.nextBoolean()) {
-      others.add(0, new Op.Increment(writes.get(0).key(), pick(NUMBERS), ttl()));
+    if (!writes.isEmpty() && !writes.getFirst().key().isEmpty() && random.nextBoolean()) {
+      others.add(0, new Op.Increment(writes.getFirst().key(), pick(NUMBERS), ttl()));
     }
     others.stream().filter(op -> written.add(op.key())).forEach(writes::add);
     List<Check> checks =

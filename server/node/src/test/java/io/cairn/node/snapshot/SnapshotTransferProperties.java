@@ -135,8 +135,8 @@ class SnapshotTransferProperties {
       List<String> files = write(root.resolve("source"), List.of(10), new Random(seed));
       Path source = root.resolve("source");
       assertThat(SnapshotChunks.restOrNull(source, files, Map.of(), "unknown", 0)).isNull();
-      assertThat(SnapshotChunks.restOrNull(source, files, Map.of(), files.get(0), 11)).isNull();
-      assertThat(SnapshotChunks.restOrNull(source, files, Map.of(), files.get(0), -1)).isNull();
+      assertThat(SnapshotChunks.restOrNull(source, files, Map.of(), files.getFirst(), 11)).isNull();
+      assertThat(SnapshotChunks.restOrNull(source, files, Map.of(), files.getFirst(), -1)).isNull();
     } finally {
       DurableFiles.delete(root);
     }

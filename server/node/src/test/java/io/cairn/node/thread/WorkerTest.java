@@ -147,7 +147,7 @@ class WorkerTest {
       worker.wake();
     }
     assertThat(asked).hasSize(1);
-    asked.get(0).run();
+    asked.getFirst().run();
     assertThat(worker.doneByOthers).hasValue(3);
     worker.stop();
     worker.join();

@@ -47,12 +47,12 @@ final class FirstShards {
       int first =
           withData.isEmpty()
               ? members.indexOf(controller) + 1 + shard
-              : members.indexOf(withData.get(0));
+              : members.indexOf(withData.getFirst());
       List<Integer> replicas = new ArrayList<>();
       for (int i = 0; i < Math.min(members.size(), Placement.DEFAULT_FACTOR); i++) {
         replicas.add(members.get((first + i) % members.size()));
       }
-      LogEnd end = ends(logEnds, replicas.get(0)).get(shard);
+      LogEnd end = ends(logEnds, replicas.getFirst()).get(shard);
       shards.add(
           new CreateShard(shard, chosen.get(shard), replicas, end == null ? 0 : end.lastEpoch()));
     }

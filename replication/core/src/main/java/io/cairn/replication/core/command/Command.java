@@ -171,8 +171,8 @@ public record Command(
   /** True for a command of {@link #ofExpiry}. It looks up one key, and logs that key's value. */
   boolean keepsValue() {
     return writes.size() == 1
-        && (writes.get(0).kind == Write.Kind.SET_EXPIRY
-            || writes.get(0).kind == Write.Kind.EXTEND_EXPIRY);
+        && (writes.getFirst().kind == Write.Kind.SET_EXPIRY
+            || writes.getFirst().kind == Write.Kind.EXTEND_EXPIRY);
   }
 
   /** Returns the key whose shard decides the command. Clients send the command to that shard. */
@@ -184,9 +184,9 @@ public record Command(
       return gets.get(0);
     }
     if (!writes.isEmpty()) {
-      return writes.get(0).key;
+      return writes.getFirst().key;
     }
-    return scanned.isEmpty() ? Key.EMPTY : scanned.get(0).start();
+    return scanned.isEmpty() ? Key.EMPTY : scanned.getFirst().start();
   }
 
   /** Returns the smallest range with all keys that the command reads or writes. */

@@ -261,7 +261,7 @@ public final class CommandRun {
 
     private Judgement judge(Look newest) {
       return command.keepsValue()
-          ? Judgement.ofExpiry(command, planned.get(0), newest.found(0), lookedMillis)
+          ? Judgement.ofExpiry(command, planned.getFirst(), newest.found(0), lookedMillis)
           : Judgement.of(command, planned, newest, limits.answerBytes);
     }
 

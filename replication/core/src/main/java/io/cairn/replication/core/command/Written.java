@@ -87,8 +87,8 @@ public record Written(int shard, long epoch, long offset, List<byte[]> operation
   /** True if the first operation has this write id. */
   public boolean isOf(long clientId, long sequence) {
     return !operations.isEmpty()
-        && Operation.clientId(operations.get(0)) == clientId
-        && Operation.sequence(operations.get(0)) == sequence;
+        && Operation.clientId(operations.getFirst()) == clientId
+        && Operation.sequence(operations.getFirst()) == sequence;
   }
 
   /**

@@ -171,7 +171,7 @@ public final class DistributedCommand implements Coordinator.Transaction {
   private void awaitWrites(Answer own, Consumer<List<Written>> then) {
     List<byte[]> logged = own.written().isEmpty() ? List.of() : own.written().get(0).operations();
     OpenTransactions.Decision decision =
-        logged.isEmpty() ? null : OpenTransactions.decisionOrNull(logged.get(0));
+        logged.isEmpty() ? null : OpenTransactions.decisionOrNull(logged.getFirst());
     if (decision == null) {
       then.accept(own.written());
       return;

@@ -20,7 +20,7 @@ public interface FeedSource {
   /** Returns the first offset that the log still has. */
   default long startOffset() {
     List<EpochStart> history = epochHistory();
-    return history.isEmpty() ? 0 : history.get(0).startOffset();
+    return history.isEmpty() ? 0 : history.getFirst().startOffset();
   }
 
   /** See {@link ReplicaLog#read}. */

@@ -29,7 +29,7 @@ public enum Obstacle {
    * @param highWatermark the replica's high watermark, read before the history
    */
   static @Nullable Obstacle atOrNull(Bound bound, List<EpochStart> history, long highWatermark) {
-    if (!history.isEmpty() && bound.offset() < history.get(0).startOffset()) {
+    if (!history.isEmpty() && bound.offset() < history.getFirst().startOffset()) {
       return TRIMMED;
     }
     if (bound.offset() > highWatermark) {

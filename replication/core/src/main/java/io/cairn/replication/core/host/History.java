@@ -51,7 +51,7 @@ public record History(Map<Long, Long> epochEnds, Map<Long, Integer> startCrcs, l
         // Only the offsets of this epoch are compared then.
       }
     }
-    long lastEpoch = starts.isEmpty() ? 0 : starts.get(starts.size() - 1).epoch();
+    long lastEpoch = starts.isEmpty() ? 0 : starts.getLast().epoch();
     return of(starts, lastEpoch, log.endOffset()).with(crcs, 0);
   }
 
@@ -66,8 +66,8 @@ public record History(Map<Long, Long> epochEnds, Map<Long, Integer> startCrcs, l
       ends.put(starts.get(i).epoch(), starts.get(i + 1).startOffset());
     }
     ends.put(lastEpoch, endOffset);
-    if (!starts.isEmpty() && starts.get(0).startOffset() == 0) {
-      ends.put(0L, ends.getOrDefault(starts.get(0).epoch(), 0L)); // no other epoch came before
+    if (!starts.isEmpty() && starts.getFirst().startOffset() == 0) {
+      ends.put(0L, ends.getOrDefault(starts.getFirst().epoch(), 0L)); // no other epoch came before
     }
     return new History(ends, Map.of(), 0);
   }

@@ -311,7 +311,7 @@ public final class Repairs {
             || better.contains(agreed.leader())
             || repair.damagedEpoch != agreed.epoch()
         ? null
-        : new IsrChange.Transfer(agreed.shard(), agreed.epoch(), better.get(0));
+        : new IsrChange.Transfer(agreed.shard(), agreed.epoch(), better.getFirst());
   }
 
   /** Notes that a job of the {@link RepairHost} has ended. Call {@link #advance} afterwards. */

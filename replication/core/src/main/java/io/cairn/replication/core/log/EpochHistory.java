@@ -33,7 +33,7 @@ public final class EpochHistory {
 
   /** Returns the epoch of the last record; 0 if there has never been one. */
   public long lastEpoch() {
-    return entries.isEmpty() ? 0 : entries.get(entries.size() - 1).epoch();
+    return entries.isEmpty() ? 0 : entries.getLast().epoch();
   }
 
   /** Returns the epoch of the record at this offset, which the log must have. */
@@ -63,7 +63,7 @@ public final class EpochHistory {
   /** The log was cut at this offset, which is not before the log start. */
   public void cut(long endOffset) {
     while (!entries.isEmpty()
-        && entries.get(entries.size() - 1).startOffset() >= endOffset
+        && entries.getLast().startOffset() >= endOffset
         && (entries.size() > 1 || endOffset == 0)) {
       entries.remove(entries.size() - 1);
     }

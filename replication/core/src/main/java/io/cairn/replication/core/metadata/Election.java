@@ -74,7 +74,7 @@ record Election(ClusterMetadata metadata) {
     for (IsrMember member : shard.isr()) {
       if (metadata.isElectable(member) && (!anyChecked || metadata.isChecked(shard, member))) {
         LogEnd end = endOf(shard.shard(), member.nodeId(), known);
-        int order = longest.isEmpty() ? 0 : LogEnd.SHORTEST_FIRST.compare(end, longest.get(0));
+        int order = longest.isEmpty() ? 0 : LogEnd.SHORTEST_FIRST.compare(end, longest.getFirst());
         if (order > 0) {
           longest.clear();
         }

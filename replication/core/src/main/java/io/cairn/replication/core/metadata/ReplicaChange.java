@@ -71,7 +71,7 @@ public sealed interface ReplicaChange extends MetadataChange {
                   ShardKeys.from(start),
                   replicas,
                   null,
-                  replicas.get(0),
+                  replicas.getFirst(),
                   lastEpoch + 1,
                   isr,
                   0,

@@ -42,7 +42,7 @@ public final class Frontier {
     sorted.sort(Comparator.comparing(span -> span.keys.start()));
     List<Span> joined = new ArrayList<>();
     for (Span span : sorted) {
-      Span last = joined.isEmpty() ? null : joined.get(joined.size() - 1);
+      Span last = joined.isEmpty() ? null : joined.getLast();
       if (last != null && last.keys.contains(span.keys.start())) {
         throw new IllegalArgumentException("two ranges have the key " + span.keys.start());
       }

@@ -79,7 +79,7 @@ public final class KeySelection {
     sorted.sort(Comparator.comparing(Range::start));
     List<Range> merged = new ArrayList<>();
     for (Range range : sorted) {
-      Range last = merged.isEmpty() ? null : merged.get(merged.size() - 1);
+      Range last = merged.isEmpty() ? null : merged.getLast();
       if (last == null || last.endsBefore(range.start())) {
         merged.add(range);
       } else {

@@ -180,10 +180,10 @@ public final class ExpirySweep {
       do {
         List<Deadline> next =
             node.deadlines(
-                batch.isEmpty() ? place : batch.get(batch.size() - 1), end.millis(), batchKeys);
+                batch.isEmpty() ? place : batch.getLast(), end.millis(), batchKeys);
         more = next.size() == batchKeys;
         batch.addAll(next);
-        reachedMillis = batch.isEmpty() ? 0 : batch.get(0).millis();
+        reachedMillis = batch.isEmpty() ? 0 : batch.getFirst().millis();
         node.prefetch(next);
         for (Deadline deadline : next) {
           keyBytes += deadline.key().length();
@@ -228,7 +228,7 @@ public final class ExpirySweep {
     done += batch.size();
 
     if (!batch.isEmpty()) {
-      place = batch.get(batch.size() - 1);
+      place = batch.getLast();
       reachedMillis = more ? place.millis() : end.millis();
     }
     if (!more) {

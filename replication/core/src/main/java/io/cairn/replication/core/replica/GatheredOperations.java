@@ -140,7 +140,7 @@ final class GatheredOperations {
       int maxRecordBytes, long epoch, long baseOffset, int previousCrc, long nowMillis) {
     int whole = 0;
     long bytes = LogRecord.HEADER_BYTES;
-    long most = recordEnds.isEmpty() ? operations.size() : recordEnds.get(0) - baseOffset;
+    long most = recordEnds.isEmpty() ? operations.size() : recordEnds.getFirst() - baseOffset;
     for (int i = 0; i < most; i++) {
       bytes += operations.get(i).length;
       if (whole > 0 && bytes > maxRecordBytes) {

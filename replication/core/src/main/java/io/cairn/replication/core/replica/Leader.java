@@ -372,7 +372,7 @@ final class Leader {
    */
   private boolean isForcedAfter(PeerMessage.Join join) {
     List<EpochStart> history = join.history();
-    long lastEpoch = history.isEmpty() ? 0 : history.get(history.size() - 1).epoch();
+    long lastEpoch = history.isEmpty() ? 0 : history.getLast().epoch();
     return isr.agreed().forcedEpoch() > lastEpoch;
   }
 

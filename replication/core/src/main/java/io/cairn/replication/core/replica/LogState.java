@@ -278,14 +278,14 @@ final class LogState {
     cuts++;
     List<LogRecord> lost = List.copyOf(uncommitted.removeFrom(endOffset));
     Invariant.check(
-        !lost.isEmpty() && lost.get(0).baseOffset() == endOffset,
+        !lost.isEmpty() && lost.getFirst().baseOffset() == endOffset,
         "I6: logs part between two records; offset",
         endOffset);
     unsynced.removeFrom(endOffset); // they will never be durable
     for (LogRecord record : unapplied.removeFrom(endOffset)) {
       unappliedBytes -= record.memoryBytes();
     }
-    lastRecordCrc = lost.get(0).previousCrc();
+    lastRecordCrc = lost.getFirst().previousCrc();
     kept.cut(endOffset);
     retryWindow.cut(endOffset);
     transactions.cut(endOffset);

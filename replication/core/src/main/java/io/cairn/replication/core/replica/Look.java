@@ -131,7 +131,7 @@ public final class Look {
    * @param spans in the order of their offsets
    */
   private boolean isChanged(List<Span> spans, ReplicaLog log) {
-    long next = spans.get(0).bound().offset();
+    long next = spans.getFirst().bound().offset();
     int reached = 0;
     KeySelection watched = KeySelection.of(List.of());
     try (ReplicaLog.Reader records = log.read(next)) {

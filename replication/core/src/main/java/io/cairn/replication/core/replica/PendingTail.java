@@ -172,7 +172,7 @@ public final class PendingTail {
   void removeBelow(long appliedOffset) {
     storedEndOffset = appliedOffset;
     peakBytes = Math.max(peakBytes, heapBytes);
-    if (!ranges.isEmpty() && ranges.get(0).offset() < appliedOffset) {
+    if (!ranges.isEmpty() && ranges.getFirst().offset() < appliedOffset) {
       List<DeletedRange> fewer = new ArrayList<>(ranges);
       fewer.removeIf(range -> range.offset() < appliedOffset);
       ranges = Collections.unmodifiableList(fewer);

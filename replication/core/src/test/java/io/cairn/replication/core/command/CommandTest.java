@@ -107,7 +107,7 @@ class CommandTest {
     ticks(39);
     assertThat(replies).isEmpty();
     ticks(1);
-    assertThat(((Answer) replies.get(0)).versions(command))
+    assertThat(((Answer) replies.getFirst()).versions(command))
         .containsExactly(versionOf("a"), Written.UNKNOWN_VERSION);
 
     node.shardOf(key("z")).isDeaf = false;

@@ -159,7 +159,7 @@ final class MemoryNode {
   Reply run(Command command, WriteId id) {
     List<Reply> replies = begin(command, id);
     assertThat(replies).hasSize(1);
-    return replies.get(0);
+    return replies.getFirst();
   }
 
   /** Returns how far a scan of the range sees now. */
@@ -196,7 +196,7 @@ final class MemoryNode {
   }
 
   private static ReplicaLog.Reader reader(List<LogRecord> records, long from) {
-    if (records.isEmpty() || from < records.get(0).baseOffset()) {
+    if (records.isEmpty() || from < records.getFirst().baseOffset()) {
       throw new ReplicaLog.OffsetOutOfRangeException("trimmed");
     }
     Iterator<LogRecord> rest = records.stream().filter(each -> each.endOffset() > from).iterator();

@@ -54,7 +54,7 @@ final class MemoryReplica implements FeedSource {
   }
 
   private int lastCrc() {
-    return records.isEmpty() ? 0 : records.get(records.size() - 1).crc();
+    return records.isEmpty() ? 0 : records.getLast().crc();
   }
 
   /** Returns the place of all keys at the high watermark. */

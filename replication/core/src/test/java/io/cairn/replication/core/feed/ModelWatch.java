@@ -199,7 +199,7 @@ final class ModelWatch {
       List<Version> history = world.history(key);
       Integer count = taken.get(key);
       if (watched.contains(key) && count == null) {
-        assertThat(history.isEmpty() || !history.get(history.size() - 1).isPut())
+        assertThat(history.isEmpty() || !history.getLast().isPut())
             .as("the snapshot lacks %s", key)
             .isTrue();
       } else if (watched.contains(key)) {

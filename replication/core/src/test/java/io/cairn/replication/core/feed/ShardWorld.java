@@ -87,7 +87,7 @@ final class ShardWorld {
 
   private @Nullable LogRecord lastOrNull(int shard) {
     List<LogRecord> records = log(shard).records;
-    return records.isEmpty() ? log(shard).before : records.get(records.size() - 1);
+    return records.isEmpty() ? log(shard).before : records.getLast();
   }
 
   Bound end(int shard) {

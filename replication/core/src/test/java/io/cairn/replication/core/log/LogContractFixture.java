@@ -53,7 +53,7 @@ public abstract class LogContractFixture {
       if (record.endOffset() == startOffset
           || (record.baseOffset() >= startOffset
               && (history.isEmpty()
-                  || history.get(history.size() - 1).epoch() != record.epoch()))) {
+                  || history.getLast().epoch() != record.epoch()))) {
         history.add(start);
       }
     }

@@ -97,7 +97,7 @@ abstract class LogCutsContract extends LogContractFixture {
           if (round % 2 == 0) {
             log.force();
           }
-          assertSame(readAll(log, 0), List.of(kept.get(0), first, second));
+          assertSame(readAll(log, 0), List.of(kept.getFirst(), first, second));
           log.truncate(1);
           assertSame(readAll(log, 0), kept);
         }

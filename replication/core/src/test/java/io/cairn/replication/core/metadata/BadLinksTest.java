@@ -434,7 +434,7 @@ class BadLinksTest {
     }
     assertThat(rule.successorOrNone(1)).isEqualTo(NodeMetadata.NONE);
 
-    List<Link> agreeing = List.of(links.get(0), new Link(2, State.UP, 1_000, 0, false));
+    List<Link> agreeing = List.of(links.getFirst(), new Link(2, State.UP, 1_000, 0, false));
     rule.view().onReport(3, new LinkReport(agreeing, true, Distant.UNSET, 0, Stalls.NONE));
     assertThat(rule.successorOrNone(1)).isIn(2, 3);
   }

@@ -160,7 +160,7 @@ class ClusterMetadataProperties {
             .filter(shard -> metadata.keysOf(shard).contains(key))
             .toList();
     assertThat(owners).hasSize(1);
-    return owners.get(0);
+    return owners.getFirst();
   }
 
   private static void checkSuccessor(

@@ -96,7 +96,7 @@ class SickDisksTest {
 
   @Test
   void aLeaderDoesNotBlameFollowersForItsOwnDisk() {
-    DiskHealth own = disks.get(0);
+    DiskHealth own = disks.getFirst();
     IsrChange.AlterIsr alone = cluster.alterIsr(1);
     Map<Integer, Long> lags = Map.of(2, 1_100L, 3, 1_100L);
     assertThat(own.excuseOrNull(alone, cluster.metadata, lags)).isEqualTo(alone);

@@ -668,7 +668,7 @@ class PlacementProperties {
         .containsExactly(
             "Shard 0 cannot leave node 3, because no other node can hold it (node 4 is leaving): add"
                 + " a node.");
-    assertThat(plan().stuck()).isEqualTo(Map.of(plan().obstacles().get(0), 3));
+    assertThat(plan().stuck()).isEqualTo(Map.of(plan().obstacles().getFirst(), 3));
     apply(new ChangeSetting(ClusterSetting.REPLICATION_FACTOR, 2));
     assertThat(plan().changes()).containsExactly(new ReplicaChange.RemoveReplica(0, 3));
   }

@@ -123,7 +123,7 @@ class CatchUpTest {
     }
     inSilence.addAll(step(leader, fromTwo(new PeerMessage.Join(1, 2, List.of(), 0, 0, 1, 0))));
     inSilence.addAll(step(leader, fromTwo(new PeerMessage.Ack(1, 0, 0, 0, 0, 0))));
-    Effect.Send probe = (Effect.Send) inSilence.get(inSilence.size() - 1);
+    Effect.Send probe = (Effect.Send) inSilence.getLast();
     long round = ((PeerMessage.Append) probe.message()).round();
     List<Effect> onLaterRound = step(leader, fromTwo(new PeerMessage.Ack(1, 0, 0, round, 0, 0)));
 
@@ -271,6 +271,6 @@ class CatchUpTest {
 
   private PeerMessage.Join join(Replica follower) {
     List<Effect> effects = step(follower, new Input.MetadataChanged(ledByOne(), 0, 0, 0));
-    return (PeerMessage.Join) ((Effect.Send) effects.get(0)).message();
+    return (PeerMessage.Join) ((Effect.Send) effects.getFirst()).message();
   }
 }

@@ -382,8 +382,8 @@ final class ClusterScenario {
               : String.format(
                   Locale.ROOT,
                   "append [%d, %d), committed up to %d",
-                  records.get(0).baseOffset(),
-                  records.get(records.size() - 1).endOffset(),
+                  records.getFirst().baseOffset(),
+                  records.getLast().endOffset(),
                   append.highWatermark());
         }
         case PeerMessage.Ack ack -> {

@@ -99,7 +99,7 @@ class ExpiryTest {
     tick(1_050);
     putIfAbsent("3", 1_050);
     assertThat(newest().value()).hasToString("3");
-    OperationCursor cursor = new OperationCursor().wrap(appended.get(appended.size() - 1));
+    OperationCursor cursor = new OperationCursor().wrap(appended.getLast());
     assertThat(cursor.next()).isTrue();
     assertThat(cursor.kind()).isEqualTo(Operation.Kind.DELETE);
     assertThat(cursor.isExpired()).isTrue();
@@ -170,7 +170,7 @@ class ExpiryTest {
   void eachEpochBeginsWithTheTimeInTheLog() {
     replica = replica(new ShardClock.Mark(5_000, WALL));
     lead(WALL + 300, 70);
-    OperationCursor first = new OperationCursor().wrap(appended.get(0));
+    OperationCursor first = new OperationCursor().wrap(appended.getFirst());
     assertThat(first.next()).isTrue();
     assertThat(first.hasClock()).isTrue();
     assertThat(first.expiryMillis()).isEqualTo(5_300);

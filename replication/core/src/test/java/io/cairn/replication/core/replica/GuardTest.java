@@ -156,7 +156,7 @@ class GuardTest {
   void aVerdictOnAWriteThatOnlyGathersWaitsForIt() {
     propose(write(put("a", "1", 0)));
     propose(write(put("k", "1", 0)), replace(look("k"), "k", null, "2"));
-    WriteResult.NotMet notMet = (WriteResult.NotMet) results().get(0);
+    WriteResult.NotMet notMet = (WriteResult.NotMet) results().getFirst();
     step(new Input.Read(List.of(ReadBarrier.committed(notMet.epoch(), notMet.offset(), "v"))));
     assertThat(effects).noneMatch(Effect.CompleteRead.class::isInstance);
     step(new Input.LogDurable(0, 2, 0));

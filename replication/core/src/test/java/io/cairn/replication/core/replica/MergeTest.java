@@ -233,7 +233,7 @@ class MergeTest {
   private void becomeTheNewShard() {
     divide();
     long end = replica.status().logEndOffset();
-    LogRecord last = log.get(log.size() - 1);
+    LogRecord last = log.getLast();
     List<EpochStart> history = List.of(new EpochStart(last.epoch(), 0));
     Start start =
         new Start(0, end, last.crc(), history, end, end, end, 0, ShardClock.Mark.NONE, List.of());

@@ -54,7 +54,7 @@ class NodeBudgetTest {
     List<Replica> leaders = open(2, ONE);
     leaders.forEach(NodeBudgetTest::fill);
 
-    accounts.get(0).close();
+    accounts.getFirst().close();
     Replica last = leaders.get(1);
     assertThat(fill(last)).isCloseTo(LIMIT, Offset.offset(1_000L));
     assertThat(last.waitsForStore()).isTrue();
@@ -86,9 +86,9 @@ class NodeBudgetTest {
 
   @Test
   void aFollowerWithAStuckStoreLeavesMemoryForLeaders() {
-    Replica leader = open(1, ONE).get(0);
+    Replica leader = open(1, ONE).getFirst();
 
-    feed(open(1, TWO).get(0), true);
+    feed(open(1, TWO).getFirst(), true);
 
     assertThat(fill(leader)).isGreaterThan(LIMIT / 10);
   }

@@ -100,7 +100,7 @@ class OffersTest {
       answers.addAll(sent(appended(commit(leader, leader.status().logEndOffset()))));
     }
     assertThat(answers).hasSize(1);
-    return !((PeerMessage.OfferAnswer) answers.get(0)).placedOffsets().isEmpty();
+    return !((PeerMessage.OfferAnswer) answers.getFirst()).placedOffsets().isEmpty();
   }
 
   /** Returns the puts in the log, as "key=value". */
@@ -426,7 +426,7 @@ class OffersTest {
 
     List<Effect> joins =
         step(replica, new Input.MetadataChanged(TestMetadata.of(2, 2, 2, BOTH, BOTH), 0, 0, 0));
-    PeerMessage.Join join = (PeerMessage.Join) ((Effect.Send) joins.get(0)).message();
+    PeerMessage.Join join = (PeerMessage.Join) ((Effect.Send) joins.getFirst()).message();
     step(replica, new Input.Received(TWO, new PeerMessage.JoinAnswer(2, join.number(), 1, false)));
     step(replica, new Input.LogDurable(1, 1, 0));
     assertThat(replica.status().logEndOffset()).isEqualTo(1);

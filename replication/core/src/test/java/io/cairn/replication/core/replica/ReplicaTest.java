@@ -128,7 +128,7 @@ class ReplicaTest {
     List<Effect> effects = new ArrayList<>();
 
     replica.step(new Input.Propose(List.of(proposal), 1234, 0), effects::add);
-    LogRecord record = ((Effect.Append) effects.get(0)).record();
+    LogRecord record = ((Effect.Append) effects.getFirst()).record();
     replica.step(new Input.LogDurable(0, 2, 0), effects::add);
 
     assertThat(record.timestampMillis()).isEqualTo(1234);

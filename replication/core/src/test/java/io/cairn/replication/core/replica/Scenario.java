@@ -103,7 +103,7 @@ final class Scenario {
     long logStart = named(words, "log", 0);
     List<LogRecord> kept = new ArrayList<>(log);
     kept.removeIf(record -> record.endOffset() > end || record.baseOffset() < logStart);
-    LogRecord last = kept.isEmpty() ? null : kept.get(kept.size() - 1);
+    LogRecord last = kept.isEmpty() ? null : kept.getLast();
     long epoch = last == null ? status.epoch() : last.epoch();
     int crc = last == null ? 0 : last.crc();
     List<EpochStart> history = epoch == 0 ? List.of() : List.of(new EpochStart(epoch, logStart));

@@ -65,7 +65,7 @@ class WallClockTest {
   }
 
   private PeerMessage lastSent() {
-    return sent.get(sent.size() - 1);
+    return sent.getLast();
   }
 
   /** Returns a follower of node 1, which has just been told that the time is 6,000. */
@@ -80,7 +80,7 @@ class WallClockTest {
   }
 
   private Mark lastMark() {
-    LogRecord last = log.get(log.size() - 1);
+    LogRecord last = log.getLast();
     OperationCursor cursor = new OperationCursor().wrap(last);
     assertThat(cursor.next() && cursor.hasClock()).isTrue();
     return new Mark(cursor.expiryMillis(), last.timestampMillis());

@@ -50,7 +50,7 @@ final class Answers {
      */
     long memoryBytes() {
       List<Key> operations = operations();
-      if (!operations.isEmpty() && Operation.isSystemDelete(operations.get(0).array())) {
+      if (!operations.isEmpty() && Operation.isSystemDelete(operations.getFirst().array())) {
         return 0;
       }
       return operations.stream().mapToLong(each -> Operation.memoryBytes(each.array())).sum();

@@ -46,7 +46,7 @@ public final class HistoryChecks {
     truth.ledger.requireWholeTransactions();
     List<SessionChecker.Violation> violations = SessionChecker.check(history);
     if (!violations.isEmpty()) {
-      throw new Failure(violations.get(0).toString());
+      throw new Failure(violations.getFirst().toString());
     }
     String violation =
         truth.metadata().nextNumber() == 1 ? inOneLogOrNull() : inSeveralLogsOrNull();

@@ -17,7 +17,7 @@ public final class Records {
   }
 
   public long endOffset() {
-    return records.isEmpty() ? startOffset : records.get(records.size() - 1).endOffset();
+    return records.isEmpty() ? startOffset : records.getLast().endOffset();
   }
 
   int size() {

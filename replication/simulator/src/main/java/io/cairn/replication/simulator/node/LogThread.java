@@ -191,7 +191,7 @@ final class LogThread {
         records.add(record);
         bytes += record.lengthBytes();
       }
-      if (records.get(0).baseOffset() != from) {
+      if (records.getFirst().baseOffset() != from) {
         read(read); // a queued cut has not reached the log yet
         return;
       }

@@ -153,7 +153,7 @@ final class MetadataAgent implements QuorumView {
   public int controllerOrNone() {
     List<Integer> running =
         memberIds().stream().filter(id -> cluster.node(id).processOrNull() != null).toList();
-    return 2 * running.size() > memberIds().size() ? running.get(0) : NodeMetadata.NONE;
+    return 2 * running.size() > memberIds().size() ? running.getFirst() : NodeMetadata.NONE;
   }
 
   @Override

@@ -229,7 +229,7 @@ final class RaftMember implements QuorumView {
   private void handOver(List<Peer> successors) {
     if (leader == self && !successors.isEmpty()) {
       successors
-          .get(0)
+          .getFirst()
           .call((other, back) -> {
             if (other.leader != self || !other.maybeCampaign()) {
               back.execute(() -> handOver(successors.subList(1, successors.size())));

@@ -110,8 +110,8 @@ final class SimulatedRepairs implements RepairHost {
           if (replica != null) {
             List<LogRecord> saved = replica.withdrawn();
             if (!saved.isEmpty()
-                && saved.get(saved.size() - 1).endOffset() >= replica.status().logEndOffset()) {
-              savedFrom.put(shard, saved.get(0).baseOffset());
+                && saved.getLast().endOffset() >= replica.status().logEndOffset()) {
+              savedFrom.put(shard, saved.getFirst().baseOffset());
             }
             shards.close(shard);
             if (!process.cluster.parts.keepsDamagedFiles()) {

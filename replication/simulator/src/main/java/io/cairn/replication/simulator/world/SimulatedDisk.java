@@ -83,7 +83,7 @@ public final class SimulatedDisk {
       }
     }
     forced = records.size();
-    forcedEndOffset = whole.isEmpty() ? startOffset : whole.get(whole.size() - 1).endOffset();
+    forcedEndOffset = whole.isEmpty() ? startOffset : whole.getLast().endOffset();
     return whole;
   }
 }

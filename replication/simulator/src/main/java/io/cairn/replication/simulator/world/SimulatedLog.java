@@ -47,7 +47,7 @@ public class SimulatedLog implements ReplicaLog {
   }
 
   private LogRecord last() {
-    return records.get(records.size() - 1);
+    return records.getLast();
   }
 
   @Override
@@ -132,10 +132,10 @@ public class SimulatedLog implements ReplicaLog {
   @Override
   public void trim(long beforeOffset) {
     checkUsable();
-    while (disk.forced > 0 && records.get(0).endOffset() <= beforeOffset) {
-      disk.startOffset = records.get(0).endOffset();
-      disk.crcBeforeStart = records.get(0).crc();
-      disk.epochBeforeStart = records.get(0).epoch();
+    while (disk.forced > 0 && records.getFirst().endOffset() <= beforeOffset) {
+      disk.startOffset = records.getFirst().endOffset();
+      disk.crcBeforeStart = records.getFirst().crc();
+      disk.epochBeforeStart = records.getFirst().epoch();
       disk.records.remove(0);
       disk.forced--;
       records.remove(0);

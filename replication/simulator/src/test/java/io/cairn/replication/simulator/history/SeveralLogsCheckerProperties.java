@@ -40,8 +40,8 @@ class SeveralLogsCheckerProperties {
       }
       for (List<Change> ofKey : changes.values()) {
         if (random.nextBoolean() && ofKey.size() > 1) { // swaps the first and last writer
-          Change first = ofKey.get(0);
-          Change last = ofKey.get(ofKey.size() - 1);
+          Change first = ofKey.getFirst();
+          Change last = ofKey.getLast();
           ofKey.set(0, new Change(first.offset(), true, last.writer()));
           ofKey.set(ofKey.size() - 1, new Change(last.offset(), true, first.writer()));
         }

@@ -240,7 +240,7 @@ public final class Nodes implements AutoCloseable {
     retired.removeIf(Node::isTerminated);
     candidates = List.copyOf(kept);
     if (!kept.contains(preferred)) {
-      preferred = kept.contains(from) ? from : candidates.get(0);
+      preferred = kept.contains(from) ? from : candidates.getFirst();
     }
     if (!kept.contains(reader)) {
       reader = preferred;

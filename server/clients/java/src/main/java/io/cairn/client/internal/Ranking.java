@@ -41,7 +41,7 @@ final class Ranking<N> {
     List<N> next = new ArrayList<>();
     List<N> rest = new ArrayList<>(order);
     while (!rest.isEmpty()) {
-      N best = rest.get(0);
+      N best = rest.getFirst();
       for (N node : rest) {
         best = overtakes(node, best) ? node : best;
       }

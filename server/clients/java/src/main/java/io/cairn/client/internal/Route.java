@@ -100,12 +100,12 @@ public final class Route {
   }
 
   int shardIn(ShardMap map) {
-    return map.shardOf(keys.get(0));
+    return map.shardOf(keys.getFirst());
   }
 
   /** Returns the key under which the session keeps the offsets of this call's shard. */
   private Key firstKey() {
-    return Key.of(keys.get(0));
+    return Key.of(keys.getFirst());
   }
 
   /** True if the attempt under way went straight to a node to which there is a detour by now. */

@@ -1,6 +1,5 @@
 package io.cairn.client.internal;
 
-import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import io.cairn.api.KeyRanges;
 import io.cairn.api.Positions;
@@ -134,7 +133,7 @@ public final class ShardMap {
   private static Frontier layout(List<ShardDescription> inKeyOrder) {
     List<Span> spans = new ArrayList<>();
     ByteString end = ByteString.EMPTY;
-    for (ShardDescription shard : Lists.reverse(inKeyOrder)) {
+    for (ShardDescription shard : inKeyOrder.reversed()) {
       spans.add(
           new Span(
               Positions.range(shard.getStart(), end),

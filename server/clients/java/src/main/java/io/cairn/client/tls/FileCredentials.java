@@ -71,7 +71,7 @@ public final class FileCredentials {
     }
     if (shown != null && secret != null) {
       List<X509Certificate> chain = shown.parse(Pem::certificates);
-      PrivateKey key = secret.parse(file -> Pem.key(file, chain.get(0), "the certificate"));
+      PrivateKey key = secret.parse(file -> Pem.key(file, chain.getFirst(), "the certificate"));
       builder.keyManager(key, chain);
     }
     try {

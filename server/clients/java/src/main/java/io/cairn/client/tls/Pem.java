@@ -80,7 +80,7 @@ public final class Pem {
       throw new GeneralSecurityException(
           "must be an RSA or EC key, but " + ownerName + " is for " + open.getAlgorithm());
     }
-    for (byte[] encoded : List.of(blocks.get(0), asPkcs8(blocks.get(0), open))) {
+    for (byte[] encoded : List.of(blocks.getFirst(), asPkcs8(blocks.getFirst(), open))) {
       PrivateKey key = fittingKeyOrNull(encoded, open);
       if (key != null) {
         return key;

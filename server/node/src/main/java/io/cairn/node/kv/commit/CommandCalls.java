@@ -154,7 +154,7 @@ public final class CommandCalls {
   private static @Nullable Value foundOrNull(Answer answer, boolean isWanted) {
     List<Reply.@Nullable Value> values =
         answer.checked().isEmpty() ? answer.found() : answer.checked();
-    Reply.Value found = values.isEmpty() || (answer.done() && !isWanted) ? null : values.get(0);
+    Reply.Value found = values.isEmpty() || (answer.done() && !isWanted) ? null : values.getFirst();
     return found == null ? null : CommandCodec.toWire(found);
   }
 
@@ -168,7 +168,7 @@ public final class CommandCalls {
   private static void respondToIncrement(Call<IncrementResponse> call, Answer answer) {
     List<byte[]> logged = answer.written().get(0).operations(); // without a check it is done
     Long sum =
-        logged.size() == 1 ? StoredNumber.sumOrNull(Operation.value(logged.get(0)), 0) : null;
+        logged.size() == 1 ? StoredNumber.sumOrNull(Operation.value(logged.getFirst()), 0) : null;
     if (logged.isEmpty()) {
       call.fail(forgotten("its result has left the log: read the key."));
     } else if (sum == null) {

@@ -79,7 +79,7 @@ final class ShardExpiry implements ExpirySweep.Node {
       boolean isFar = nearLooksLeft-- <= 0;
       long until = isFar ? Long.MAX_VALUE - 1 : shard.clock().at(beganNanos) + NEAR_MILLIS;
       List<ExpirySweep.Deadline> first = deadlines(null, until, 1);
-      firstDeadlineMillis = first.isEmpty() ? Long.MAX_VALUE : first.get(0).millis();
+      firstDeadlineMillis = first.isEmpty() ? Long.MAX_VALUE : first.getFirst().millis();
       if (isFar) {
         nothingUntilOffset = first.isEmpty() ? end : -1;
         nearLooksLeft = first.isEmpty() ? 0 : TURNS_PER_FAR_LOOK;
