@@ -7,6 +7,6 @@
   <logger name="org.apache.ratis.util.LifeCycle" level="OFF"/>
   <logger name="org.apache.ratis.grpc.server.GrpcServicesImpl" level="OFF"/>
   <logger name="org.apache.ratis.server.storage.RaftStorageDirectory" level="OFF"/>
-  <logger name="io.cairn.replication.metadata.Announcer" level="OFF"/>
+  <logger name="io.cairn.replication.metadata.MetadataPublisher" level="OFF"/>
   <root level="WARN"><appender-ref ref="STDERR"/></root>
 </configuration>

@@ -4,7 +4,7 @@ import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ClusterSettings;
 import io.cairn.replication.core.metadata.FormerShards;
 import io.cairn.replication.core.metadata.NodeMetadata;
-import io.cairn.replication.core.metadata.NodePlace;
+import io.cairn.replication.core.metadata.NodeLocation;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.Release;
 import io.cairn.replication.core.metadata.ShardKeys;
@@ -18,7 +18,7 @@ import io.cairn.replication.core.replica.Input;
 import io.cairn.replication.core.replica.Proposal;
 import io.cairn.replication.core.replica.Replica;
 import io.cairn.replication.core.replica.ReplicaOptions;
-import io.cairn.replication.core.replica.Start;
+import io.cairn.replication.core.replica.RecoveredState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -55,7 +55,7 @@ public class ReplicaBenchmark {
   private final Dataset dataset = new Dataset();
   private final List<byte[]> operations = new ArrayList<>();
   private final ProcessId self = new ProcessId(1, new UUID(0, 1), 1);
-  private final Replica replica = new Replica(self, 0, ReplicaOptions.defaults(), Start.empty());
+  private final Replica replica = new Replica(self, 0, ReplicaOptions.defaults(), RecoveredState.empty());
   private long sequence;
   private int next;
 
@@ -80,7 +80,7 @@ public class ReplicaBenchmark {
             true,
             1,
             Release.UNKNOWN,
-            NodePlace.ANY);
+            NodeLocation.ANY);
     ShardMetadata shard =
         new ShardMetadata(
             0, ShardKeys.ALL, List.of(1), null, 1, 1, List.of(self.member()), 0, 0, 1, 1);

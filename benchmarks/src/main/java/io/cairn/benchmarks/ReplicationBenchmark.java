@@ -5,7 +5,7 @@ import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ClusterSettings;
 import io.cairn.replication.core.metadata.FormerShards;
 import io.cairn.replication.core.metadata.NodeMetadata;
-import io.cairn.replication.core.metadata.NodePlace;
+import io.cairn.replication.core.metadata.NodeLocation;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.Release;
 import io.cairn.replication.core.metadata.ShardKeys;
@@ -20,7 +20,7 @@ import io.cairn.replication.core.replica.PeerMessage;
 import io.cairn.replication.core.replica.Proposal;
 import io.cairn.replication.core.replica.Replica;
 import io.cairn.replication.core.replica.ReplicaOptions;
-import io.cairn.replication.core.replica.Start;
+import io.cairn.replication.core.replica.RecoveredState;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -85,7 +85,7 @@ public class ReplicationBenchmark {
     for (int nodeId = 1; nodeId <= NODES; nodeId++) {
       ProcessId process = new ProcessId(nodeId, new UUID(0, nodeId), 1);
       processes.add(process);
-      replicas.add(new Replica(process, 0, ReplicaOptions.defaults(), Start.empty()));
+      replicas.add(new Replica(process, 0, ReplicaOptions.defaults(), RecoveredState.empty()));
     }
     Input.MetadataChanged led = new Input.MetadataChanged(ledByTheFirst(), 0, 0, 0);
     for (int nodeId = 1; nodeId <= NODES; nodeId++) {
@@ -117,7 +117,7 @@ public class ReplicationBenchmark {
               true,
               1,
               Release.UNKNOWN,
-              NodePlace.ANY));
+              NodeLocation.ANY));
     }
     ShardMetadata shard =
         new ShardMetadata(

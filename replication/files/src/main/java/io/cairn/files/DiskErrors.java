@@ -92,7 +92,7 @@ public final class DiskErrors {
    * True if an fsync failed. The file must not be used again, even if the disk was only full: the
    * page cache may show what the disk does not have (PostgreSQL's "fsyncgate").
    */
-  public static boolean isFailedSync(@Nullable Throwable failure) {
+  public static boolean isFailedFsync(@Nullable Throwable failure) {
     return causes(failure)
         .flatMap(cause -> Arrays.stream(cause.getStackTrace()))
         .anyMatch(frame -> frame.getMethodName().startsWith("force"));

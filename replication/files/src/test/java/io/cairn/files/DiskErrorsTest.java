@@ -48,7 +48,7 @@ class DiskErrorsTest {
     assertThat(errors.isFull(failure, takesFiles, Long.MAX_VALUE)).isTrue();
     assertThat(errors.isFull(failure, Room.of(directory, () -> true), 1)).isTrue();
     assertThat(errors.isIoError(failure)).isEqualTo(errno.equals("EIO"));
-    assertThat(DiskErrors.isFailedSync(failure)).isFalse();
+    assertThat(DiskErrors.isFailedFsync(failure)).isFalse();
   }
 
   @Test
@@ -71,6 +71,6 @@ class DiskErrorsTest {
         FileChannel.open(Files.createFile(directory.resolve("file")), StandardOpenOption.WRITE);
     closed.close();
     IOException failure = assertThrows(IOException.class, () -> closed.force(false));
-    assertThat(DiskErrors.isFailedSync(new IllegalStateException(failure))).isTrue();
+    assertThat(DiskErrors.isFailedFsync(new IllegalStateException(failure))).isTrue();
   }
 }

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.cairn.replication.core.position.Bound;
 import io.cairn.replication.core.position.Cursor;
-import io.cairn.replication.core.position.Place;
+import io.cairn.replication.core.position.FeedPosition;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.KeySelection.Range;
@@ -36,7 +36,7 @@ public final class FeedCursors {
   public static ByteString write(ByteString clusterId, Cursor cursor) {
     FeedCursor.Builder wire =
         FeedCursor.newBuilder().setClusterId(clusterId).setShards(cursor.keyChanges());
-    for (Place place : cursor.places()) {
+    for (FeedPosition place : cursor.places()) {
       FeedPlace.Builder added =
           wire.addPlacesBuilder()
               .setShard(place.shard())
@@ -69,16 +69,16 @@ public final class FeedCursors {
     } catch (InvalidProtocolBufferException damaged) {
       return null;
     }
-    List<Place> places = new ArrayList<>();
+    List<FeedPosition> places = new ArrayList<>();
     for (FeedPlace place : wire.getPlacesList()) {
       Range keys =
-          place.hasStart() ? Positions.range(place.getStart(), place.getEnd()) : Place.UNNAMED;
+          place.hasStart() ? Positions.range(place.getStart(), place.getEnd()) : FeedPosition.UNNAMED;
       if ((place.getShard() | place.getEpoch() | place.getOffset()) < 0
           || (place.hasStart() && keys.isEmpty())) {
         return null;
       }
       places.add(
-          new Place(
+          new FeedPosition(
               keys,
               new Bound(place.getShard(), place.getEpoch(), place.getOffset()),
               place.getCrc(),

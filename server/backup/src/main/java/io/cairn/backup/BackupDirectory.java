@@ -5,7 +5,7 @@ import io.cairn.backup.BackupListener.Meter;
 import io.cairn.backup.BackupListener.Stage;
 import io.cairn.backup.files.BadFileException;
 import io.cairn.backup.files.Gap;
-import io.cairn.backup.files.Origin;
+import io.cairn.backup.files.BackupOrigin;
 import io.cairn.backup.files.Run;
 import io.cairn.backup.files.Run.CutFile;
 import io.cairn.backup.files.RunReader;
@@ -56,7 +56,7 @@ public final class BackupDirectory implements AutoCloseable {
   }
 
   /** The last cut that this process has stored, and the other runs as they were then. */
-  private record LastCut(RunWriter run, StoredCut cut, OtherRuns others) {}
+  private record LastCut(RunWriter run, StoredCut cut, ConcurrentRunDetector others) {}
 
   public static final int DEFAULT_LEAST_RUNS = 2;
 
@@ -137,7 +137,7 @@ public final class BackupDirectory implements AutoCloseable {
   /**
    * Refuses a directory of another cluster. After a disaster, a backup job that still runs would otherwise make the new, empty cluster the newest backup, and later delete the good ones.
    */
-  void refuseOtherCluster(Catalog catalog, Predicate<Origin> isOwn) throws IOException {
+  void refuseOtherCluster(Catalog catalog, Predicate<BackupOrigin> isOwn) throws IOException {
     if (catalog.newest().filter(cut -> !isOwn.test(cut.origin())).isPresent()) {
       throw new BackupException(
           place()
@@ -191,12 +191,12 @@ public final class BackupDirectory implements AutoCloseable {
    * Stores a cut after its flushed parts, if the directory and the run are still what they were.
    * Only a run's first cut, and one that follows a cut of another writer, list the whole directory.
    */
-  StoredCut storeCut(RunWriter run, Source.Draft draft, Predicate<Origin> isOwn)
+  StoredCut storeCut(RunWriter run, SourceCluster.Draft draft, Predicate<BackupOrigin> isOwn)
       throws IOException {
     LastCut known = lastCut;
     lastCut = null; // after a failure, everything is listed again
     Optional<StoredCut> before;
-    OtherRuns others;
+    ConcurrentRunDetector others;
     if (known != null
         && known.run.equals(run)
         && isOwn.test(known.cut.origin())
@@ -213,7 +213,7 @@ public final class BackupDirectory implements AutoCloseable {
       run.check(catalog.run(run.name()).orElse(null));
       lastNumber = Math.max(lastNumber, catalog.highestNumber());
       before = catalog.newest();
-      others = new OtherRuns(target, catalog, run.name());
+      others = new ConcurrentRunDetector(target, catalog, run.name());
     }
     lastNumber++;
     StoredCut cut =
@@ -239,12 +239,12 @@ public final class BackupDirectory implements AutoCloseable {
   }
 
   /** Ends a salvage with its cut. */
-  void storeSalvagedCut(RunWriter run, Origin origin, Frontier bounds, List<Gap> gaps)
+  void storeSalvagedCut(RunWriter run, BackupOrigin origin, Frontier bounds, List<Gap> gaps)
       throws IOException {
     run.flush(RunWriter.NO_CURSOR);
     storeCut(
         run,
-        new Source.Draft(new Cut(bounds), clock.millis(), clock.nanos(), origin, gaps),
+        new SourceCluster.Draft(new Cut(bounds), clock.millis(), clock.nanos(), origin, gaps),
         origin::continues);
   }
 
@@ -407,7 +407,7 @@ public final class BackupDirectory implements AutoCloseable {
       throws InterruptedException {
     boolean hasDeleted = false;
     try {
-      Retention retention = new Retention(this::reader, catalog(), keep, listener);
+      BackupRetention retention = new BackupRetention(this::reader, catalog(), keep, listener);
       List<Run> spare =
           isFull
               ? retention.spare(retention::looksOld, Math.max(1, leastRuns - 1))
@@ -429,7 +429,7 @@ public final class BackupDirectory implements AutoCloseable {
   }
 
   /** A reader writes its hold and then reads. So the parts go only if no hold came meanwhile. */
-  private boolean delete(Run run, Retention retention) {
+  private boolean delete(Run run, BackupRetention retention) {
     try {
       for (boolean cutsOnly : List.of(true, false)) {
         Run fresh = Run.list(target, run.name()).orElse(null);
@@ -461,7 +461,7 @@ public final class BackupDirectory implements AutoCloseable {
   }
 
   /** Gives a hold with a future date the present time. Its reader may be alive, so the hold is not deleted, but begins to age. */
-  private void redateHolds(Run run, Retention retention) throws IOException {
+  private void redateHolds(Run run, BackupRetention retention) throws IOException {
     for (String hold : retention.futureHolds(run)) {
       target.create(run.newHoldName(retention.latestMillis()), EMPTY);
       target.delete(hold);

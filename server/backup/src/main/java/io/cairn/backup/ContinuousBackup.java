@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Continuous backup, as in {@code cairn backup follow}: stores every change of a cluster. It records up to two runs at a time. The current run gets restore points (<i>cuts</i>) until the next one has copied all keys and has a cut of its own. One thread calls {@link #step()} in a loop, while an {@link Audit} verifies whole runs in the background.
+ * Continuous backup, as in {@code cairn backup follow}: stores every change of a cluster. It records up to two runs at a time. The current run gets restore points (<i>cuts</i>) until the next one has copied all keys and has a cut of its own. One thread calls {@link #step()} in a loop, while a {@link BackupAuditor} verifies whole runs in the background.
  */
 public final class ContinuousBackup implements AutoCloseable {
 
@@ -39,7 +39,7 @@ public final class ContinuousBackup implements AutoCloseable {
   private static final Duration AUDIT_WAIT = Duration.ofSeconds(3);
 
   private final BackupDirectory directory;
-  private final Source source;
+  private final SourceCluster source;
   private final Schedule schedule;
 
   /** The run that has the newest cut. */
@@ -51,15 +51,15 @@ public final class ContinuousBackup implements AutoCloseable {
   /** The last trouble that was reported; each is reported once. */
   private @Nullable String trouble;
 
-  private @Nullable Audit audit;
+  private @Nullable BackupAuditor audit;
   private boolean isAuditDue;
   private boolean isOpen;
   private boolean isWaiting;
 
   public ContinuousBackup(
-      BackupDirectory directory, CairnClient client, Cutter cutter, Schedule schedule) {
+      BackupDirectory directory, CairnClient client, CutCoordinator cutCoordinator, Schedule schedule) {
     this.directory = directory;
-    this.source = new Source(client, cutter, directory);
+    this.source = new SourceCluster(client, cutCoordinator, directory);
     this.schedule = schedule;
   }
 
@@ -139,14 +139,14 @@ public final class ContinuousBackup implements AutoCloseable {
     Set<String> recorded = new HashSet<>();
     recorders().forEach(recorder -> recorded.add(recorder.run().name()));
     isAuditDue = false;
-    audit = new Audit(directory, source, schedule.keep, continued, recorded);
+    audit = new BackupAuditor(directory, source, schedule.keep, continued, recorded);
     audit.start(directory.clock(), AUDIT_WAIT);
     heedAudit();
   }
 
   /** Ends the runs in which the audit has found damage. */
   private void heedAudit() throws IOException, InterruptedException {
-    Audit running = audit;
+    BackupAuditor running = audit;
     if (running == null) {
       return;
     }

@@ -5,7 +5,7 @@ import io.cairn.backup.BackupListener.Meter;
 import io.cairn.backup.BackupListener.Stage;
 import io.cairn.backup.files.RunIndex;
 import io.cairn.backup.files.RunReader;
-import io.cairn.backup.files.ShardKeys;
+import io.cairn.backup.files.ShardKeyReducer;
 import io.cairn.backup.files.StoredChange;
 import io.cairn.replication.core.record.Key;
 import java.io.IOException;
@@ -23,14 +23,14 @@ import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
 /**
- * The keys that a restore point has in a {@code Selection}, each with its last value. After {@link #verify}, several threads (<i>lanes</i>) read them from the backup, each one shard at a time.
+ * The keys that a restore point has in a {@code CutSelection}, each with its last value. After {@link #verify}, several threads (<i>lanes</i>) read them from the backup, each one shard at a time.
  */
 final class CutKeys implements AutoCloseable {
 
   /** The work of one thread. */
   interface Lane {
     /**
-     * @param shards the indexes in {@link Selection#spans} that no thread has taken yet
+     * @param shards the indexes in {@link CutSelection#spans} that no thread has taken yet
      */
     void run(Queue<Integer> shards) throws IOException, InterruptedException;
   }
@@ -43,7 +43,7 @@ final class CutKeys implements AutoCloseable {
   /** A lane needs this multiple of the largest change as heap, because it holds several copies. */
   private static final int HEAP_PER_CHANGE = 16;
 
-  private final Selection selection;
+  private final CutSelection selection;
   private final int shards;
   private final long fileBytes;
   private final Path scratch;
@@ -54,7 +54,7 @@ final class CutKeys implements AutoCloseable {
   private boolean hasPuts;
   private long putsInGaps;
 
-  CutKeys(Selection selection, Path scratch, BackupListener listener) {
+  CutKeys(CutSelection selection, Path scratch, BackupListener listener) {
     this.selection = selection;
     this.scratch = scratch;
     this.listener = listener;
@@ -122,10 +122,10 @@ final class CutKeys implements AutoCloseable {
     }
   }
 
-  /** See {@link ShardKeys#read}. */
+  /** See {@link ShardKeyReducer#read}. */
   void read(int shard, UnaryOperator<StoredChange> view, RunReader.Sink sink)
       throws IOException, InterruptedException {
-    new ShardKeys(index, scratch, lanes(), this::onNoScratch).read(shard, view, sink);
+    new ShardKeyReducer(index, scratch, lanes(), this::onNoScratch).read(shard, view, sink);
   }
 
   private void onNoScratch(IOException failed) {

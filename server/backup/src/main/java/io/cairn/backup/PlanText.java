@@ -1,7 +1,7 @@
 package io.cairn.backup;
 
 import io.cairn.backup.files.Gap;
-import io.cairn.backup.files.Origin;
+import io.cairn.backup.files.BackupOrigin;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection.Range;
 import java.time.Duration;
@@ -11,7 +11,7 @@ final class PlanText {
 
   private PlanText() {}
 
-  static String cut(Selection selection, long nowMillis) {
+  static String cut(CutSelection selection, long nowMillis) {
     long millis = selection.cut().timeMillis();
     return "The cut is of %s, in run %s. It is %s %s."
         .formatted(
@@ -30,7 +30,7 @@ final class PlanText {
         : time.toMinutes() + "m " + time.toSecondsPart() + "s";
   }
 
-  static String origin(Origin backup, Origin cluster) {
+  static String origin(BackupOrigin backup, BackupOrigin cluster) {
     if (cluster.continues(backup)) {
       return "It is a backup of this cluster, '" + cluster.shownId() + "'.";
     }

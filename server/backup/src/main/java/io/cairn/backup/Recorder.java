@@ -14,7 +14,7 @@ import io.cairn.client.ConsistencyLevel;
 import io.cairn.client.WatchOptions;
 import io.cairn.replication.core.position.Cursor;
 import io.cairn.replication.core.position.Cut;
-import io.cairn.replication.core.position.CutArrival;
+import io.cairn.replication.core.position.CutTracker;
 import io.cairn.v1.DescribeResponse;
 import java.io.IOException;
 import java.time.Duration;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Recorder implements AutoCloseable {
 
-  private record Pending(Source.Draft cut, CutArrival arrival) {}
+  private record Pending(SourceCluster.Draft cut, CutTracker arrival) {}
 
   private static final long STEP_NANOS = Duration.ofMillis(50).toNanos();
   private static final long FIRST_RETRY_NANOS = Duration.ofMillis(50).toNanos();
@@ -36,7 +36,7 @@ final class Recorder implements AutoCloseable {
 
   private final BackupDirectory directory;
   private final BackupClock clock;
-  private final Source source;
+  private final SourceCluster source;
   private final @Nullable Duration cutEvery;
   private final RunWriter run;
   private final WatchOptions start;
@@ -57,7 +57,7 @@ final class Recorder implements AutoCloseable {
    */
   Recorder(
       BackupDirectory directory,
-      Source source,
+      SourceCluster source,
       @Nullable Duration cutEvery,
       RunWriter run,
       byte[] after) {
@@ -143,12 +143,12 @@ final class Recorder implements AutoCloseable {
       throw new RunEndedException("The standalone node has become a cluster.");
     }
     try {
-      Source.Draft draft = source.takeCut(cluster);
+      SourceCluster.Draft draft = source.takeCut(cluster);
       if (isFeedPast(draft.cut())) {
         retryCut("A node lacks changes that it has sent before.");
         return;
       }
-      pending = new Pending(draft, new CutArrival(draft.cut()));
+      pending = new Pending(draft, new CutTracker(draft.cut()));
       nextCutNanos = clock.nanos() + interval().toNanos();
     } catch (CutDroppedException dropped) {
       if (dropped.isLasting()) {

@@ -8,7 +8,7 @@ import io.cairn.backup.BackupListener.Meter;
 import io.cairn.backup.BackupListener.Stage;
 import io.cairn.backup.files.BadFileException;
 import io.cairn.backup.files.Gap;
-import io.cairn.backup.files.Origin;
+import io.cairn.backup.files.BackupOrigin;
 import io.cairn.backup.files.StoredCut;
 import io.cairn.backup.legacy.Migration;
 import io.cairn.client.CairnClient;
@@ -112,12 +112,12 @@ public final class Restore implements AutoCloseable {
   private final Request request;
   private final BackupClock clock;
   private final BackupListener listener;
-  private final Origin cluster;
+  private final BackupOrigin cluster;
   private final RestoreNote note;
-  private final Selection selection;
+  private final CutSelection selection;
   private final Destination destination;
   private final CutKeys cutKeys;
-  private final Transfer transfer;
+  private final RestoreTransfer transfer;
   private final Hold hold;
   private final boolean continues;
   private long keysToDelete;
@@ -129,12 +129,12 @@ public final class Restore implements AutoCloseable {
     this.request = request;
     clock = directory.clock();
     listener = directory.listener();
-    cluster = Origin.of(client.describe());
+    cluster = BackupOrigin.of(client.describe());
     note = new RestoreNote(client, request);
     UnfinishedRestore repeated = note.repeated().orElse(null);
     continues = repeated != null && request.replace;
     Choice choice = select(directory, request, repeated);
-    selection = new Selection(choice, request.keys);
+    selection = new CutSelection(choice, request.keys);
     destination =
         new Destination(
             client,
@@ -142,7 +142,7 @@ public final class Restore implements AutoCloseable {
             selection.covered().ranges().stream().map(request::moved).toList());
     cutKeys = new CutKeys(selection, request.scratch, listener);
     transfer =
-        new Transfer(
+        new RestoreTransfer(
             client, request, selection, cutKeys, destination, this::expiryClockMillis, fillsGaps());
     hold = directory.hold(choice.file().run());
   }
@@ -250,7 +250,7 @@ public final class Restore implements AutoCloseable {
   }
 
   private void countKeys() throws IOException, InterruptedException {
-    Transfer.Count count = transfer.count();
+    RestoreTransfer.Count count = transfer.count();
     keysToWrite = count.keys();
     long expired = count.expired();
     long keysInGaps = cutKeys.putsInGaps();
@@ -384,8 +384,8 @@ public final class Restore implements AutoCloseable {
     return written;
   }
 
-  private Replay newReplay() {
-    return new Replay(
+  private RestoreWriter newReplay() {
+    return new RestoreWriter(
         client,
         note,
         cutKeys.lanes(),
@@ -394,7 +394,7 @@ public final class Restore implements AutoCloseable {
   }
 
   private boolean isSameCluster() {
-    return Origin.of(client.describe()).continues(cluster);
+    return BackupOrigin.of(client.describe()).continues(cluster);
   }
 
   private void split() throws InterruptedException {

@@ -60,7 +60,7 @@ final class RestoreNote {
    *
    * @throws BackupException if another restore has begun since the plan
    */
-  void begin(Selection selection) throws InterruptedException {
+  void begin(CutSelection selection) throws InterruptedException {
     UnfinishedRestore.Builder note =
         UnfinishedRestore.newBuilder()
             .setKeys(keys)

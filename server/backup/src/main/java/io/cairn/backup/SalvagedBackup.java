@@ -3,7 +3,7 @@ package io.cairn.backup;
 import io.cairn.backup.BackupListener.Meter;
 import io.cairn.backup.BackupListener.Stage;
 import io.cairn.backup.files.Gap;
-import io.cairn.backup.files.Origin;
+import io.cairn.backup.files.BackupOrigin;
 import io.cairn.backup.files.RunWriter;
 import io.cairn.backup.files.StoredChange;
 import io.cairn.backup.stopped.Salvage;
@@ -43,8 +43,8 @@ public final class SalvagedBackup implements Salvage.Sink {
     try {
       backup.listener.say("Checking the logs.");
       Salvage.Result found = Salvage.run(from, scratch, backup);
-      Origin origin =
-          new Origin(found.identity().clusterId(), found.identity().randomId(), List.of());
+      BackupOrigin origin =
+          new BackupOrigin(found.identity().clusterId(), found.identity().randomId(), List.of());
       directory.storeSalvagedCut(backup.run, origin, found.bounds(), gaps(found));
       return new Result(backup.keys, found);
     } catch (IOException | RuntimeException failed) {

@@ -23,11 +23,11 @@ public final class SingleBackup {
   private static final Duration WAIT = Duration.ofMillis(20);
 
   private final BackupDirectory directory;
-  private final Source source;
+  private final SourceCluster source;
 
-  public SingleBackup(BackupDirectory directory, CairnClient client, Cutter cutter) {
+  public SingleBackup(BackupDirectory directory, CairnClient client, CutCoordinator cutCoordinator) {
     this.directory = directory;
-    this.source = new Source(client, cutter, directory);
+    this.source = new SourceCluster(client, cutCoordinator, directory);
   }
 
   /**

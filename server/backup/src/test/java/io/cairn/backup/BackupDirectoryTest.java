@@ -11,7 +11,7 @@ import io.cairn.backup.files.DirectoryTarget;
 import io.cairn.backup.files.FakeBucket;
 import io.cairn.backup.files.FakeTarget;
 import io.cairn.backup.files.Gap;
-import io.cairn.backup.files.Origin;
+import io.cairn.backup.files.BackupOrigin;
 import io.cairn.backup.files.RefusingBucket;
 import io.cairn.backup.files.Run;
 import io.cairn.backup.files.RunWriter;
@@ -46,7 +46,7 @@ class BackupDirectoryTest {
 
   private static final Duration YEAR = Duration.ofDays(365);
   private static final Range ALL = new Range(Key.EMPTY, Key.EMPTY);
-  private static final Origin ORIGIN = new Origin("cluster", "", List.of("store"));
+  private static final BackupOrigin ORIGIN = new BackupOrigin("cluster", "", List.of("store"));
 
   private Instant now = Instant.parse("2026-01-01T00:00:00Z");
   private Target target;
@@ -410,10 +410,10 @@ class BackupDirectoryTest {
 
   @Test
   void aClusterContinuesTheNodeThatItGrewFrom() {
-    Origin grown = new Origin("named", "random", List.of("store", "second", "third"));
+    BackupOrigin grown = new BackupOrigin("named", "random", List.of("store", "second", "third"));
     assertThat(grown.continues(ORIGIN)).isTrue();
     assertThat(ORIGIN.continues(grown)).isFalse();
-    assertThat(new Origin("cluster", "", List.of("other")).continues(ORIGIN)).isFalse();
+    assertThat(new BackupOrigin("cluster", "", List.of("other")).continues(ORIGIN)).isFalse();
   }
 
   @Test

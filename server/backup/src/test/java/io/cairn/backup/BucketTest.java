@@ -75,10 +75,10 @@ class BucketTest {
   void aBackupIsMadeExpiredAndRestoredThroughFaults(@TempDir Path data) throws Exception {
     try (CairnNode node = TestNodes.start(data);
         CairnClient client = Recording.client(node);
-        Cutter cutter = new Cutter(address -> TestNodes.channel(node));
+        CutCoordinator cutCoordinator = new CutCoordinator(address -> TestNodes.channel(node));
         BackupDirectory backups = open("backups/shop/cairn/", S3Server.ENVIRONMENT)) {
       backups.keepAtLeast(1);
-      SingleBackup backup = new SingleBackup(backups, client, cutter);
+      SingleBackup backup = new SingleBackup(backups, client, cutCoordinator);
       byte[] key = "a".getBytes(UTF_8);
       client.put(key, "old".getBytes(UTF_8));
       backup.run(Duration.ofMinutes(1), null, stored -> {});

@@ -50,7 +50,7 @@ class ContinuousBackupTest {
   private int port;
   private CairnNode node;
   private CairnClient client;
-  private Cutter cutter;
+  private CutCoordinator cutCoordinator;
   private Target target;
   private BackupDirectory directory;
   private ContinuousBackup follow;
@@ -60,8 +60,8 @@ class ContinuousBackupTest {
     node = TestNodes.start(folder.resolve("data"));
     port = node.ports().client();
     put("a");
-    cutter =
-        new Cutter(address ->
+    cutCoordinator =
+        new CutCoordinator(address ->
             address.isEmpty()
                 ? TestNodes.channel(node)
                 : ManagedChannelBuilder.forTarget(address).usePlaintext().build());
@@ -108,7 +108,7 @@ class ContinuousBackupTest {
         new ContinuousBackup(
             directory,
             client,
-            cutter,
+            cutCoordinator,
             new ContinuousBackup.Schedule(MINUTE, Duration.ofDays(1), Duration.ofMillis(1)));
   }
 
@@ -122,7 +122,7 @@ class ContinuousBackupTest {
   void stop() {
     slowAudit.countDown();
     follow.close();
-    cutter.close();
+    cutCoordinator.close();
     client.close();
     node.close();
   }
@@ -241,7 +241,7 @@ class ContinuousBackupTest {
   @Test
   void cutsGoOnWhileRunsAreReadBeforeADeletion() throws Exception {
     directory.keepAtLeast(1);
-    new SingleBackup(directory, client, cutter).run(MINUTE, null, stored -> {});
+    new SingleBackup(directory, client, cutCoordinator).run(MINUTE, null, stored -> {});
     slowAudit = new CountDownLatch(1);
 
     nextCut();
@@ -285,7 +285,7 @@ class ContinuousBackupTest {
           new ContinuousBackup(
               directory,
               patient,
-              cutter,
+              cutCoordinator,
               new ContinuousBackup.Schedule(MINUTE, Duration.ofDays(1), null));
       String run = nextCut().name();
       UnfinishedRestore.Builder restore = UnfinishedRestore.newBuilder().setRun(run);

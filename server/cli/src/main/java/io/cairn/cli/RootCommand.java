@@ -26,7 +26,7 @@ import io.cairn.cli.node.ConfigCommand;
 import io.cairn.cli.node.MigrateCommand;
 import io.cairn.cli.node.StartCommand;
 import io.cairn.cli.node.TokenCommand;
-import io.cairn.cli.shell.HelpedCommand;
+import io.cairn.cli.shell.CommandWithHelp;
 import io.cairn.cli.shell.Shell;
 import io.cairn.cli.top.TopCommand;
 import io.cairn.cli.ui.UiCommand;
@@ -57,7 +57,7 @@ import picocli.CommandLine.Option;
           + " error; 3 node unhealthy.",
       "Data goes to stdout, messages to stderr. NO_COLOR is respected."
     })
-final class RootCommand extends HelpedCommand {
+final class RootCommand extends CommandWithHelp {
 
   /** The subcommands, in the order of the help. */
   private static final Map<String, Class<?>> COMMANDS = new LinkedHashMap<>();

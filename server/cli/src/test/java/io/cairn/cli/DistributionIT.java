@@ -114,7 +114,7 @@ class DistributionIT {
       succeeds(run(node, "put", "greeting", "hello"));
     }
     assertThat(Files.readString(classes))
-        .contains("io.cairn.node.CairnNode", "io.cairn.replication.metadata.SoleMetadata")
+        .contains("io.cairn.node.CairnNode", "io.cairn.replication.metadata.StandaloneMetadata")
         .doesNotContain("org.apache.ratis");
   }
 

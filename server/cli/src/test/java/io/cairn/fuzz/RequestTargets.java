@@ -6,7 +6,7 @@ import com.google.protobuf.Message;
 import io.cairn.api.FeedCursors;
 import io.cairn.api.ItemCounter;
 import io.cairn.node.TestNodes;
-import io.cairn.node.request.Checks;
+import io.cairn.node.request.RequestValidator;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.v1.BackupsRequest;
 import io.cairn.v1.FeedCursor;
@@ -18,7 +18,7 @@ import java.util.Map;
 
 /** Fuzz targets for the parsers of client requests. */
 final class RequestTargets {
-  private static final Checks CHECKS = new Checks(TestNodes.load(Map.of()).limits());
+  private static final RequestValidator CHECKS = new RequestValidator(TestNodes.load(Map.of()).limits());
 
   private RequestTargets() {}
 

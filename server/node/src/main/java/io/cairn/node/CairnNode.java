@@ -11,7 +11,7 @@ import io.cairn.node.data.AddressAdvice;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.data.NodeIdentity;
 import io.cairn.node.data.NodeStartException;
-import io.cairn.node.data.Protections;
+import io.cairn.node.data.SecurityMarkers;
 import io.cairn.node.data.SelfTest;
 import io.cairn.node.disk.DiskEngines;
 import io.cairn.node.flow.Admission;
@@ -24,7 +24,7 @@ import io.cairn.node.shard.Engines;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.ShardWaits;
 import io.cairn.node.shard.Shards;
-import io.cairn.node.status.HealthBoard;
+import io.cairn.node.status.HealthReporter;
 import io.cairn.node.status.NodeGauges;
 import io.cairn.node.status.NodeProblems;
 import io.cairn.node.status.NodeView;
@@ -32,7 +32,7 @@ import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.node.tls.TlsFiles;
 import io.cairn.node.transport.NettyTransport;
-import io.cairn.node.upkeep.Upkeep;
+import io.cairn.node.upkeep.PeriodicTasks;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.storage.StoreException;
 import io.grpc.ChannelCredentials;
@@ -79,7 +79,7 @@ public final class CairnNode implements AutoCloseable {
   private final NettyTransport transport;
   private final long startedNanos = System.nanoTime();
   private final FailStop failStop = new FailStop(this::onFailure);
-  private final HealthBoard healthBoard = new HealthBoard(failStop, this::shards, this::cluster);
+  private final HealthReporter healthReporter = new HealthReporter(failStop, this::shards, this::cluster);
   private final HeapAccount heap;
   private final Admission admission;
   private final NodeMetrics metrics;
@@ -156,9 +156,9 @@ public final class CairnNode implements AutoCloseable {
     parts.add(secured::close);
     DataDirectory opened = DataDirectory.open(config);
     parts.add(opened::close);
-    Protections protections = new Protections(opened);
+    SecurityMarkers securityMarkers = new SecurityMarkers(opened);
     if (opensPort) {
-      protections.check(config.network());
+      securityMarkers.check(config.network());
     }
     List<String> warnings =
         Stream.concat(SelfTest.run(opened.path()).stream(), AddressAdvice.warnings(config).stream())
@@ -183,30 +183,30 @@ public final class CairnNode implements AutoCloseable {
             metrics,
             joined.replicaLinks(),
             opened.process());
-    Upkeep chores =
-        new Upkeep(all, opened, config, MemoryPlan.ofThisProcess(config).writeBuffers());
+    PeriodicTasks periodicTasks =
+        new PeriodicTasks(all, opened, config, MemoryPlan.ofThisProcess(config).writeBuffers());
     NodeView whole =
         new NodeView(
-            config, opened, secured, joined, all, chores, healthBoard, warnings, startedNanos);
+            config, opened, secured, joined, all, periodicTasks, healthReporter, warnings, startedNanos);
     view = whole;
-    parts.add(chores::stopDiskWatch);
-    parts.add(() -> chores.stopWithShards(parts.drainMillisLeft()));
-    chores.start(() -> joined.cannotServeBecause().isEmpty());
+    parts.add(periodicTasks::stopDiskWatch);
+    parts.add(() -> periodicTasks.stopWithShards(parts.drainMillisLeft()));
+    periodicTasks.start(() -> joined.servingProblems().isEmpty());
     opened.noteStart();
     new NodeGauges(metrics, whole).register(admission);
-    secured.access().holdBack(OpenNodeCheck.holdsBack(config, protections));
+    secured.access().holdBack(OpenNodeCheck.holdsBack(config, securityMarkers));
     NodeServices.Started started = services.start(whole, parts);
     parts.add(joined::disconnect);
-    joined.start(all, chores, clientAddress(), started.commits());
+    joined.start(all, periodicTasks, clientAddress(), started.commits());
     if (OpenNodeCheck.isNeeded(config)) {
-      parts.add(new OpenNodeCheck(config, protections, secured.access(), joined, failStop)::close);
+      parts.add(new OpenNodeCheck(config, securityMarkers, secured.access(), joined, failStop)::close);
     }
     if (joined.isAlone()) {
-      ShardWaits.awaitServing(all, () -> SelfTest.checkWrites(opened.path()), chores::problems);
+      ShardWaits.awaitServing(all, () -> SelfTest.checkWrites(opened.path()), periodicTasks::problems);
     }
     if (!failStop.hasFailed()) {
-      healthBoard.onServing();
-      all.onTick(healthBoard::show);
+      healthReporter.onServing();
+      all.onTick(healthReporter::publish);
     }
     prepareForFailover(started.admin());
     LOG.info(
@@ -246,9 +246,9 @@ public final class CairnNode implements AutoCloseable {
               config.network().metricsListen(),
               NodeThread.factory("cairn-metrics", failStop),
               metrics::scrape,
-              healthBoard::deadBecause,
-              healthBoard::cannotServeBecause,
-              healthBoard::unreadyBecause);
+              healthReporter::livenessProblems,
+              healthReporter::servingProblems,
+              healthReporter::readinessProblems);
       metricsServer = started;
       parts.add(started::close);
     }
@@ -257,7 +257,7 @@ public final class CairnNode implements AutoCloseable {
   /** Runs on the thread that failed, so it must not wait for that thread to end. */
   private void onFailure(FailStop.Failure failure) {
     LOG.error("The node stops for good: {}", failure.reason(), failure.cause());
-    healthBoard.notServing();
+    healthReporter.notServing();
     admission.close();
     runAside(
         "cairn-fail-stop",
@@ -325,7 +325,7 @@ public final class CairnNode implements AutoCloseable {
     }
     LOG.info("Node {} is stopping", identity().nodeId());
     admission.close();
-    healthBoard.onStopping();
+    healthReporter.onStopping();
     // Hands over the shards before waiting for calls, which clients can keep open for any time.
     cluster().leave(Math.min(HAND_OVER_MILLIS, parts.drainMillisLeft()));
     services.awaitAnswers(parts.drainMillisLeft());
@@ -343,7 +343,7 @@ public final class CairnNode implements AutoCloseable {
 
   /** The lines to print after the start. */
   public List<String> firstLines() {
-    return FirstLines.of(this);
+    return StartupBanner.of(this);
   }
 
   public NodeConfig config() {

@@ -1,6 +1,6 @@
 package io.cairn.node;
 
-import io.cairn.node.access.OwnCalls;
+import io.cairn.node.access.EmbeddedCallSampler;
 import io.cairn.node.access.Security;
 import io.cairn.node.admin.ClusterService;
 import io.cairn.node.cluster.ClusterNode;
@@ -11,24 +11,24 @@ import io.cairn.node.forward.Forwarder;
 import io.cairn.node.kv.KvService;
 import io.cairn.node.kv.commit.Commits;
 import io.cairn.node.kv.expiry.Expiry;
-import io.cairn.node.kv.read.MomentService;
+import io.cairn.node.kv.read.SnapshotReadService;
 import io.cairn.node.kv.read.ReadPool;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.request.Answers;
-import io.cairn.node.request.Surroundings;
-import io.cairn.node.shard.Rest;
+import io.cairn.node.request.CallContext;
+import io.cairn.node.shard.IdleTimers;
 import io.cairn.node.shard.Shards;
-import io.cairn.node.status.HealthBoard;
+import io.cairn.node.status.HealthReporter;
 import io.cairn.node.status.NodeView;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.node.tls.TlsFiles;
 import io.cairn.node.trace.JvmPauses;
 import io.cairn.node.trace.SlowCalls;
-import io.cairn.node.transport.Dismissals;
+import io.cairn.node.transport.GoAwayPolicy;
 import io.cairn.node.transport.LocalServer;
 import io.cairn.node.transport.NettyTransport;
-import io.cairn.node.upkeep.Upkeep;
+import io.cairn.node.upkeep.PeriodicTasks;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.grpc.BindableService;
 import io.grpc.ManagedChannel;
@@ -75,13 +75,13 @@ final class NodeServices {
     Security security = node.security();
     ClusterNode cluster = node.cluster();
     Shards shards = node.shards();
-    Upkeep upkeep = node.upkeep();
+    PeriodicTasks upkeep = node.upkeep();
     ReadPool pool = new ReadPool(config, failStop);
     parts.add(pool::close);
     upkeep.disk().watch(pool.diskReads()::waitMillis);
     upkeep.watchReaders(pool::busyNanos);
-    Surroundings around =
-        new Surroundings(
+    CallContext callContext =
+        new CallContext(
             shards,
             transport.lanes(),
             admission,
@@ -93,19 +93,19 @@ final class NodeServices {
                 shards.damage()::othersServe));
     SlowCalls slowCalls = security.access().slowCalls();
     parts.add(watch(slowCalls.pauses(), shards.rest())::close);
-    Commits commits = new Commits(around, pool, config, cluster.commitLinks(), slowCalls);
+    Commits commits = new Commits(callContext, pool, config, cluster.commitLinks(), slowCalls);
     parts.add(commits::close);
     Forwarder.Self self =
         new Forwarder.Self(
             node.identity().nodeId(),
             () -> localServer().newRelayChannel(),
             TlsFiles.ofCalls(security.tlsOrNull()));
-    Forwarder forwarder = new Forwarder(around, self, metrics, failStop);
+    Forwarder forwarder = new Forwarder(callContext, self, metrics, failStop);
     KvService kv =
         new KvService(
-            around, pool, metrics, config, commits, forwarder, cluster.backupNotes()::holdsLease);
+            callContext, pool, metrics, config, commits, forwarder, cluster.backupNotes()::holdsLease);
     ChangeFeedService feed =
-        new ChangeFeedService(around, node.identity(), config, metrics, failStop);
+        new ChangeFeedService(callContext, node.identity(), config, metrics, failStop);
     parts.add(new Expiry(shards, metrics)::close);
     ClusterService service = new ClusterService(node, transport.lanes(), metrics);
     parts.add(service::close);
@@ -118,20 +118,20 @@ final class NodeServices {
               ? cluster.links().reachedOnlyByOthers(self.nodeId())
               : List.of());
     });
-    Dismissals dismissals = new Dismissals();
+    GoAwayPolicy goAwayPolicy = new GoAwayPolicy();
     shards.onTick(() -> {
-      List<String> reasons = cluster.cannotServeBecause();
-      if (dismissals.isDue(reasons, System.nanoTime())) {
+      List<String> reasons = cluster.servingProblems();
+      if (goAwayPolicy.isDue(reasons, System.nanoTime())) {
         transport.dismissPlainStubs(); // first, so that a watch resumes on a new connection
         feed.dismissPlainStubs(reasons.getFirst());
       }
     });
-    MomentService moments = new MomentService(forwarder, pool, metrics, config.limits());
+    SnapshotReadService moments = new SnapshotReadService(forwarder, pool, metrics, config.limits());
     localServer =
         new LocalServer(
-            services(kv, moments, feed, service, node.healthBoard()),
+            services(kv, moments, feed, service, node.healthReporter()),
             kv.localCalls(),
-            new OwnCalls(security.access(), self.nodeId()),
+            new EmbeddedCallSampler(security.access(), self.nodeId()),
             config.limits().maxMessageBytes());
     parts.add(this::stopCalls);
     parts.add(forwarder::close);
@@ -143,7 +143,7 @@ final class NodeServices {
             moments,
             feed.forwarding(forwarder),
             service,
-            node.healthBoard()),
+            node.healthReporter()),
         security,
         upkeep.files(),
         metrics.limits());
@@ -151,29 +151,29 @@ final class NodeServices {
   }
 
   /** Starts the timer by which pauses of the process are found. No other work may delay it. */
-  private NodeThread watch(JvmPauses pauses, Rest rest) {
+  private NodeThread watch(JvmPauses pauses, IdleTimers idleTimers) {
     NodeThread thread = new NodeThread("cairn-pauses", failStop);
-    rest.every(
+    idleTimers.every(
         thread,
         JvmPauses.PERIOD_MILLIS,
         PAUSE_PERIODS_AT_REST,
-        slept -> pauses.onTimer(System.nanoTime(), rest.isResting() ? PAUSE_PERIODS_AT_REST : 1));
+        slept -> pauses.onTimer(System.nanoTime(), idleTimers.isResting() ? PAUSE_PERIODS_AT_REST : 1));
     return thread;
   }
 
   @SuppressWarnings("deprecation") // Many tools know only the older version of reflection.
   private List<BindableService> services(
       BindableService kv,
-      MomentService moments,
+      SnapshotReadService moments,
       BindableService feed,
       ClusterService cluster,
-      HealthBoard healthBoard) {
+      HealthReporter healthReporter) {
     return List.of(
         kv,
         moments,
         feed,
         cluster,
-        healthBoard.service(),
+        healthReporter.service(),
         ProtoReflectionServiceV1.newInstance(),
         ProtoReflectionService.newInstance());
   }

@@ -95,8 +95,8 @@ class ClosedNodeTest {
 
       set("tls.client-ca", next.pem());
       TlsFiles tls = TestNodes.tls(node);
-      tls.look();
-      tls.look();
+      tls.maybeReload();
+      tls.maybeReload();
       await().until(() -> get(open) == Code.UNAVAILABLE);
       if (hasUsers) {
         String before = TestNodes.securityStatus(node).getAccessDigest();

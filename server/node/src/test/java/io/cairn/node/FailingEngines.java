@@ -6,7 +6,7 @@ import io.cairn.node.data.DataDirectory;
 import io.cairn.node.disk.DiskEngines;
 import io.cairn.node.shard.PlainEngines;
 import io.cairn.node.shard.Shard;
-import io.cairn.replication.core.host.History;
+import io.cairn.replication.core.host.ReplicaHistory;
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.placement.Placement;
@@ -125,7 +125,7 @@ final class FailingEngines implements PlainEngines {
   }
 
   @Override
-  public void prepareSnapshot(int shard, History history, Function<Path, Shard.Copy> copy)
+  public void prepareSnapshot(int shard, ReplicaHistory history, Function<Path, Shard.Copy> copy)
       throws IOException {
     if (snapshotsToFail.getAndDecrement() > 0) {
       throw new IOException("Auf dem Gerät ist kein Speicherplatz mehr verfügbar");
@@ -139,8 +139,8 @@ final class FailingEngines implements PlainEngines {
   }
 
   @Override
-  public boolean isWantOfSpace(int shard, Throwable failed) {
-    return real.isWantOfSpace(shard, failed);
+  public boolean isOutOfSpace(int shard, Throwable failed) {
+    return real.isOutOfSpace(shard, failed);
   }
 
   void plantNoInodes(boolean none) {

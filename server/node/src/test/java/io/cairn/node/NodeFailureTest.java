@@ -85,7 +85,7 @@ class NodeFailureTest extends OwnNodeTest {
 
     node.awaitTermination();
     assertThat(node.failureOrNull()).contains("the log of shard 0", "refuses to sync");
-    assertThat(node.view().healthBoard().health()).isEqualTo(NodeHealth.NODE_HEALTH_FAILED);
+    assertThat(node.view().healthReporter().health()).isEqualTo(NodeHealth.NODE_HEALTH_FAILED);
     assertThatThrownBy(() -> kv.put(put("later", "3"))).isInstanceOf(StatusRuntimeException.class);
     stop();
     assertThat(directory.resolve("shards/0/log/manifest"))
@@ -100,7 +100,7 @@ class NodeFailureTest extends OwnNodeTest {
   void aLogThatFailsWhileNothingIsWrittenStopsTheNode() throws Exception {
     startFailing(Map.of());
     engines.failLogsInBackground();
-    await().until(() -> node.view().healthBoard().health() == NodeHealth.NODE_HEALTH_FAILED);
+    await().until(() -> node.view().healthReporter().health() == NodeHealth.NODE_HEALTH_FAILED);
     assertThat(node.failureOrNull()).contains("the log of shard 0", "failed in the background");
   }
 
@@ -188,7 +188,7 @@ class NodeFailureTest extends OwnNodeTest {
         .hasMessageContaining("interrupted");
     assertThat(Thread.interrupted()).isTrue();
     startFailing(Map.of());
-    assertThat(node.view().healthBoard().health()).isEqualTo(NodeHealth.NODE_HEALTH_SERVING);
+    assertThat(node.view().healthReporter().health()).isEqualTo(NodeHealth.NODE_HEALTH_SERVING);
   }
 
   /** A node that waited for one busy store after the other would outlast the test. */
@@ -277,7 +277,7 @@ class NodeFailureTest extends OwnNodeTest {
     await().until(() -> TestNodes.inFlightBytes(node) > writing);
     Thread closer = new Thread(node::close);
     closer.start();
-    await().until(() -> node.view().healthBoard().health() == NodeHealth.NODE_HEALTH_STOPPING);
+    await().until(() -> node.view().healthReporter().health() == NodeHealth.NODE_HEALTH_STOPPING);
     await()
         .untilAsserted(() ->
             assertThat(failureOf(() -> kv.put(put("x", "y"))).failure())
@@ -300,7 +300,7 @@ class NodeFailureTest extends OwnNodeTest {
         .untilAsserted(() ->
             assertThat(failureOf(() -> kv.put(put("c", "3"))).failure())
                 .isEqualTo(Failure.DISK_FULL));
-    assertThat(node.view().healthBoard().health()).isEqualTo(NodeHealth.NODE_HEALTH_READ_ONLY);
+    assertThat(node.view().healthReporter().health()).isEqualTo(NodeHealth.NODE_HEALTH_READ_ONLY);
     assertThat(node.problems()).singleElement().asString().contains("refuses puts");
     assertThat(TestNodes.http(node, "/readyz").statusCode()).isEqualTo(200);
     kv.delete(delete);
@@ -322,7 +322,7 @@ class NodeFailureTest extends OwnNodeTest {
                     == Failure.DISK_FULL)
         .pollInterval(Duration.ofMillis(20))
         .until(() -> kv.put(put("c", "3")).getVersion() > 0);
-    assertThat(node.view().healthBoard().health()).isEqualTo(NodeHealth.NODE_HEALTH_SERVING);
+    assertThat(node.view().healthReporter().health()).isEqualTo(NodeHealth.NODE_HEALTH_SERVING);
     assertThat(TestNodes.get(kv, "c")).isEqualTo("3");
   }
 

@@ -122,7 +122,7 @@ class NodeLifeTest {
       stopped.checkShard(1);
     }
     try (CairnNode node = TestNodes.start(data)) {
-      assertThat(node.view().healthBoard().health()).isEqualTo(NodeHealth.NODE_HEALTH_SERVING);
+      assertThat(node.view().healthReporter().health()).isEqualTo(NodeHealth.NODE_HEALTH_SERVING);
     }
   }
 

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.cairn.files.DurableFiles;
 import io.cairn.node.data.Advice;
 import io.cairn.node.data.NodeStartException;
-import io.cairn.node.shard.Damage;
+import io.cairn.node.shard.DamagedShards;
 import io.cairn.replication.core.TestFolders;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.journal.ChronicleLog;
@@ -57,7 +57,7 @@ class ShardFilesTest extends OwnNodeTest {
     assertThatThrownBy(() -> TestNodes.start(directory).close())
         .isInstanceOf(NodeStartException.class)
         .hasMessageContainingAll(words)
-        .matches(Damage::isCauseOf);
+        .matches(DamagedShards::isCauseOf);
   }
 
   @Test

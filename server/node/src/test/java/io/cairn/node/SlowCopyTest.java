@@ -16,7 +16,7 @@ import io.cairn.peer.v1.PeerGrpc;
 import io.cairn.peer.v1.ReceivedFile;
 import io.cairn.peer.v1.SnapshotChunk;
 import io.cairn.peer.v1.SnapshotPart;
-import io.cairn.replication.core.host.History;
+import io.cairn.replication.core.host.ReplicaHistory;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.DeleteRequest;
 import io.cairn.v1.PutRequest;
@@ -70,7 +70,7 @@ class SlowCopyTest extends OwnNodeTest {
     source =
         new SnapshotSource(
             number -> shard,
-            number -> History.NONE,
+            number -> ReplicaHistory.NONE,
             () -> {
               metadataGate.join();
               return node.cluster().quorum().current();

@@ -86,7 +86,7 @@ final class CacheContent {
 
   /** Quotes only messages that are known to have no key or value, unlike those of a codec. */
   static String reasonOf(Throwable failure) {
-    return Throwables.getCausalChain(Calls.causeOf(failure)).stream()
+    return Throwables.getCausalChain(BlockingCalls.causeOf(failure)).stream()
         .map(cause ->
             switch (cause) {
               case CairnException known when known.reason() != Failure.NOT_TEXT -> known.toString();

@@ -78,7 +78,7 @@ final class CacheEntries {
   /** Leaves the note out if only a claim could be in it. A get costs less than a transaction. */
   CompletableFuture<Seen> readValue(CacheKey key) {
     return key.type().isEmpty()
-        ? Calls.inTurn(() -> client.get(TEXT.encode(key.entry()), STRONG))
+        ? BlockingCalls.inTurn(() -> client.get(TEXT.encode(key.entry()), STRONG))
             .thenApply(entry -> new Seen(key, entry, null))
         : read(key);
   }
@@ -131,7 +131,7 @@ final class CacheEntries {
     return send(txn.delete(key.entry()).delete(key.note()))
         .thenApply(TxnResult::done)
         .exceptionallyCompose(failure ->
-            Calls.causeOf(failure) instanceof InvalidRequestException
+            BlockingCalls.causeOf(failure) instanceof InvalidRequestException
                 ? completedFuture(false)
                 : CompletableFuture.failedFuture(failure));
   }
@@ -143,10 +143,10 @@ final class CacheEntries {
   }
 
   CompletableFuture<?> clear() {
-    return Calls.inTurn(() -> client.clear(KeyRange.prefix(TEXT.encode(prefix)), STRONG));
+    return BlockingCalls.inTurn(() -> client.clear(KeyRange.prefix(TEXT.encode(prefix)), STRONG));
   }
 
   private CompletableFuture<TxnResult> send(Txn txn) {
-    return Calls.inTurn(() -> client.txn(txn));
+    return BlockingCalls.inTurn(() -> client.txn(txn));
   }
 }

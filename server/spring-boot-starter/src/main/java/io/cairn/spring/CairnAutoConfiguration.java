@@ -98,7 +98,7 @@ public class CairnAutoConfiguration {
   @Bean
   @ConditionalOnBean(CacheAspectSupport.class)
   @ConditionalOnMissingBean(value = CacheManager.class, name = "cacheResolver")
-  @Conditional(NoOtherCache.class)
+  @Conditional(NoOtherCacheCondition.class)
   CairnCacheManager cacheManager(
       CairnClient client, CairnProperties properties, BeanFactory beans) {
     CairnProperties.Caches caches = properties.cache();

@@ -91,7 +91,7 @@ final class CairnCache implements Cache {
     CacheKey stored = content.keyOrNull(key);
     return stored == null || !client.mayBlock()
         ? null
-        : content.hitOrNull(Calls.await(tryRead(stored, entries::readValue)));
+        : content.hitOrNull(BlockingCalls.await(tryRead(stored, entries::readValue)));
   }
 
   @Override
@@ -123,10 +123,10 @@ final class CairnCache implements Cache {
     }
     ValueWrapper found = null;
     while (found == null) {
-      Seen seen = Calls.await(tryRead(stored, entries::read));
+      Seen seen = BlockingCalls.await(tryRead(stored, entries::read));
       found = content.hitOrNull(seen);
       if (found == null) {
-        found = loadOnceOrNull(Calls.await(ticket(stored, seen)), load);
+        found = loadOnceOrNull(BlockingCalls.await(ticket(stored, seen)), load);
       }
     }
     return (T) found.get();
@@ -170,12 +170,12 @@ final class CairnCache implements Cache {
         pending
             .isCurrent(key.entry())
             .thenCompose(isCurrent -> isCurrent ? request.apply(key) : completedFuture(null));
-    return Calls.within(deadline, read)
+    return BlockingCalls.within(deadline, read)
         .handle((seen, failure) -> {
-          isSilent = failure != null && Calls.isOutage(failure);
+          isSilent = failure != null && BlockingCalls.isOutage(failure);
           if (failure != null) {
-            if (!Calls.isOutage(failure) && !Calls.has(failure, Failure.KEY_TOO_LARGE)) {
-              throw new CompletionException(Calls.causeOf(failure));
+            if (!BlockingCalls.isOutage(failure) && !BlockingCalls.has(failure, Failure.KEY_TOO_LARGE)) {
+              throw new CompletionException(BlockingCalls.causeOf(failure));
             }
             content.warn("cannot read an entry, and reports a miss", failure);
           }
@@ -190,7 +190,7 @@ final class CairnCache implements Cache {
     CacheKey stored = content.keyOrNull(key);
     return stored == null || !client.mayBlock()
         ? new Lookup(null, null)
-        : Calls.await(hitOrClaim(stored, Calls.await(tryRead(stored, entries::readValue))));
+        : BlockingCalls.await(hitOrClaim(stored, BlockingCalls.await(tryRead(stored, entries::readValue))));
   }
 
   CompletableFuture<Lookup> lookUpAsync(Object key) {
@@ -227,7 +227,7 @@ final class CairnCache implements Cache {
     Ticket unclaimed = new Ticket(key, null, writes.get());
     return miss == null
         ? completedFuture(unclaimed)
-        : Calls.within(deadline, entries.claim(miss))
+        : BlockingCalls.within(deadline, entries.claim(miss))
             .whenComplete(this::warnIfNotStored)
             .handle((claim, failure) -> failure == null ? new Ticket(key, claim, 0) : unclaimed);
   }
@@ -241,7 +241,7 @@ final class CairnCache implements Cache {
     }
     ValueWrapper value = null;
     try {
-      value = content.hitOrNull(Calls.await(readAgain(ticket)));
+      value = content.hitOrNull(BlockingCalls.await(readAgain(ticket)));
       if (value == null) {
         try {
           value = loader.get();
@@ -305,7 +305,7 @@ final class CairnCache implements Cache {
                 .putIfClaimed(ticket.key, claim, bytes)
                 .whenComplete(this::warnIfNotStored)
                 .exceptionallyCompose(failure -> entries.release(ticket.key, claim));
-    return Calls.within(deadline, write).exceptionally(failure -> false);
+    return BlockingCalls.within(deadline, write).exceptionally(failure -> false);
   }
 
   private void warnIfNotStored(@Nullable Object unused, @Nullable Throwable failure) {
@@ -332,8 +332,8 @@ final class CairnCache implements Cache {
                         .whenComplete(this::warnIfNotStored)
                         .exceptionallyCompose(failure -> entries.evict(place)));
     if (!isSilent && waitsForWrites()) {
-      Throwable failure = Calls.within(deadline, write).handle((done, failed) -> failed).join();
-      if (failure != null && !Calls.isOutage(failure)) {
+      Throwable failure = BlockingCalls.within(deadline, write).handle((done, failed) -> failed).join();
+      if (failure != null && !BlockingCalls.isOutage(failure)) {
         await(write); // throws it
       }
     }
@@ -341,7 +341,7 @@ final class CairnCache implements Cache {
 
   @Override
   public @Nullable ValueWrapper putIfAbsent(Object key, @Nullable Object value) {
-    Calls.requireMayBlock(client);
+    BlockingCalls.requireMayBlock(client);
     CacheKey stored = content.keyOrNull(key);
     if (stored == null) {
       return null;
@@ -412,7 +412,7 @@ final class CairnCache implements Cache {
   }
 
   private boolean waitsForWrites() {
-    return client.mayBlock() && !Calls.isEventLoop();
+    return client.mayBlock() && !BlockingCalls.isEventLoop();
   }
 
   private void awaitIf(boolean waits, CompletableFuture<?> write) {
@@ -422,7 +422,7 @@ final class CairnCache implements Cache {
   }
 
   private <T> T await(CompletableFuture<T> write) {
-    return Calls.await(Calls.within(deadline, write));
+    return BlockingCalls.await(BlockingCalls.within(deadline, write));
   }
 
   CompletableFuture<?> writesEnded() {

@@ -103,6 +103,6 @@ public final class CairnCacheManager implements CacheManager, DisposableBean {
   public void destroy() {
     CompletableFuture<?>[] writes =
         caches.values().stream().map(CairnCache::writesEnded).toArray(CompletableFuture<?>[]::new);
-    Calls.within(deadline, CompletableFuture.allOf(writes)).handle((done, late) -> true).join();
+    BlockingCalls.within(deadline, CompletableFuture.allOf(writes)).handle((done, late) -> true).join();
   }
 }

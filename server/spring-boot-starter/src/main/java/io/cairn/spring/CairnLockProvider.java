@@ -49,9 +49,9 @@ public final class CairnLockProvider implements ExtensibleLockProvider {
   }
 
   private Optional<SimpleLock> hold(LockConfiguration lock, byte[] holder, Condition condition) {
-    Calls.requireMayBlock(client);
+    BlockingCalls.requireMayBlock(client);
     Written written =
-        Calls.await(Calls.inTurn(() -> put(lock, holder, condition, lock.getLockAtMostUntil())));
+        BlockingCalls.await(BlockingCalls.inTurn(() -> put(lock, holder, condition, lock.getLockAtMostUntil())));
     return written.done()
         ? Optional.of(new Held(lock, holder, written.version()))
         : Optional.empty();
@@ -86,7 +86,7 @@ public final class CairnLockProvider implements ExtensibleLockProvider {
     @Override
     protected void doUnlock() {
       CompletableFuture<?> released =
-          Calls.repeat(this::release, Calls::isOutage, left(lockConfiguration.getLockAtMostUntil()))
+          BlockingCalls.repeat(this::release, BlockingCalls::isOutage, left(lockConfiguration.getLockAtMostUntil()))
               .whenComplete((written, failure) -> {
                 if (failure != null) {
                   String name = Printable.line(lockConfiguration.getName());
@@ -94,7 +94,7 @@ public final class CairnLockProvider implements ExtensibleLockProvider {
                 }
               });
       if (client.mayBlock()) {
-        Calls.within(LONGEST_UNLOCK_WAIT, released).handle((written, failure) -> true).join();
+        BlockingCalls.within(LONGEST_UNLOCK_WAIT, released).handle((written, failure) -> true).join();
       }
     }
 

@@ -427,7 +427,7 @@ class StarterTest {
     public void customize(T caches) {}
   }
 
-  @Conditional(NoOtherCache.class)
+  @Conditional(NoOtherCacheCondition.class)
   static class Chosen {}
 
   private static boolean choosesCairn(Map<String, Object> properties, Object... beans) {

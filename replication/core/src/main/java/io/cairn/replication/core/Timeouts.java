@@ -28,7 +28,7 @@ public record Timeouts(int failureTicks, int hintTicks, int planTicks) {
   public static final int BEHIND_TICKS = 2 * SECOND;
 
   /** For this long after a controller has announced itself, a node believes that rather than its own Raft member. */
-  public static final int HEARSAY_TICKS = 2 * SECOND;
+  public static final int GOSSIP_TICKS = 2 * SECOND;
 
   /** The minimum time between two campaigns for the same reason, so that the first Raft election can finish. */
   public static final int CAMPAIGN_AGAIN_TICKS = 3 * SECOND;
@@ -107,7 +107,7 @@ public record Timeouts(int failureTicks, int hintTicks, int planTicks) {
 
   static {
     below(HEARTBEAT_TICKS, HINT_TICKS, "a heartbeat can refute a hint");
-    below(HEARTBEAT_TICKS, HEARSAY_TICKS, "hearsay lasts from one heartbeat to the next");
+    below(HEARTBEAT_TICKS, GOSSIP_TICKS, "gossip lasts from one heartbeat to the next");
     below(2 * HEARTBEAT_TO_ALL_TICKS, DISK_REPORT_EXPIRY_TICKS, "members compare all disks");
     // A node at rest probes only with its reports, and sleeps for a heartbeat's period at a time.
     below(REPORT_TICKS + HEARTBEAT_TICKS, REPORT_OVERDUE_TICKS, "a resting node is not overdue");

@@ -58,7 +58,7 @@ final class ActiveSegment implements AutoCloseable {
   private final @Nullable MappedByteBuffer mapping;
 
   private final @Nullable CachedPages cached;
-  private final SegmentForces forces;
+  private final SegmentSyncer forces;
 
   private Path directory;
 
@@ -111,7 +111,7 @@ final class ActiveSegment implements AutoCloseable {
             ? channel.map(FileChannel.MapMode.READ_WRITE, 0, options.segmentBytes())
             : null;
     cached = mapping == null ? null : new CachedPages(disk, mapping, System.nanoTime());
-    forces = new SegmentForces(disk, channel, mapping);
+    forces = new SegmentSyncer(disk, channel, mapping);
   }
 
   /**

@@ -30,9 +30,9 @@ public final class ChronicleLog implements ReplicaLog {
   static final int MOST_SEGMENTS_AT_REST = 16;
 
   private final JournalOptions options;
-  private final Housekeeping housekeeping;
-  private final boolean ownsHousekeeping;
-  private final Housekeeper housekeeper;
+  private final LogMaintenance maintenance;
+  private final boolean ownsMaintenance;
+  private final SegmentAllocator allocator;
   private final DurableMark durableMark;
   private final SegmentWriter writer;
   private final LogFailure failure;
@@ -41,20 +41,20 @@ public final class ChronicleLog implements ReplicaLog {
       Path directory,
       JournalOptions options,
       @Nullable SharedJournal journal,
-      @Nullable Housekeeping shared,
+      @Nullable LogMaintenance shared,
       Disk disk,
       Manifest manifest)
       throws IOException {
     this.options = options;
     failure = new LogFailure(directory);
     SegmentList segments = SegmentList.of(directory, manifest);
-    ownsHousekeeping = shared == null;
-    housekeeping =
-        shared == null ? new Housekeeping(directory, options.retentionBytes(), disk) : shared;
+    ownsMaintenance = shared == null;
+    maintenance =
+        shared == null ? new LogMaintenance(directory, options.retentionBytes(), disk) : shared;
     durableMark = DurableMark.create(directory, disk);
-    housekeeper = new Housekeeper(directory, options, disk, housekeeping, failure);
+    allocator = new SegmentAllocator(directory, options, disk, maintenance, failure);
     writer =
-        new SegmentWriter(directory, disk, journal, housekeeper, durableMark, failure, segments);
+        new SegmentWriter(directory, disk, journal, allocator, durableMark, failure, segments);
   }
 
   /**
@@ -73,22 +73,22 @@ public final class ChronicleLog implements ReplicaLog {
 
   static ChronicleLog open(
       Path directory, JournalOptions options, @Nullable SharedJournal journal, Disk disk) {
-    return open(directory, options, journal, journal == null ? null : journal.housekeeping(), disk);
+    return open(directory, options, journal, journal == null ? null : journal.maintenance(), disk);
   }
 
   static ChronicleLog open(
       Path directory,
       JournalOptions options,
       @Nullable SharedJournal journal,
-      @Nullable Housekeeping shared,
+      @Nullable LogMaintenance shared,
       Disk disk) {
     ChronicleSetup.ensure();
     try {
       Manifest manifest = new LogRecovery(directory, disk).recover(IncompleteLogs.of(journal));
       ChronicleLog log = new ChronicleLog(directory, options, journal, shared, disk, manifest);
       ChronicleSetup.add(log.failure);
-      log.housekeeping.add(log);
-      log.housekeeper.start();
+      log.maintenance.add(log);
+      log.allocator.start();
       return log;
     } catch (IOException e) {
       throw new LogFailedException("the log in " + directory + " cannot be opened: " + e, e);
@@ -190,8 +190,8 @@ public final class ChronicleLog implements ReplicaLog {
 
   private long retentionBytes() {
     // Once damaged records are gone, a follower that needs them gets the store instead.
-    boolean keepsLeast = housekeeper.room().isShort() || damageOrNull() != null;
-    return keepsLeast ? 0 : Math.min(options.retentionBytes(), housekeeping.retentionBytes(this));
+    boolean keepsLeast = allocator.room().isShort() || damageOrNull() != null;
+    return keepsLeast ? 0 : Math.min(options.retentionBytes(), maintenance.retentionBytes(this));
   }
 
   /** Any thread. */
@@ -200,7 +200,7 @@ public final class ChronicleLog implements ReplicaLog {
   }
 
   void onTick() {
-    housekeeper.onTick();
+    allocator.onTick();
   }
 
   void failInBackground(Throwable cause) {
@@ -217,12 +217,12 @@ public final class ChronicleLog implements ReplicaLog {
 
   @Override
   public LogSpace space() {
-    return housekeeper.room().space();
+    return allocator.room().space();
   }
 
   @Override
   public boolean isShortOfSpace() {
-    return housekeeper.room().isShort();
+    return allocator.room().isShort();
   }
 
   @Override
@@ -231,12 +231,12 @@ public final class ChronicleLog implements ReplicaLog {
     for (Segment segment : segments()) {
       bytes += segment.info().sealOrNull() == null ? 0 : segment.endPosition();
     }
-    return bytes + housekeeper.filledBytes();
+    return bytes + allocator.filledBytes();
   }
 
   @Override
   public Reader read(long fromOffset) {
-    return read(fromOffset, housekeeper.recent());
+    return read(fromOffset, allocator.recent());
   }
 
   @Override
@@ -299,10 +299,10 @@ public final class ChronicleLog implements ReplicaLog {
   /** Closes the files as they are. */
   void release() {
     writer.release();
-    housekeeper.close();
-    housekeeping.remove(this);
-    if (ownsHousekeeping) {
-      housekeeping.close();
+    allocator.close();
+    maintenance.remove(this);
+    if (ownsMaintenance) {
+      maintenance.close();
     }
     ChronicleSetup.remove(failure);
     durableMark.close();

@@ -29,8 +29,8 @@ final class SegmentWriter {
   private final Path directory;
   private final Disk disk;
   private final @Nullable SharedJournal journal;
-  private final Housekeeper housekeeper;
-  private final LogRoom room;
+  private final SegmentAllocator allocator;
+  private final LogDiskSpace room;
   private final DurableMark durableMark;
   private final LogFailure failure;
   private final RecentRecords recent;
@@ -44,7 +44,7 @@ final class SegmentWriter {
   private final AtomicInteger lastCrc = new AtomicInteger();
 
   /** File changes that must wait until the next manifest is on disk. */
-  private final List<Housekeeper.Chore> onceWritten = new ArrayList<>();
+  private final List<SegmentAllocator.Task> onceWritten = new ArrayList<>();
 
   /** The segment that is open for appends. Its {@link Segment} is the last one. */
   private @Nullable ActiveSegment active;
@@ -53,18 +53,18 @@ final class SegmentWriter {
       Path directory,
       Disk disk,
       @Nullable SharedJournal journal,
-      Housekeeper housekeeper,
+      SegmentAllocator allocator,
       DurableMark durableMark,
       LogFailure failure,
       SegmentList segments) {
     this.directory = directory;
     this.disk = disk;
     this.journal = journal;
-    this.housekeeper = housekeeper;
+    this.allocator = allocator;
     this.durableMark = durableMark;
     this.failure = failure;
-    recent = housekeeper.recent();
-    room = housekeeper.room();
+    recent = allocator.recent();
+    room = allocator.room();
     contents = new LogContents(LogContents.RESET, segments);
     durableEndOffset = contents.endOffset();
     lastEpoch = segments.lastEpoch();
@@ -117,7 +117,7 @@ final class SegmentWriter {
       index.maybeAdd(record.baseOffset(), position, record.previousCrc());
       index.endPosition(target.position());
       if (record.type() == LogRecord.Type.DATA) {
-        housekeeper.appended(target.position());
+        allocator.appended(target.position());
       }
     } catch (Invariant.Violation e) {
       failure.fail("append of " + record + ": " + e.getMessage(), e);
@@ -157,7 +157,7 @@ final class SegmentWriter {
     }
     sealActive();
     if (record.epoch() != lastEpoch) {
-      housekeeper.onNewEpoch();
+      allocator.onNewEpoch();
     }
     return startSegment(record);
   }
@@ -173,7 +173,7 @@ final class SegmentWriter {
     }
     forceActive(true); // a sealed segment must not need the shared journal
     active = null;
-    housekeeper.active(null);
+    allocator.active(null);
     SegmentList segments = contents.segments();
     Segment last = segments.last();
     // It is not empty: a segment is started for a record, and any failure in between is final.
@@ -199,7 +199,7 @@ final class SegmentWriter {
             null);
     reserveManifest();
     Path target = Segment.directory(directory, info);
-    ActiveSegment next = room.allocate(() -> housekeeper.takeSegment(first.lengthBytes(), target));
+    ActiveSegment next = room.allocate(() -> allocator.takeSegment(first.lengthBytes(), target));
     try {
       next.activate(info.salt(), failure);
     } catch (Throwable e) {
@@ -209,7 +209,7 @@ final class SegmentWriter {
 
     contents.segments(segments.withNext(new Segment(info, next.directory(), new PositionIndex())));
     active = next;
-    housekeeper.active(next);
+    allocator.active(next);
     writeManifest();
     return next;
   }
@@ -227,7 +227,7 @@ final class SegmentWriter {
 
   private void writeManifest() throws IOException {
     ManifestFile.write(directory, contents.segments().manifest(), disk);
-    onceWritten.forEach(housekeeper::later);
+    onceWritten.forEach(allocator::later);
     onceWritten.clear();
   }
 
@@ -251,7 +251,7 @@ final class SegmentWriter {
 
   /** Called when all records are on disk, in the segment's file or in the shared journal. */
   void onDurable() {
-    housekeeper.onDurable(newEntries.bytes());
+    allocator.onDurable(newEntries.bytes());
     newEntries.clear();
     durableEndOffset = contents.endOffset();
     durableMark.write(contents.segments().last().info().number(), durableEndOffset);
@@ -337,7 +337,7 @@ final class SegmentWriter {
         reserveManifest();
         sealActive();
         writeManifest();
-        housekeeper.rest();
+        allocator.rest();
       });
     }
   }
@@ -368,7 +368,7 @@ final class SegmentWriter {
     newEntries.clear();
     ActiveSegment segment = active;
     active = null;
-    housekeeper.active(null);
+    allocator.active(null);
     if (segment != null) {
       segment.close();
     }

@@ -52,7 +52,7 @@ public final class SharedJournal implements AutoCloseable {
   private final Path directory;
   private final JournalOptions options;
   private final Disk disk;
-  private final Housekeeping housekeeping;
+  private final LogMaintenance maintenance;
   private final IncompleteLogs incomplete = new IncompleteLogs();
 
   /**
@@ -96,7 +96,7 @@ public final class SharedJournal implements AutoCloseable {
     copies =
         ByteBuffer.allocate((int) Math.min(1 << 20, segmentBytes / 4))
             .order(ByteOrder.LITTLE_ENDIAN);
-    housekeeping = new Housekeeping(parent(), ofLogs.retentionBytes(), disk);
+    maintenance = new LogMaintenance(parent(), ofLogs.retentionBytes(), disk);
     hasOldFiles =
         Files.exists(useMark(directory))
             || (Files.exists(directory) && !DurableFiles.list(directory).isEmpty());
@@ -140,8 +140,8 @@ public final class SharedJournal implements AutoCloseable {
     return directory.toAbsolutePath().resolveSibling("");
   }
 
-  Housekeeping housekeeping() {
-    return housekeeping;
+  LogMaintenance maintenance() {
+    return maintenance;
   }
 
   /** Called before a log starts a segment. Deletes the files of an earlier process. Any thread. */
@@ -242,7 +242,7 @@ public final class SharedJournal implements AutoCloseable {
           .close();
       disk.forceDirectory(parent());
       ChronicleLog opened =
-          ChronicleLog.open(directory.resolve(QUEUE), options, null, housekeeping, disk);
+          ChronicleLog.open(directory.resolve(QUEUE), options, null, maintenance, disk);
       queue = opened;
       return opened;
     } catch (IOException | LogFailedException failed) {
@@ -280,7 +280,7 @@ public final class SharedJournal implements AutoCloseable {
     Set<ActiveSegment> segments = unsettled;
     unsettled = new HashSet<>();
     isSettling = true;
-    housekeeping.execute(() -> {
+    maintenance.execute(() -> {
       boolean isSettled = false;
       try {
         isSettled = segments.stream().allMatch(ActiveSegment::settle);
@@ -323,7 +323,7 @@ public final class SharedJournal implements AutoCloseable {
   @Override
   public void close() throws IOException {
     hasFailed = true;
-    housekeeping.close();
+    maintenance.close();
     ChronicleLog used = queue;
     queue = null;
     if (used != null) {

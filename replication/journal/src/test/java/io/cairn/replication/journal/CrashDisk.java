@@ -169,7 +169,7 @@ final class CrashDisk implements Disk, AutoCloseable {
   }
 
   private void checkAlive() throws IOException {
-    if (!Thread.currentThread().getName().startsWith(Housekeeping.THREAD_PREFIX)) {
+    if (!Thread.currentThread().getName().startsWith(LogMaintenance.THREAD_PREFIX)) {
       dead |= usesLeft-- == 0;
     }
     if (dead) {

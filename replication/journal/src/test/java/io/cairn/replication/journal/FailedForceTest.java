@@ -26,7 +26,7 @@ class FailedForceTest {
         @Override
         public void force(FileChannel channel, Path file, boolean metadata) throws IOException {
           boolean isSegment = file.endsWith(Segment.CYCLE_FILE);
-          boolean isAhead = Thread.currentThread().getName().startsWith(Housekeeping.THREAD_PREFIX);
+          boolean isAhead = Thread.currentThread().getName().startsWith(LogMaintenance.THREAD_PREFIX);
           if (isSegment && !isAhead && failsOnce.getAndSet(false)) {
             throw new IOException("planted");
           }

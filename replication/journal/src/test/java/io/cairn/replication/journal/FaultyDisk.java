@@ -116,7 +116,7 @@ final class FaultyDisk implements WholeFileDisk {
   }
 
   private static boolean isBackground() {
-    return Thread.currentThread().getName().startsWith(Housekeeping.THREAD_PREFIX);
+    return Thread.currentThread().getName().startsWith(LogMaintenance.THREAD_PREFIX);
   }
 
   private void maybeFail() throws IOException {

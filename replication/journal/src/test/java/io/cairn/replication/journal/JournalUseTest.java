@@ -43,7 +43,7 @@ final class JournalUseTest {
         @Override
         public void force(FileChannel channel, Path file, boolean metadata) {
           Path segment = file.resolveSibling("");
-          if (Thread.currentThread().getName().startsWith(Housekeeping.THREAD_PREFIX)) {
+          if (Thread.currentThread().getName().startsWith(LogMaintenance.THREAD_PREFIX)) {
             if (segment.endsWith("a/seg-1-1-0")) {
               settling.acquireUninterruptibly();
               settling.release();

@@ -41,7 +41,7 @@ class SharedJournalTest {
     static boolean isJournal(Path file) {
       return file.endsWith(Segment.CYCLE_FILE)
           && file.toString().contains("/" + SharedJournal.QUEUE + "/" + SegmentInfo.NAME_PREFIX)
-          && !Thread.currentThread().getName().startsWith(Housekeeping.THREAD_PREFIX);
+          && !Thread.currentThread().getName().startsWith(LogMaintenance.THREAD_PREFIX);
     }
 
     @Override

@@ -46,7 +46,7 @@ final class WrittenBytesTest {
     public void write(
         FileChannel channel, Path file, ByteBuffer bytes, long position, int unitBytes)
         throws IOException {
-      if (Thread.currentThread().getName().startsWith(Housekeeping.THREAD_PREFIX)) {
+      if (Thread.currentThread().getName().startsWith(LogMaintenance.THREAD_PREFIX)) {
         zerosAhead.addAndGet(bytes.remaining());
       } else {
         writeCalls.addAndGet(1 + bytes.remaining() / unitBytes);

@@ -18,7 +18,7 @@ import java.util.function.Function;
  */
 public final class LearnedMetadata implements MetadataQuorum {
   private final Function<MetadataChange, CompletableFuture<ChangeResult>> forward;
-  private final Announcer announcer = new Announcer(ClusterMetadata.empty());
+  private final MetadataPublisher publisher = new MetadataPublisher(ClusterMetadata.empty());
   private final PendingProposals pending = new PendingProposals();
   private volatile int controller = NodeMetadata.NONE;
   private volatile List<Integer> memberIds = List.of();
@@ -32,7 +32,7 @@ public final class LearnedMetadata implements MetadataQuorum {
 
   /** Accepts the metadata that a member has sent. Ignores older versions than the current one. */
   public void learn(ClusterMetadata metadata) {
-    announcer.announce(metadata);
+    publisher.announce(metadata);
   }
 
   /**
@@ -65,7 +65,7 @@ public final class LearnedMetadata implements MetadataQuorum {
 
   private void onOutcome(ChangeResult outcome) {
     if (outcome instanceof ChangeResult.Applied applied) {
-      announcer.announce(applied.metadata());
+      publisher.announce(applied.metadata());
     }
   }
 
@@ -82,12 +82,12 @@ public final class LearnedMetadata implements MetadataQuorum {
 
   @Override
   public ClusterMetadata current() {
-    return announcer.current();
+    return publisher.current();
   }
 
   @Override
   public void listen(Consumer<ClusterMetadata> listener) {
-    announcer.listen(listener);
+    publisher.listen(listener);
   }
 
   @Override
@@ -108,6 +108,6 @@ public final class LearnedMetadata implements MetadataQuorum {
   @Override
   public void close() {
     pending.close();
-    announcer.close();
+    publisher.close();
   }
 }

@@ -33,7 +33,7 @@ final class LogFiles {
   /** True if the segments are intact, adjoin each other, and contain what their names say. */
   private boolean isRegular = true;
 
-  LogFiles(Path folder, Findings findings) throws IOException {
+  LogFiles(Path folder, DamageReport findings) throws IOException {
     this.folder = folder;
     segments =
         findings.list(folder).stream()
@@ -52,7 +52,7 @@ final class LogFiles {
     }
   }
 
-  private List<LogEntryProto> parse(Path segment, byte[] bytes, Findings findings) {
+  private List<LogEntryProto> parse(Path segment, byte[] bytes, DamageReport findings) {
     int end = bytes.length;
     while (end > 0 && bytes[end - 1] == 0) {
       end--;
@@ -81,7 +81,7 @@ final class LogFiles {
       int start = at + in.getTotalBytesRead();
       if (length <= 0
           || length > bytes.length - start - Integer.BYTES
-          || !Promises.isIntact(bytes, at, start + length)) {
+          || !RaftHardState.isIntact(bytes, at, start + length)) {
         return at;
       }
       found.add(LogEntryProto.parseFrom(ByteBuffer.wrap(bytes, start, length)));
@@ -144,7 +144,7 @@ final class LogFiles {
       for (LogEntryProto entry : kept) {
         ByteArrayOutputStream delimited = new ByteArrayOutputStream();
         entry.writeDelimitedTo(delimited);
-        bytes.write(Promises.checked(delimited.toByteArray()).array());
+        bytes.write(RaftHardState.checked(delimited.toByteArray()).array());
       }
       Path segment = folder.resolve(closedName(kept));
       DurableFiles.write(segment, ByteBuffer.wrap(bytes.toByteArray()));

@@ -18,7 +18,7 @@ import java.util.List;
  *   set-aside       the files that the latest repair has replaced; never read again
  * </pre>
  *
- * @param root also has the files of {@link Promises}
+ * @param root also has the files of {@link RaftHardState}
  */
 record MemberFolder(Path root, Path group) {
   private static final String ASIDE = "set-aside";

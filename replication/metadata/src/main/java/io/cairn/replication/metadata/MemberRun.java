@@ -27,13 +27,13 @@ final class MemberRun implements MetadataStateMachine.Owner {
 
   MemberRun(
       MemberFolder folder,
-      Promises promises,
+      RaftHardState hardState,
       MetadataStateMachine.Owner owner,
       Consumer<@Nullable Throwable> whenStopped) {
     this.folder = folder;
     this.owner = owner;
     this.whenStopped = whenStopped;
-    machine = new MetadataStateMachine(this, promises);
+    machine = new MetadataStateMachine(this, hardState);
   }
 
   /** Names the damaged files. Ratis writes meanwhile, so only damage that persists counts. */
@@ -48,7 +48,7 @@ final class MemberRun implements MetadataStateMachine.Owner {
 
   private List<String> look() throws IOException {
     SnapshotInfo used = machine.getLatestSnapshot();
-    Inspection files = new Inspection(folder);
+    MemberInspection files = new MemberInspection(folder);
     List<String> found = new ArrayList<>(files.findings());
     if (found.isEmpty() && used != null && used.getIndex() > files.snapshotIndex()) {
       found.add(used.getFiles().get(0).getPath() + " is missing");

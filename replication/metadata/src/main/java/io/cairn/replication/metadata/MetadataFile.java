@@ -46,7 +46,7 @@ final class MetadataFile {
     return bytes.length >= HEADER_BYTES
         && Arrays.equals(MAGIC, 0, MAGIC.length, bytes, 0, MAGIC.length)
         && ByteBuffer.wrap(bytes).getInt(MAGIC.length)
-            == Promises.crc(bytes, HEADER_BYTES, bytes.length);
+            == RaftHardState.crc(bytes, HEADER_BYTES, bytes.length);
   }
 
   /** Replaces the file, which stays as it was if this throws. Call {@link #forceName} next. */
@@ -57,7 +57,7 @@ final class MetadataFile {
   static byte[] bytes(ClusterMetadata metadata) {
     byte[] content = MetadataCodec.encode(metadata);
     ByteBuffer bytes = ByteBuffer.allocate(HEADER_BYTES + content.length);
-    return bytes.put(MAGIC).putInt(Promises.crc(content, 0, content.length)).put(content).array();
+    return bytes.put(MAGIC).putInt(RaftHardState.crc(content, 0, content.length)).put(content).array();
   }
 
   static void forceName(Path file) throws IOException {

@@ -8,7 +8,7 @@ import io.cairn.replication.core.metadata.FormerShards;
 import io.cairn.replication.core.metadata.IsrMember;
 import io.cairn.replication.core.metadata.MergedShard;
 import io.cairn.replication.core.metadata.NodeMetadata;
-import io.cairn.replication.core.metadata.NodePlace;
+import io.cairn.replication.core.metadata.NodeLocation;
 import io.cairn.replication.core.metadata.PendingMembership;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.Release;
@@ -151,7 +151,7 @@ public final class MetadataMessages {
         message.getAlive(),
         message.getRegisteredAtVersion(),
         release(message.getRelease()),
-        new NodePlace(message.getZone(), message.getLeaving()));
+        new NodeLocation(message.getZone(), message.getLeaving()));
   }
 
   private static Shard toMessage(ShardMetadata shard) {

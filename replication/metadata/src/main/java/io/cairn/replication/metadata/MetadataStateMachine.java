@@ -53,7 +53,7 @@ final class MetadataStateMachine extends BaseStateMachine {
   }
 
   private final Owner owner;
-  private final Promises promises;
+  private final RaftHardState hardState;
   private final SimpleStateMachineStorage storage = new SimpleStateMachineStorage();
   private volatile ClusterMetadata metadata = ClusterMetadata.empty();
   private final Replies replies = new Replies(() -> metadata);
@@ -67,8 +67,8 @@ final class MetadataStateMachine extends BaseStateMachine {
 
   private volatile long forcedLimit = Long.MAX_VALUE; // written under the lock of promises
 
-  MetadataStateMachine(Owner owner, Promises promises) {
-    this.promises = promises;
+  MetadataStateMachine(Owner owner, RaftHardState hardState) {
+    this.hardState = hardState;
     this.owner = owner;
   }
 
@@ -112,7 +112,7 @@ final class MetadataStateMachine extends BaseStateMachine {
               if (snapshot != null) {
                 // Ratis does not force the snapshot that the leader sent, yet it discards the log.
                 MetadataFile.force(snapshot.getFile().getPath());
-                promises.noteSnapshot(snapshot.getIndex());
+                hardState.noteSnapshot(snapshot.getIndex());
               }
               load(snapshot);
             },
@@ -198,9 +198,9 @@ final class MetadataStateMachine extends BaseStateMachine {
       @Override
       public @Nullable Void get() throws ExecutionException {
         try {
-          synchronized (promises) {
+          synchronized (hardState) {
             long limit = queuedTruncations == 0 ? Long.MAX_VALUE : forcedLimit;
-            promises.noteForced(Math.min(lastIndex, limit));
+            hardState.noteForced(Math.min(lastIndex, limit));
             forcedLimit = limit;
           }
           return null;
@@ -216,15 +216,15 @@ final class MetadataStateMachine extends BaseStateMachine {
    */
   @Override
   public CompletableFuture<Void> truncate(long firstIndex) {
-    synchronized (promises) {
+    synchronized (hardState) {
       queuedTruncations++;
       forcedLimit = Math.min(forcedLimit, firstIndex - 1);
     }
-    noteOrStop(() -> promises.noteTruncation(firstIndex));
+    noteOrStop(() -> hardState.noteTruncation(firstIndex));
     return new CompletableFuture<>() {
       @Override
       public @Nullable Void get() {
-        synchronized (promises) {
+        synchronized (hardState) {
           queuedTruncations--;
         }
         return null;
@@ -245,12 +245,12 @@ final class MetadataStateMachine extends BaseStateMachine {
             .setIndex(index)
             .setConfigurationEntry(members)
             .build();
-    noteOrStop(() -> promises.noteMembers(entry));
+    noteOrStop(() -> hardState.noteMembers(entry));
   }
 
   /** Called before Ratis sees a request of a leader or a candidate. */
   void onTerm(long term) {
-    noteOrStop(() -> promises.noteTerm(term));
+    noteOrStop(() -> hardState.noteTerm(term));
   }
 
   private void noteOrStop(CheckedRunnable<IOException> note) {
@@ -266,7 +266,7 @@ final class MetadataStateMachine extends BaseStateMachine {
   @Override
   public void notifyLeaderChanged(RaftGroupMemberId memberId, RaftPeerId leader) {
     noteOrStop(() ->
-        promises.noteTerm(getServer().join().getDivision(getGroupId()).getInfo().getCurrentTerm()));
+        hardState.noteTerm(getServer().join().getDivision(getGroupId()).getInfo().getCurrentTerm()));
     owner.onLeaderChanged();
   }
 

@@ -23,7 +23,7 @@ public final class QuorumFiles {
 
   /** Returns the file that says how far the log in a member's directory must reach. */
   public static Path promises(Path directory) {
-    return directory.resolve(Promises.MARK);
+    return directory.resolve(RaftHardState.MARK);
   }
 
   /**
@@ -45,7 +45,7 @@ public final class QuorumFiles {
 
   /** Returns how many members the quorum had when this one last ran; 0 if that is not known. */
   public static int memberCount(Path directory) throws IOException {
-    Findings findings = new Findings();
+    DamageReport findings = new DamageReport();
     Path group = groupOrNull(directory, findings);
     byte[] bytes =
         group == null ? null : findings.readOrNull(new MemberFolder(directory, group).members());
@@ -54,14 +54,14 @@ public final class QuorumFiles {
         : LogEntryProto.parseFrom(bytes).getConfigurationEntry().getPeersCount();
   }
 
-  private static @Nullable Path groupOrNull(Path directory, Findings findings) throws IOException {
+  private static @Nullable Path groupOrNull(Path directory, DamageReport findings) throws IOException {
     return findings.list(directory).stream().filter(QuorumFiles::isGroup).findFirst().orElse(null);
   }
 
   private static ClusterMetadata read(Path directory, boolean hashed, boolean onlyAgreed)
       throws IOException {
     ClusterMetadata metadata = ClusterMetadata.empty();
-    Findings findings = new Findings();
+    DamageReport findings = new DamageReport();
     Path group = groupOrNull(directory, findings);
     if (group == null) {
       return metadata;
@@ -69,7 +69,7 @@ public final class QuorumFiles {
     SnapshotFiles snapshots = new SnapshotFiles(group, findings);
     Path snapshot = snapshots.newestOrNull();
     if (!findings.all().isEmpty()
-        && !new Inspection(new MemberFolder(directory, group)).isWhole()) {
+        && !new MemberInspection(new MemberFolder(directory, group)).isWhole()) {
       throw new IOException(findings.all().get(0));
     }
     try {
@@ -99,7 +99,7 @@ public final class QuorumFiles {
   /** Returns the changes after an index of the log, up to its end or its first damaged entry. */
   static Iterable<MetadataChange> changes(Path logDirectory, long afterIndex, boolean onlyAgreed)
       throws IOException {
-    List<LogEntryProto> entries = new LogFiles(logDirectory, new Findings()).after(afterIndex);
+    List<LogEntryProto> entries = new LogFiles(logDirectory, new DamageReport()).after(afterIndex);
     long agreed =
         entries.stream()
             .mapToLong(entry -> entry.getMetadataEntry().getCommitIndex())

@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * are read from its private fields. {@code RatisConnectionsTest} fails if those change.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // the callbacks only release calls and channels
-final class RatisConnections implements MemberWatch.Connections {
+final class RatisConnections implements MemberMonitor.Connections {
   private static final Logger LOG = LoggerFactory.getLogger(RatisConnections.class);
 
   /** Enough for the handshakes of TCP and TLS and for the call, at round trips of a second. */

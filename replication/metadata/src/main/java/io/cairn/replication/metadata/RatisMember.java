@@ -56,8 +56,8 @@ final class RatisMember implements AutoCloseable {
   private final RaftServer server;
   private final RaftServer.Division division;
   private final RaftClientRpc rpc;
-  private final Succession succession;
-  private final QuorumWatch watch;
+  private final ElectionTrigger electionTrigger;
+  private final QuorumMonitor watch;
   private final @Nullable GrpcTlsConfig tls;
 
   /**
@@ -94,7 +94,7 @@ final class RatisMember implements AutoCloseable {
     group = RatisSettings.group(options);
     RaftProperties properties = RatisSettings.properties(options);
     DurableAcks acks = new DurableAcks(() -> forcedIndex(machine), this::term);
-    watch = new QuorumWatch(options.self().nodeId());
+    watch = new QuorumMonitor(options.self().nodeId());
     BooleanSupplier declinesRole = () -> standsAside.getAsBoolean() || watch.isCutOff();
     Parameters parameters =
         RatisSettings.parameters(options, declinesRole, machine::onTerm, candidate::set, acks);
@@ -114,7 +114,7 @@ final class RatisMember implements AutoCloseable {
       server.close();
       throw e;
     }
-    succession = new Succession(division, standsAside);
+    electionTrigger = new ElectionTrigger(division, standsAside);
     rpc =
         new GrpcFactory(parameters)
             .newRaftClientRpc(clientId, RatisSettings.clientProperties(options));
@@ -144,7 +144,7 @@ final class RatisMember implements AutoCloseable {
   }
 
   private void tick(Runnable restart) {
-    if (succession.hasGivenUp()) {
+    if (electionTrigger.hasGivenUp()) {
       LOG.warn("an election of the metadata quorum has failed on this node: restarting its part");
       restart.run();
       return;
@@ -154,7 +154,7 @@ final class RatisMember implements AutoCloseable {
     RatisSettings.endFirstElection(server.getProperties());
   }
 
-  QuorumWatch watch() {
+  QuorumMonitor watch() {
     return watch;
   }
 
@@ -175,7 +175,7 @@ final class RatisMember implements AutoCloseable {
   }
 
   boolean isReadyLeader() {
-    return !closing && succession.isController();
+    return !closing && electionTrigger.isController();
   }
 
   @SuppressWarnings("FutureReturnValueIgnored") // it logs its failure
@@ -183,21 +183,21 @@ final class RatisMember implements AutoCloseable {
     // This election has no pre-vote, so even one that cannot be won would depose the current
     // leader.
     if (!watch.isCutOff()) {
-      aside(succession::campaign).exceptionally(RatisMember::notElected);
+      aside(electionTrigger::campaign).exceptionally(RatisMember::notElected);
     }
   }
 
   @SuppressWarnings("FutureReturnValueIgnored") // it logs its failure
   void maybeHandOver() {
-    if (succession.needsSuccessor()) {
-      aside(succession::handOver).exceptionally(RatisMember::notElected);
+    if (electionTrigger.needsSuccessor()) {
+      aside(electionTrigger::handOver).exceptionally(RatisMember::notElected);
     }
   }
 
   @SuppressWarnings("FutureReturnValueIgnored") // it logs its failure
   private void maybeOutbid(@Nullable TermIndex lastOfCandidate) {
     if (lastOfCandidate != null) {
-      aside(() -> succession.maybeOutbid(lastOfCandidate)).exceptionally(RatisMember::notElected);
+      aside(() -> electionTrigger.maybeOutbid(lastOfCandidate)).exceptionally(RatisMember::notElected);
     }
   }
 
@@ -308,7 +308,7 @@ final class RatisMember implements AutoCloseable {
   /**
    * Reconnects after a failure, because the stream to that member stays closed. Closing the
    * connection may take seconds, so neither the calling thread nor the proposal waits for it. A
-   * timeout leaves the stream open, and {@link MemberWatch} finds out whether it is dead.
+   * timeout leaves the stream open, and {@link MemberMonitor} finds out whether it is dead.
    */
   @SuppressWarnings("FutureReturnValueIgnored") // it logs its failure
   private void maybeReconnect(RaftPeerId leader, @Nullable Throwable failure) {

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RatisMetadata implements MetadataQuorum {
   private final AtomicLong callIds = new AtomicLong();
-  private final Announcer announcer = new Announcer(ClusterMetadata.empty());
+  private final MetadataPublisher publisher = new MetadataPublisher(ClusterMetadata.empty());
   private final CompletableFuture<Void> stopped = new CompletableFuture<>();
   private final Proposals proposals;
   private final RatisSupervisor supervisor;
@@ -55,7 +55,7 @@ public final class RatisMetadata implements MetadataQuorum {
     DiskErrors.Room room = DiskErrors.Room.of(options.directory(), lacksInodes);
     return new RatisMetadata(
         options,
-        cause -> !DiskErrors.isFailedSync(cause) && DiskErrors.SYSTEM.isFull(cause, room, needed));
+        cause -> !DiskErrors.isFailedFsync(cause) && DiskErrors.SYSTEM.isFull(cause, room, needed));
   }
 
   /**
@@ -165,12 +165,12 @@ public final class RatisMetadata implements MetadataQuorum {
 
   @Override
   public ClusterMetadata current() {
-    return announcer.current();
+    return publisher.current();
   }
 
   @Override
   public void listen(Consumer<ClusterMetadata> listener) {
-    announcer.listen(listener);
+    publisher.listen(listener);
   }
 
   /** True if this member leads and has applied everything that was agreed before. */
@@ -274,7 +274,7 @@ public final class RatisMetadata implements MetadataQuorum {
   @Override
   public void close() {
     proposals.close();
-    announcer.close();
+    publisher.close();
     supervisor.close();
     stopped.complete(null);
   }
@@ -283,7 +283,7 @@ public final class RatisMetadata implements MetadataQuorum {
   private final class Events implements MetadataStateMachine.Owner {
     @Override
     public void onMetadata(ClusterMetadata metadata) {
-      announcer.announce(metadata);
+      publisher.announce(metadata);
     }
 
     @Override

@@ -139,7 +139,7 @@ final class RatisSettings {
             onCandidate);
     GrpcConfigKeys.Server.setServicesCustomizer(
         parameters,
-        (server, services) -> ConnectionLimit.addTo(server).intercept(acks).intercept(check));
+        (server, services) -> RatisConnectionLimit.addTo(server).intercept(acks).intercept(check));
     Tls tls = options.tls();
     if (tls != null) {
       GrpcConfigKeys.TLS.setConf(parameters, new GrpcTlsConfig(tls.own(), tls.trust(), true));

@@ -42,7 +42,7 @@ final class RatisSupervisor implements AutoCloseable {
   private final Predicate<@Nullable Throwable> stoppedByFullDisk;
   private final AtomicLong callIds;
   private final MetadataStateMachine.Owner owner;
-  private final Promises promises;
+  private final RaftHardState hardState;
   private final ClientId clientId = ClientId.randomId();
   private final ScheduledThreadPoolExecutor timer =
       new ScheduledThreadPoolExecutor(1, daemon("cairn-metadata-timer"));
@@ -81,7 +81,7 @@ final class RatisSupervisor implements AutoCloseable {
     this.stoppedByFullDisk = stoppedByFullDisk;
     this.callIds = callIds;
     this.owner = owner;
-    promises = new Promises(options.directory());
+    hardState = new RaftHardState(options.directory());
     options.founders().forEach(founder -> places.put(founder.nodeId(), founder));
   }
 
@@ -146,7 +146,7 @@ final class RatisSupervisor implements AutoCloseable {
       if (!prepare(MemberFolder.of(used))) {
         return;
       }
-      MemberRun begun = new MemberRun(MemberFolder.of(used), promises, owner, this::onStopped);
+      MemberRun begun = new MemberRun(MemberFolder.of(used), hardState, owner, this::onStopped);
       RatisMember started =
           new RatisMember(
               joining ? used.joining() : used.at(places),
@@ -177,14 +177,14 @@ final class RatisSupervisor implements AutoCloseable {
   private boolean prepare(MemberFolder folder) throws IOException {
     folder.checkUnused();
     folder.takeOver(MemberFolder.of(options));
-    Inspection files = new Inspection(folder);
+    MemberInspection files = new MemberInspection(folder);
     if (!files.isWhole()) {
-      files = new Inspection(folder); // a read may fail only once
+      files = new MemberInspection(folder); // a read may fail only once
     }
     String damage = String.join("; ", files.findings());
     Consumer<String> listener = damageListener;
     if (files.isWhole()) {
-      files.prepare(options.self().nodeId(), promises);
+      files.prepare(options.self().nodeId(), hardState);
       if (files.hasPromises() && !damage.isEmpty()) {
         LOG.warn(
             "the metadata quorum's files are repaired, and no agreed change is lost: {}", damage);
@@ -256,9 +256,9 @@ final class RatisSupervisor implements AutoCloseable {
       try { // memory has what the files have lost
         long lastIndex = current.machine.takeSnapshot();
         if (leadsAlone) { // it has confirmed only what it has applied
-          promises.noteForced(lastIndex);
+          hardState.noteForced(lastIndex);
         }
-        promises.rewrite();
+        hardState.rewrite();
       } catch (IOException e) {
         LOG.warn("the metadata in memory cannot be saved: {}", e.toString());
       }
@@ -371,7 +371,7 @@ final class RatisSupervisor implements AutoCloseable {
     joining = true; // a restart that is due must not found a quorum
     stop();
     MemberFolder.of(identified).discard();
-    promises.reset(Promises.Mark.NONE, null);
+    hardState.reset(RaftHardState.Mark.NONE, null);
   }
 
   private void stop() {

@@ -27,7 +27,7 @@ final class SnapshotFiles {
   private final List<Path> withoutDigest = new ArrayList<>();
   private @Nullable Path newest;
 
-  SnapshotFiles(Path group, Findings findings) throws IOException {
+  SnapshotFiles(Path group, DamageReport findings) throws IOException {
     folder = group.resolve(FOLDER);
     for (Path each : findings.list(group)) {
       // Ratis gives the folder such a name while it installs the leader's snapshot.
@@ -45,7 +45,7 @@ final class SnapshotFiles {
     }
   }
 
-  private void check(Path file, Findings findings) throws IOException {
+  private void check(Path file, DamageReport findings) throws IOException {
     byte[] bytes = findings.readOrNull(file);
     if (bytes == null || !MetadataFile.isIntact(bytes)) {
       findings.add(file, "is damaged");

@@ -42,7 +42,7 @@ class DamagedFilesTest {
     agreed = RatisCluster.applyBy(cluster.start(1), Changes.minInsyncReplicas(2));
     cluster.stop(1);
     Path last =
-        Objects.requireNonNull(new SnapshotFiles(folder.group(), new Findings()).newestOrNull());
+        Objects.requireNonNull(new SnapshotFiles(folder.group(), new DamageReport()).newestOrNull());
     Files.delete(last); // as after a kill
     Files.delete(Path.of(last + ".md5"));
   }
@@ -90,11 +90,11 @@ class DamagedFilesTest {
   }
 
   private void assertRepairedOrRefused(Path file, Map<Path, byte[]> sound) throws IOException {
-    Inspection damaged = new Inspection(folder);
+    MemberInspection damaged = new MemberInspection(folder);
     assertThat(damaged.isWhole() || file.toString().contains("log_")).as("%s", file).isTrue();
     if (damaged.isWhole()) {
-      damaged.prepare(1, new Promises(root));
-      assertThat(new Inspection(folder).findings()).isEmpty();
+      damaged.prepare(1, new RaftHardState(root));
+      assertThat(new MemberInspection(folder).findings()).isEmpty();
       assertThat(QuorumFiles.read(root, false)).isEqualTo(agreed);
       assertThat(folder.members()).hasBinaryContent(sound.get(folder.members()));
       assertThat(folder.vote()).content().matches("term=[2-9]\nvotedFor=1\n");

@@ -60,7 +60,7 @@ class LargeMetadataTest {
 
   /** Adds the shards on disk, because each proposal would be answered with all of them. */
   private static void enlargeSnapshot(Path group, long bytes) throws IOException {
-    Path file = requireNonNull(new SnapshotFiles(group, new Findings()).newestOrNull());
+    Path file = requireNonNull(new SnapshotFiles(group, new DamageReport()).newestOrNull());
     ClusterMetadata metadata = MetadataFile.read(file);
     for (int shard = 1; (shard - 1L) * KEY_BYTES <= bytes; shard++) {
       Key start = Key.of(ByteBuffer.allocate(KEY_BYTES).putInt(shard).array());

@@ -19,11 +19,11 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a node outside the quorum, which gets its metadata from a member. */
 class LearnedMetadataTest extends MetadataQuorumContract {
-  private final SoleMetadata member;
+  private final StandaloneMetadata member;
   private final LearnedMetadata learned;
 
   LearnedMetadataTest(@TempDir Path directory) throws IOException {
-    member = SoleMetadata.open(1, directory.resolve("metadata"));
+    member = StandaloneMetadata.open(1, directory.resolve("metadata"));
     learned = new LearnedMetadata(member::propose);
     member.listen(learned::learn);
   }

@@ -303,7 +303,7 @@ class RatisFaultsTest {
       int lost = controller % 3 + 1;
       cluster.stop(lost);
       Files.write(cluster.log(lost).resolve("raft-meta"), new byte[0]);
-      Files.delete(cluster.options(lost).directory().resolve(Promises.MARK));
+      Files.delete(cluster.options(lost).directory().resolve(RaftHardState.MARK));
       AtomicBoolean forgotten = new AtomicBoolean();
       RatisMetadata again = cluster.waiting(lost);
       again.whenDamaged(damage -> forgotten.set(true));
@@ -329,7 +329,7 @@ class RatisFaultsTest {
       cluster.awaitAllKnow(cluster.apply(Changes.minInsyncReplicas(1)));
       cluster.stop(3);
       Files.write(cluster.log(3).resolve("raft-meta"), new byte[0]);
-      Files.delete(cluster.options(3).directory().resolve(Promises.MARK));
+      Files.delete(cluster.options(3).directory().resolve(RaftHardState.MARK));
       AtomicInteger looks = new AtomicInteger();
       AtomicBoolean full = new AtomicBoolean(true);
       AtomicBoolean forgotten = new AtomicBoolean();
@@ -455,7 +455,7 @@ class RatisFaultsTest {
       cluster.awaitAllKnow(cluster.apply(Changes.minInsyncReplicas(1)));
       int controller = cluster.controller();
       int failing = controller % 3 + 1;
-      Path note = cluster.options(failing).directory().resolve(Promises.MEMBERS + ".tmp");
+      Path note = cluster.options(failing).directory().resolve(RaftHardState.MEMBERS + ".tmp");
       Files.createDirectories(note.resolve("obstacle"));
       cluster.stop(controller); // the next one writes the members again
       await().atMost(LIMIT).until(cluster.member(failing).stopped()::isDone);

@@ -53,7 +53,7 @@ class RatisInternalsTest {
               public @Nullable Void get() throws ExecutionException {
                 Path log = division.getRaftStorage().getStorageDir().getCurrentDir().toPath();
                 try {
-                  int entries = new LogFiles(log, new Findings()).after(-1).size();
+                  int entries = new LogFiles(log, new DamageReport()).after(-1).size();
                   first.complete(new Seen(index, entries, division.getRaftLog().getFlushIndex()));
                   return null;
                 } catch (IOException failed) {
@@ -77,12 +77,12 @@ class RatisInternalsTest {
             new ServerSocket(portOfOther(), 50, InetAddress.getLoopbackAddress())) {
       server.start();
       RaftServer.Division candidate = division;
-      Succession succession = new Succession(division, () -> false);
+      ElectionTrigger electionTrigger = new ElectionTrigger(division, () -> false);
       await()
           .atMost(RatisCluster.LIMIT)
           .until(() -> {
             synchronized (candidate) {
-              return division.getInfo().isCandidate() && !succession.hasGivenUp();
+              return division.getInfo().isCandidate() && !electionTrigger.hasGivenUp();
             }
           });
     }

@@ -111,9 +111,9 @@ class RepeatedAppendsTest {
     return part(part(division.getRaftLog(), "fileLogWorker"), "writeTasks");
   }
 
-  /** A force ends only when {@link Promises} has noted it. */
+  /** A force ends only when {@link RaftHardState} has noted it. */
   private Object lockOfForces() throws Exception {
-    return part(part(cluster.member(1), "supervisor"), "promises");
+    return part(part(cluster.member(1), "supervisor"), "hardState");
   }
 
   private static Object part(Object whole, String name) throws Exception {

@@ -5,7 +5,7 @@ import io.cairn.replication.core.Timeouts;
 import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.ShardMetadata;
-import io.cairn.replication.core.metadata.StandAside;
+import io.cairn.replication.core.metadata.StandAsidePolicy;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.simulator.check.HistoryChecks;
 import io.cairn.replication.simulator.node.Cluster;
@@ -167,7 +167,7 @@ public final class LivenessSimulation {
    * choose another than the fault names, if that one has as many shards.
    */
   private List<Integer> chosenMajority(LastingFault fault) {
-    StandAside judge = cluster.member(fault.healthy().get(0)).standAside();
+    StandAsidePolicy judge = cluster.member(fault.healthy().get(0)).standAside();
     List<Integer> chosen = nodeIds().stream().filter(node -> !judge.standsAside(node)).toList();
     boolean isAsGood =
         chosen.size() == fault.healthy().size()

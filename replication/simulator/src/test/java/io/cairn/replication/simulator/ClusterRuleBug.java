@@ -1,6 +1,6 @@
 package io.cairn.replication.simulator;
 
-import io.cairn.replication.core.cluster.NoteRounds;
+import io.cairn.replication.core.cluster.BackupNoteReplicator;
 import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.ReplicaChange;
@@ -40,7 +40,7 @@ final class ClusterRuleBug {
           ClusterRuleSimulationTest.RESTORES,
           new Parts() {
             @Override
-            public boolean holdsLease(NoteRounds rounds, BooleanSupplier isInNotes) {
+            public boolean holdsLease(BackupNoteReplicator rounds, BooleanSupplier isInNotes) {
               return true;
             }
           });
@@ -52,7 +52,7 @@ final class ClusterRuleBug {
           ClusterRuleSimulationTest.RESTORES_INTO_ONE_REPLICA,
           new Parts() {
             @Override
-            public boolean holdsLease(NoteRounds rounds, BooleanSupplier isInNotes) {
+            public boolean holdsLease(BackupNoteReplicator rounds, BooleanSupplier isInNotes) {
               return isInNotes.getAsBoolean();
             }
           });

@@ -18,9 +18,9 @@ import static io.cairn.replication.simulator.world.Trait.TRANSACTIONS;
 
 import io.cairn.replication.core.command.Command;
 import io.cairn.replication.core.command.Reply;
-import io.cairn.replication.core.command.Stage;
+import io.cairn.replication.core.command.CommandPhase;
 import io.cairn.replication.core.command.WriteId;
-import io.cairn.replication.core.command.Written;
+import io.cairn.replication.core.command.CommittedOperations;
 import io.cairn.replication.core.commit.CommitNode;
 import io.cairn.replication.core.commit.Outcome;
 import io.cairn.replication.core.position.Bound;
@@ -28,7 +28,7 @@ import io.cairn.replication.core.position.Frontier;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.Operation;
-import io.cairn.replication.core.replica.Guard;
+import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.SessionRead;
 import io.cairn.replication.core.replica.WriteResult;
@@ -56,8 +56,8 @@ final class CommitBug {
           SHARDED.with(TRANSACTIONS, DELAYS, CALM, ONE_REPLICA, HOT_KEYS).without(FEW_CLIENTS),
           new Parts() {
             @Override
-            public Guard guard(Guard guard, Command command, @Nullable Stage stage) {
-              if (!(stage instanceof Stage.Prepare prepare)
+            public WriteGuard guard(WriteGuard guard, Command command, @Nullable CommandPhase stage) {
+              if (!(stage instanceof CommandPhase.Prepare prepare)
                   || !command.writes().stream()
                       .allMatch(write -> write.kind() == Command.Write.Kind.PUT)) {
                 return guard;
@@ -73,7 +73,7 @@ final class CommitBug {
                       OpenTransactions.prepare(
                           prepare.id(),
                           new TransactionPart(List.of(), KeySelection.of(List.of()), puts)));
-              return new Guard(
+              return new WriteGuard(
                   guard.look(),
                   part,
                   true,
@@ -111,11 +111,11 @@ final class CommitBug {
 
                 @Override
                 public void end(
-                    int shard, TransactionId id, boolean commit, Consumer<Written> done) {
+                    int shard, TransactionId id, boolean commit, Consumer<CommittedOperations> done) {
                   if (!commit || sent.add(id + " to " + shard)) {
                     super.end(shard, id, commit, done);
                   } else {
-                    done.accept(Written.UNKNOWN);
+                    done.accept(CommittedOperations.UNKNOWN);
                   }
                 }
               };
@@ -262,17 +262,17 @@ final class CommitBug {
     }
 
     @Override
-    public void propose(Guard guard, WriteId id, Consumer<WriteResult> answer) {
+    public void propose(WriteGuard guard, WriteId id, Consumer<WriteResult> answer) {
       real.propose(guard, id, answer);
     }
 
     @Override
-    public void recall(long offset, Consumer<Written> answer) {
+    public void recall(long offset, Consumer<CommittedOperations> answer) {
       real.recall(offset, answer);
     }
 
     @Override
-    public void end(int shard, TransactionId id, boolean commit, Consumer<Written> done) {
+    public void end(int shard, TransactionId id, boolean commit, Consumer<CommittedOperations> done) {
       real.end(shard, id, commit, done);
     }
 

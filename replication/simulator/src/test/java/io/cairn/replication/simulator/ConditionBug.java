@@ -12,12 +12,12 @@ import static io.cairn.replication.simulator.world.Trait.LONG_READ_LEASE;
 import static io.cairn.replication.simulator.world.Trait.READ_LEASE;
 
 import io.cairn.replication.core.command.Command;
-import io.cairn.replication.core.command.Stage;
+import io.cairn.replication.core.command.CommandPhase;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.replica.Effect;
-import io.cairn.replication.core.replica.Guard;
+import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.core.replica.Input;
-import io.cairn.replication.core.replica.Look;
+import io.cairn.replication.core.replica.KeyLookup;
 import io.cairn.replication.core.replica.PendingTail;
 import io.cairn.replication.core.replica.Proposal;
 import io.cairn.replication.core.replica.ReadBarrier;
@@ -41,7 +41,7 @@ final class ConditionBug {
       new PlantedBug(
           "T1: a write of ",
           PLAIN.with(CONDITIONS, HOT_KEYS),
-          MutantMachine.inputs(input -> judgedOn(input, Look::found)));
+          MutantMachine.inputs(input -> judgedOn(input, KeyLookup::found)));
 
   /** The condition check ignores accepted writes that are not in a record yet. */
   static final PlantedBug JUDGED_WITHOUT_GATHERED_OPERATIONS =
@@ -52,7 +52,7 @@ final class ConditionBug {
               new MutantMachine(setup) {
                 @Override
                 public void step(Input input, Consumer<Effect> effects) {
-                  super.step(judgedOn(input, (look, i) -> newestInLog(real, look, i)), effects);
+                  super.step(judgedOn(input, (lookup, i) -> newestInLog(real, lookup, i)), effects);
                 }
               }));
 
@@ -66,13 +66,13 @@ final class ConditionBug {
           PLAIN.with(CONDITIONS, HOT_KEYS, DELAYS, CALM).without(FEW_CLIENTS),
           new Parts() {
             @Override
-            public Guard guard(Guard guard, Command command, @Nullable Stage stage) {
+            public WriteGuard guard(WriteGuard guard, Command command, @Nullable CommandPhase stage) {
               if (!command.scanned().isEmpty()) {
                 return guard;
               }
-              Look look = guard.look();
-              Look timeless = copy(look, Long.MAX_VALUE, Look::found);
-              return new Guard(timeless, guard.largest(), guard.holdsLocks(), guard.judge());
+              KeyLookup lookup = guard.look();
+              KeyLookup timeless = copy(lookup, Long.MAX_VALUE, KeyLookup::found);
+              return new WriteGuard(timeless, guard.largest(), guard.holdsLocks(), guard.judge());
             }
           });
 
@@ -176,8 +176,8 @@ final class ConditionBug {
                       new Input.Propose(others, propose.nowMillis(), propose.nowNanos()), effects);
                 }
 
-                private boolean isMet(Guard guard) {
-                  Look newest = copy(guard.look(), (look, i) -> newestInLog(real, look, i));
+                private boolean isMet(WriteGuard guard) {
+                  KeyLookup newest = copy(guard.look(), (lookup, i) -> newestInLog(real, lookup, i));
                   return guard.judge().operationsOrNull(newest) != null;
                 }
               }));
@@ -186,21 +186,21 @@ final class ConditionBug {
 
   /** Finds the key's entry against which a write's condition is checked. */
   private interface State {
-    PendingTail.@Nullable Entry find(Look look, int index);
+    PendingTail.@Nullable Entry find(KeyLookup lookup, int index);
   }
 
-  private static Look copy(Look look, State state) {
-    return copy(look, look.endOffset(), (same, i) -> existing(state.find(look, i)));
+  private static KeyLookup copy(KeyLookup lookup, State state) {
+    return copy(lookup, lookup.endOffset(), (same, i) -> existing(state.find(lookup, i)));
   }
 
-  private static Look copy(Look look, long endOffset, State state) {
-    Key[] keys = new Key[look.count()];
-    PendingTail.Entry[] found = new PendingTail.Entry[look.count()];
+  private static KeyLookup copy(KeyLookup lookup, long endOffset, State state) {
+    Key[] keys = new Key[lookup.count()];
+    PendingTail.Entry[] found = new PendingTail.Entry[lookup.count()];
     for (int i = 0; i < keys.length; i++) {
-      keys[i] = look.key(i);
-      found[i] = state.find(look, i);
+      keys[i] = lookup.key(i);
+      found[i] = state.find(lookup, i);
     }
-    return new Look(look.epoch(), endOffset, keys, found);
+    return new KeyLookup(lookup.epoch(), endOffset, keys, found);
   }
 
   /** Returns the same writes, but with their conditions checked against {@code state}. */
@@ -209,13 +209,13 @@ final class ConditionBug {
   }
 
   private static Proposal judgedOn(Proposal proposal, State state) {
-    Guard guard = proposal.guard();
+    WriteGuard guard = proposal.guard();
     if (guard == null) {
       return proposal;
     }
-    Look judged = copy(guard.look(), state);
-    Guard other =
-        new Guard(guard.look(), guard.largest(), newest -> guard.judge().operationsOrNull(judged));
+    KeyLookup judged = copy(guard.look(), state);
+    WriteGuard other =
+        new WriteGuard(guard.look(), guard.largest(), newest -> guard.judge().operationsOrNull(judged));
     return new Proposal(
         proposal.operation(),
         proposal.consistency(),
@@ -228,9 +228,9 @@ final class ConditionBug {
   }
 
   /** Returns the key's newest entry, ignoring the operations that are not in a record yet. */
-  private static PendingTail.@Nullable Entry newestInLog(Machine machine, Look look, int index) {
-    PendingTail.Entry pending = machine.newestPendingOrNull(look.key(index));
-    return existing(pending == null ? look.found(index) : pending);
+  private static PendingTail.@Nullable Entry newestInLog(Machine machine, KeyLookup lookup, int index) {
+    PendingTail.Entry pending = machine.newestPendingOrNull(lookup.key(index));
+    return existing(pending == null ? lookup.found(index) : pending);
   }
 
   private static PendingTail.@Nullable Entry existing(PendingTail.@Nullable Entry entry) {

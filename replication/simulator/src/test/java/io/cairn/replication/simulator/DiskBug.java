@@ -3,8 +3,8 @@ package io.cairn.replication.simulator;
 import static io.cairn.replication.simulator.PlantedBug.PLAIN;
 import static io.cairn.replication.simulator.world.Trait.FAILING_DISKS;
 
-import io.cairn.replication.core.host.History;
-import io.cairn.replication.core.host.Remains;
+import io.cairn.replication.core.host.ReplicaHistory;
+import io.cairn.replication.core.host.DamagedReplicaState;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.simulator.node.Parts;
@@ -157,21 +157,21 @@ final class DiskBug {
           PLAIN.with(Trait.BIT_ROT, Trait.CRASHES),
           new Parts() {
             @Override
-            public Remains remains(Remains known) {
+            public DamagedReplicaState remains(DamagedReplicaState known) {
               long committed = known.committedOffset();
-              return new Remains(known.history(), known.mark(), committed, committed, true);
+              return new DamagedReplicaState(known.history(), known.mark(), committed, committed, true);
             }
           });
 
   private static final class Release06 extends Parts {
     @Override
-    public History history(History saved, SimulatedLog log) {
-      return History.of(log);
+    public ReplicaHistory history(ReplicaHistory saved, SimulatedLog log) {
+      return ReplicaHistory.of(log);
     }
 
     @Override
-    public Remains remains(Remains known) {
-      return new Remains(known.history(), known.mark(), known.endOffset(), known.endOffset(), true);
+    public DamagedReplicaState remains(DamagedReplicaState known) {
+      return new DamagedReplicaState(known.history(), known.mark(), known.endOffset(), known.endOffset(), true);
     }
   }
 

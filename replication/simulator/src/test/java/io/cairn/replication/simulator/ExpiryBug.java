@@ -10,9 +10,9 @@ import static io.cairn.replication.simulator.world.Trait.RESTLESS_OPERATOR;
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.replica.Effect;
-import io.cairn.replication.core.replica.Guard;
+import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.core.replica.Input;
-import io.cairn.replication.core.replica.Look;
+import io.cairn.replication.core.replica.KeyLookup;
 import io.cairn.replication.core.replica.PeerMessage;
 import io.cairn.replication.core.replica.Proposal;
 import io.cairn.replication.simulator.check.Waiter;
@@ -71,9 +71,9 @@ final class ExpiryBug {
 
                 private Proposal later(Proposal each) {
                   byte[] mark = Operation.clock(Operation.expiry(each.operation()) + 1_000);
-                  Look look = Invariant.checkPresent(each.guard(), "a guard").look();
+                  KeyLookup lookup = Invariant.checkPresent(each.guard(), "a guard").look();
                   return MutantMachine.withGuard(
-                      each, new Guard(look, List.of(mark), newest -> List.of(mark)));
+                      each, new WriteGuard(lookup, List.of(mark), newest -> List.of(mark)));
                 }
               }));
 

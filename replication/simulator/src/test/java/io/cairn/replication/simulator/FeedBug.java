@@ -11,7 +11,7 @@ import static io.cairn.replication.simulator.world.Trait.SPARE_NODES;
 
 import io.cairn.replication.core.feed.FeedRefusal;
 import io.cairn.replication.core.feed.FeedSource;
-import io.cairn.replication.core.feed.Opening;
+import io.cairn.replication.core.feed.FeedOpenResult;
 import io.cairn.replication.core.feed.ShardFeed;
 import io.cairn.replication.core.log.EpochHistory;
 import io.cairn.replication.core.metadata.ClusterMetadata;
@@ -19,7 +19,7 @@ import io.cairn.replication.core.metadata.MergedShard;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.position.Bound;
 import io.cairn.replication.core.position.Cursor;
-import io.cairn.replication.core.position.Place;
+import io.cairn.replication.core.position.FeedPosition;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.simulator.node.Parts;
 import io.cairn.replication.simulator.node.SimulatedFeedSource;
@@ -39,7 +39,7 @@ final class FeedBug {
           PLAIN,
           new Parts() {
             @Override
-            public Place feedPlace(Place position, FeedSource source) {
+            public FeedPosition feedPlace(FeedPosition position, FeedSource source) {
               return position.copyFrom() == null
                   ? at(position, source, source.highWatermark())
                   : position;
@@ -118,12 +118,12 @@ final class FeedBug {
           MERGED.with(ONE_REPLICA).without(LONG_LOGS),
           new Parts() {
             @Override
-            public Opening openFeed(
+            public FeedOpenResult openFeed(
                 ClusterMetadata metadata,
                 IntFunction<@Nullable FeedSource> sources,
                 @Nullable Cursor from,
-                Function<@Nullable Cursor, Opening> continuation) {
-              Opening opening = continuation.apply(from);
+                Function<@Nullable Cursor, FeedOpenResult> continuation) {
+              FeedOpenResult opening = continuation.apply(from);
               if (from == null
                   || from.isCopying()
                   || !(opening instanceof FeedRefusal refusal)
@@ -136,10 +136,10 @@ final class FeedBug {
               if (heir == null || source == null) {
                 return opening;
               }
-              List<Place> places = new ArrayList<>(from.places());
+              List<FeedPosition> places = new ArrayList<>(from.places());
               places.removeIf(place -> place.shard() == refusal.shard());
-              Place whole =
-                  new Place(
+              FeedPosition whole =
+                  new FeedPosition(
                       metadata.keysOf(heir).ranges().get(0),
                       new Bound(heir.shard(), 0, 0),
                       0,
@@ -173,8 +173,8 @@ final class FeedBug {
           MERGED.with(ONE_REPLICA, LONG_LOGS),
           new Parts() {
             @Override
-            public List<Place> lastPlaces(ShardFeed feed, ClusterMetadata metadata) {
-              List<Place> places = feed.lastPlaces(metadata);
+            public List<FeedPosition> lastPlaces(ShardFeed feed, ClusterMetadata metadata) {
+              List<FeedPosition> places = feed.lastPlaces(metadata);
               return places.stream().anyMatch(place -> metadata.isMerged(place.shard()))
                   ? List.of(feed.place())
                   : places;
@@ -188,26 +188,26 @@ final class FeedBug {
     }
   }
 
-  private static Place at(Place of, FeedSource source, long offset) {
+  private static FeedPosition at(FeedPosition of, FeedSource source, long offset) {
     Bound bound =
         new Bound(of.shard(), EpochHistory.epochBefore(source.epochHistory(), offset), offset);
-    return new Place(of.keys(), bound, 0, null, false);
+    return new FeedPosition(of.keys(), bound, 0, null, false);
   }
 
   /** Returns parts whose nodes change each place of a cursor that has nothing left to copy. */
-  private static Parts resuming(BiFunction<Place, FeedSource, Place> bug) {
+  private static Parts resuming(BiFunction<FeedPosition, FeedSource, FeedPosition> bug) {
     return new Parts() {
       @Override
-      public Opening openFeed(
+      public FeedOpenResult openFeed(
           ClusterMetadata metadata,
           IntFunction<@Nullable FeedSource> sources,
           @Nullable Cursor from,
-          Function<@Nullable Cursor, Opening> continuation) {
+          Function<@Nullable Cursor, FeedOpenResult> continuation) {
         if (from == null || from.isCopying()) {
           return continuation.apply(from);
         }
-        List<Place> places = new ArrayList<>();
-        for (Place place : from.places()) {
+        List<FeedPosition> places = new ArrayList<>();
+        for (FeedPosition place : from.places()) {
           FeedSource source = sources.apply(place.shard());
           places.add(source == null ? place : bug.apply(place, source));
         }

@@ -1,7 +1,7 @@
 package io.cairn.replication.simulator;
 
 import io.cairn.replication.core.replica.Effect;
-import io.cairn.replication.core.replica.Guard;
+import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.core.replica.Input;
 import io.cairn.replication.core.replica.Proposal;
 import io.cairn.replication.simulator.node.Parts;
@@ -58,7 +58,7 @@ class MutantMachine extends Machine {
         : input;
   }
 
-  static Proposal withGuard(Proposal of, Guard guard) {
+  static Proposal withGuard(Proposal of, WriteGuard guard) {
     return new Proposal(
         guard, of.clientId(), of.sequence(), of.seenOffset(), of.firstAttempt(), of.context());
   }

@@ -22,7 +22,7 @@ import static io.cairn.replication.simulator.world.Trait.STRIKES_AT_RESHAPING;
 import static io.cairn.replication.simulator.world.Trait.TRANSACTIONS;
 import static io.cairn.replication.simulator.world.Trait.WALL_CLOCK_JUMPS;
 
-import io.cairn.replication.core.host.Host;
+import io.cairn.replication.core.host.ReconcilerHost;
 import io.cairn.replication.core.log.RetryWindow;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
@@ -61,7 +61,7 @@ final class SplitBug {
           RESHAPED,
           new Parts() {
             @Override
-            public void beforeAdoption(Host host, ClusterMetadata metadata) {
+            public void beforeReconciling(ReconcilerHost host, ClusterMetadata metadata) {
               if (metadata.nextNumber() > 1) {
                 host.held().forEach(shard -> host.tell(shard, metadata));
               }

@@ -8,13 +8,13 @@ import static io.cairn.replication.simulator.world.Trait.HOT_KEYS;
 import static io.cairn.replication.simulator.world.Trait.TRANSACTIONS;
 
 import io.cairn.replication.core.command.Command;
-import io.cairn.replication.core.command.Stage;
+import io.cairn.replication.core.command.CommandPhase;
 import io.cairn.replication.core.position.Bound;
 import io.cairn.replication.core.position.Frontier;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.Operation;
-import io.cairn.replication.core.replica.Guard;
-import io.cairn.replication.core.replica.Look;
+import io.cairn.replication.core.replica.WriteGuard;
+import io.cairn.replication.core.replica.KeyLookup;
 import io.cairn.replication.core.replica.PendingTail;
 import io.cairn.replication.core.replica.Proposal;
 import io.cairn.replication.simulator.check.Waiter;
@@ -40,7 +40,7 @@ final class TransactionBug {
           "T1: a write of ",
           PLAIN.with(TRANSACTIONS),
           judging(guard -> {
-            Look looked = copy(guard.look(), guard.look(), 0);
+            KeyLookup looked = copy(guard.look(), guard.look(), 0);
             return newest -> guard.judge().operationsOrNull(copy(newest, looked, 1));
           }));
 
@@ -64,9 +64,9 @@ final class TransactionBug {
           PLAIN.with(TRANSACTIONS),
           new Parts() {
             @Override
-            public Guard guard(Guard guard, Command command, @Nullable Stage stage) {
+            public WriteGuard guard(WriteGuard guard, Command command, @Nullable CommandPhase stage) {
 
-              return new Guard(
+              return new WriteGuard(
                   guard.look(),
                   withIdByKey(guard.largest()),
                   guard.holdsLocks(),
@@ -123,7 +123,7 @@ final class TransactionBug {
 
   /** Makes a judge with a bug. */
   private interface Maker {
-    Guard.Judge judge(Guard guard);
+    WriteGuard.Evaluator judge(WriteGuard guard);
   }
 
   private TransactionBug() {}
@@ -133,12 +133,12 @@ final class TransactionBug {
   }
 
   private static Proposal with(Maker maker, Proposal proposal) {
-    Guard guard = proposal.guard();
+    WriteGuard guard = proposal.guard();
     return guard == null || !((Waiter) proposal.context()).name().equals(Waiter.COMMAND)
         ? proposal
         : MutantMachine.withGuard(
             proposal,
-            new Guard(guard.look(), guard.largest(), guard.holdsLocks(), maker.judge(guard)));
+            new WriteGuard(guard.look(), guard.largest(), guard.holdsLocks(), maker.judge(guard)));
   }
 
   /**
@@ -163,10 +163,10 @@ final class TransactionBug {
   }
 
   /**
-   * Returns a {@link Look} without ranges. Its first {@code keysOfFirst} entries come from {@code
+   * Returns a {@link KeyLookup} without ranges. Its first {@code keysOfFirst} entries come from {@code
    * first}, the others from {@code rest}.
    */
-  private static Look copy(Look first, Look rest, int keysOfFirst) {
+  private static KeyLookup copy(KeyLookup first, KeyLookup rest, int keysOfFirst) {
     Key[] keys = new Key[first.count()];
     PendingTail.Entry[] found = new PendingTail.Entry[keys.length];
     for (int i = 0; i < keys.length; i++) {
@@ -174,6 +174,6 @@ final class TransactionBug {
       PendingTail.Entry entry = (i < keysOfFirst ? first : rest).found(i);
       found[i] = entry == null || entry.deleted() ? null : entry;
     }
-    return new Look(first.epoch(), first.endOffset(), keys, found);
+    return new KeyLookup(first.epoch(), first.endOffset(), keys, found);
   }
 }

@@ -20,7 +20,7 @@ import java.util.List;
  *     number its cuts
  */
 public record StoredCut(
-    long timeMillis, Origin origin, Frontier bounds, long number, List<Gap> gaps) {
+    long timeMillis, BackupOrigin origin, Frontier bounds, long number, List<Gap> gaps) {
 
   /** Far more ranges, nodes or gaps than a cluster has, and few enough for a small heap. */
   private static final int MAX_ITEMS = 250_000;
@@ -99,7 +99,7 @@ public record StoredCut(
         gaps.add(new Gap(Gap.Kind.valueOf(in.readUTF()), readRange(in)));
       }
     }
-    Origin origin = new Origin(clusterId, randomId, storeIds);
+    BackupOrigin origin = new BackupOrigin(clusterId, randomId, storeIds);
     return new StoredCut(timeMillis, origin, Frontier.of(spans), number, gaps);
   }
 

@@ -17,7 +17,7 @@ import io.cairn.replication.core.metadata.ReplicaChange.CreateShard;
 import io.cairn.replication.core.metadata.ReplicaChange.CreateShards;
 import io.cairn.replication.journal.ChronicleLog;
 import io.cairn.replication.journal.JournalOptions;
-import io.cairn.replication.metadata.SoleMetadata;
+import io.cairn.replication.metadata.StandaloneMetadata;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.StoreBatch;
 import io.cairn.storage.StoreException;
@@ -235,7 +235,7 @@ public final class Migration {
             new NodeChange.Register(self, List.of("", ""), 0, CairnVersion.release()),
             new NodeChange.Ready(self, List.of()),
             new CreateShards(List.of(new CreateShard(0, List.of(self.nodeId()), lastEpoch))));
-    try (SoleMetadata metadata = SoleMetadata.open(self.nodeId(), directory.soleMetadata())) {
+    try (StandaloneMetadata metadata = StandaloneMetadata.open(self.nodeId(), directory.soleMetadata())) {
       for (MetadataChange change : changes) {
         ChangeResult result = metadata.propose(change).join();
         Invariant.check(

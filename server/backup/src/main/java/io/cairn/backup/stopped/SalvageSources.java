@@ -2,7 +2,7 @@ package io.cairn.backup.stopped;
 
 import io.cairn.node.data.DirectoryFormat;
 import io.cairn.node.data.NodeIdentity;
-import io.cairn.replication.core.feed.Lineage;
+import io.cairn.replication.core.feed.ShardLineage;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.MergedShard;
 import io.cairn.replication.core.metadata.ShardKeys;
@@ -33,7 +33,7 @@ final class SalvageSources {
 
   private final List<StoppedNode> nodes;
   private final ClusterMetadata metadata;
-  private final Lineage lineage;
+  private final ShardLineage lineage;
 
   /**
    * The disks of the members whose metadata can be read, with the size of the quorum that each
@@ -41,7 +41,7 @@ final class SalvageSources {
    */
   private final Map<UUID, Integer> members = new HashMap<>();
 
-  private final Map<Integer, List<ReplicaRemains>> replicas = new TreeMap<>();
+  private final Map<Integer, List<SalvagedReplica>> replicas = new TreeMap<>();
 
   /**
    * @param onTrouble gets a sentence for each thing that cannot be read
@@ -66,12 +66,12 @@ final class SalvageSources {
       }
     }
     metadata = latest;
-    lineage = new Lineage(metadata);
+    lineage = new ShardLineage(metadata);
     for (StoppedNode node : nodes) {
       Map<Integer, Long> ends = DirectoryFormat.committedEnds(node.path());
       node.shards().forEach(shard -> ends.putIfAbsent(shard, 0L));
       for (Map.Entry<Integer, Long> end : ends.entrySet()) {
-        ReplicaRemains replica = ReplicaRemains.survey(node, end.getKey(), end.getValue(), scratch);
+        SalvagedReplica replica = SalvagedReplica.survey(node, end.getKey(), end.getValue(), scratch);
         replica.log().findings().forEach(found -> onTrouble.accept(replica.sentence(found)));
         replicas.computeIfAbsent(replica.shard(), _ -> new ArrayList<>()).add(replica);
       }
@@ -154,7 +154,7 @@ final class SalvageSources {
             .anyMatch(replica -> agreed == null ? hasKnownEnds(shard) : isMember(replica, agreed));
   }
 
-  private static boolean isMember(ReplicaRemains replica, ShardMetadata agreed) {
+  private static boolean isMember(SalvagedReplica replica, ShardMetadata agreed) {
     return agreed.memberOrNull(replica.nodeId()) != null;
   }
 

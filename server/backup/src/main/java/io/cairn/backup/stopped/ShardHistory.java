@@ -6,7 +6,7 @@ import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeMap;
 import com.google.common.collect.TreeRangeSet;
 import io.cairn.replication.core.record.LogRecord;
-import io.cairn.replication.journal.LogRemains;
+import io.cairn.replication.journal.LogSalvager;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -18,21 +18,21 @@ import org.jspecify.annotations.Nullable;
  * as far as they are known to have the same records.
  */
 final class ShardHistory {
-  private final List<ReplicaRemains> replicas;
-  private final LogRemains newest;
-  private final RangeMap<Long, LogRemains> sources = TreeRangeMap.create();
+  private final List<SalvagedReplica> replicas;
+  private final LogSalvager newest;
+  private final RangeMap<Long, LogSalvager> sources = TreeRangeMap.create();
   private final RangeSet<Long> readable = TreeRangeSet.create();
 
   /**
    * @param found at least one
    */
-  ShardHistory(List<ReplicaRemains> found) {
-    replicas = found.stream().sorted(ReplicaRemains.OLDEST_FIRST.reversed()).toList();
+  ShardHistory(List<SalvagedReplica> found) {
+    replicas = found.stream().sorted(SalvagedReplica.OLDEST_FIRST.reversed()).toList();
     newest = replicas.getFirst().log();
     for (int i = replicas.size() - 1; i >= 0; i--) {
-      LogRemains log = replicas.get(i).log();
+      LogSalvager log = replicas.get(i).log();
       long common = log.commonEndOffset(newest);
-      for (LogRemains.Stretch stretch : log.stretches()) {
+      for (LogSalvager.Stretch stretch : log.stretches()) {
         long end = Math.min(common, stretch.endOffset());
         if (stretch.startOffset() < end) {
           sources.put(Range.closedOpen(stretch.startOffset(), end), log);
@@ -47,7 +47,7 @@ final class ShardHistory {
   }
 
   /** The replicas, the newest first. */
-  List<ReplicaRemains> replicas() {
+  List<SalvagedReplica> replicas() {
     return replicas;
   }
 
@@ -57,7 +57,7 @@ final class ShardHistory {
   }
 
   long committedOffset() {
-    return replicas.stream().mapToLong(ReplicaRemains::committedOffset).max().orElse(0);
+    return replicas.stream().mapToLong(SalvagedReplica::committedOffset).max().orElse(0);
   }
 
   /** The end of all operations that are known to have existed. */
@@ -67,7 +67,7 @@ final class ShardHistory {
 
   /** Returns the first record of the last epoch, which names the shard's keys. */
   @Nullable LogRecord epochStartOrNull() {
-    for (ReplicaRemains replica : replicas) {
+    for (SalvagedReplica replica : replicas) {
       LogRecord first = replica.log().epochStartOrNull();
       if (first != null && first.epoch() == lastEpoch()) {
         return first;
@@ -91,7 +91,7 @@ final class ShardHistory {
   /**
    * False if a replica's store has operations that this history lacks, as after a forced leader.
    */
-  boolean includes(ReplicaRemains replica, long appliedOffset) {
+  boolean includes(SalvagedReplica replica, long appliedOffset) {
     long common = replica.log().commonEndOffset(newest);
     boolean endsEarly = !replica.log().isEndKnown() && common == replica.log().endOffset();
     return appliedOffset <= (endsEarly ? endOffset() : common);
@@ -99,7 +99,7 @@ final class ShardHistory {
 
   /** Visits all readable records from an offset on, in order. */
   void read(long fromOffset, Consumer<LogRecord> visitor) throws IOException {
-    for (Map.Entry<Range<Long>, LogRemains> source :
+    for (Map.Entry<Range<Long>, LogSalvager> source :
         sources.subRangeMap(Range.atLeast(fromOffset)).asMapOfRanges().entrySet()) {
       Range<Long> offsets = source.getKey();
       source.getValue().read(offsets.lowerEndpoint(), offsets.upperEndpoint(), visitor);

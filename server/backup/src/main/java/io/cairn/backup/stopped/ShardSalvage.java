@@ -74,7 +74,7 @@ final class ShardSalvage implements Closeable {
     long logStart = history.unbrokenStartOffset(history.endOffset());
     boolean isLogWhole = logStart == 0 && history.endOffset() > 0;
     KeySelection needed = keys;
-    for (ReplicaRemains replica : history.replicas()) {
+    for (SalvagedReplica replica : history.replicas()) {
       if (needed.isEmpty()) {
         break;
       }

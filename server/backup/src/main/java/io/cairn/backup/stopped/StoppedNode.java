@@ -6,7 +6,7 @@ import io.cairn.node.data.DirectoryFormat;
 import io.cairn.node.data.NodeIdentity;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.metadata.QuorumFiles;
-import io.cairn.replication.metadata.SoleMetadata;
+import io.cairn.replication.metadata.StandaloneMetadata;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -91,8 +91,8 @@ public final class StoppedNode implements Closeable {
 
   /** The metadata that the node had without a cluster; empty if it has none. */
   ClusterMetadata soleMetadata() throws IOException {
-    try (SoleMetadata sole =
-        SoleMetadata.open(identity.nodeId(), path.resolve(DataDirectory.SOLE_METADATA))) {
+    try (StandaloneMetadata sole =
+        StandaloneMetadata.open(identity.nodeId(), path.resolve(DataDirectory.SOLE_METADATA))) {
       return sole.current();
     }
   }

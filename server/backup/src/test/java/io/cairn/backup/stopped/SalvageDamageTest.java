@@ -10,7 +10,7 @@ import io.cairn.node.config.NodeConfigLoader;
 import io.cairn.node.data.DamagedReplica;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.shard.StoreWriter;
-import io.cairn.replication.core.host.History;
+import io.cairn.replication.core.host.ReplicaHistory;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.MergeChange;
 import io.cairn.replication.core.metadata.MetadataChange;
@@ -26,7 +26,7 @@ import io.cairn.replication.core.replica.CommitMark;
 import io.cairn.replication.journal.ChronicleLog;
 import io.cairn.replication.journal.JournalOptions;
 import io.cairn.replication.journal.SharedJournal;
-import io.cairn.replication.metadata.SoleMetadata;
+import io.cairn.replication.metadata.StandaloneMetadata;
 import io.cairn.storage.StoreBatch;
 import io.cairn.storage.StoreOptions;
 import io.cairn.storage.engine.RocksDbStore;
@@ -132,7 +132,7 @@ class SalvageDamageTest {
     try (DataDirectory running =
         DataDirectory.open(
             NodeConfigLoader.load(Map.of("data-dir", data.toString()), Map.of(), null).config())) {
-      new DamagedReplica(running, 1, CommitMark.NONE, null).maybeSetAside(History.NONE);
+      new DamagedReplica(running, 1, CommitMark.NONE, null).maybeSetAside(ReplicaHistory.NONE);
       salvage("set aside", data.resolve("shards/1.set-aside-1"));
     }
     assertThat(found).containsEntry("n1001", "later").containsEntry("n1005", "second");
@@ -180,7 +180,7 @@ class SalvageDamageTest {
 
   @Test
   void amidASplitTheParentIsSoundUntilTheNewShardHasExisted() throws IOException {
-    try (SoleMetadata metadata = SoleMetadata.open(1, data.resolve(DataDirectory.SOLE_METADATA));
+    try (StandaloneMetadata metadata = StandaloneMetadata.open(1, data.resolve(DataDirectory.SOLE_METADATA));
         ChronicleLog log = ChronicleLog.open(data.resolve("shards/1/log"), LOG, null)) {
       ShardMetadata was = agree(metadata, new SplitChange.PlanSplit(1, key("n2")), 1);
       agree(
@@ -209,7 +209,7 @@ class SalvageDamageTest {
     }
     DurableFiles.delete(data.resolve("shards/0"));
     assertThat(salvage("a copy", data).missing().contains(key("a"))).isTrue();
-    try (SoleMetadata metadata = SoleMetadata.open(1, data.resolve(DataDirectory.SOLE_METADATA))) {
+    try (StandaloneMetadata metadata = StandaloneMetadata.open(1, data.resolve(DataDirectory.SOLE_METADATA))) {
       List<ShardMetadata> shards = metadata.current().shardsByKey();
       MergePlan plan = new MergePlan(shards.get(0).epoch(), 1, shards.get(1).epoch(), 2000);
       ShardMetadata was = agree(metadata, new MergeChange.PlanMerge(0, plan), 0);
@@ -222,7 +222,7 @@ class SalvageDamageTest {
     return Operation.imported(key.getBytes(ISO_8859_1), value.getBytes(ISO_8859_1), 2, 1, 0);
   }
 
-  private static ShardMetadata agree(SoleMetadata metadata, MetadataChange change, int shard) {
+  private static ShardMetadata agree(StandaloneMetadata metadata, MetadataChange change, int shard) {
     assertThat(metadata.propose(change).join()).isInstanceOf(ChangeResult.Applied.class);
     return Objects.requireNonNull(metadata.current().shards().get(shard));
   }

@@ -3,7 +3,7 @@ package io.cairn.backup.year;
 import static org.awaitility.Awaitility.await;
 
 import com.google.common.collect.Maps;
-import io.cairn.backup.Cutter;
+import io.cairn.backup.CutCoordinator;
 import io.cairn.client.CairnClient;
 import io.cairn.node.CairnNode;
 import io.cairn.node.TestNodes;
@@ -38,8 +38,8 @@ final class Site implements AutoCloseable {
   private final CairnClient firstClient;
 
   CairnClient client;
-  final Cutter cutter =
-      new Cutter(address -> NettyChannelBuilder.forTarget(address).usePlaintext().build());
+  final CutCoordinator cutter =
+      new CutCoordinator(address -> NettyChannelBuilder.forTarget(address).usePlaintext().build());
 
   Site(Path folder) {
     this.folder = folder;

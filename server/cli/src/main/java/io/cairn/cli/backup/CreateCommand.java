@@ -2,7 +2,7 @@ package io.cairn.cli.backup;
 
 import io.cairn.backup.BackupDirectory;
 import io.cairn.backup.CutDroppedException;
-import io.cairn.backup.Cutter;
+import io.cairn.backup.CutCoordinator;
 import io.cairn.backup.SingleBackup;
 import io.cairn.backup.Times;
 import io.cairn.cli.shell.CliException;
@@ -27,11 +27,11 @@ import picocli.CommandLine.Command;
 final class CreateCommand extends RecordingCommand {
 
   @Override
-  void record(BackupDirectory backups, CairnClient client, Cutter cutter)
+  void record(BackupDirectory backups, CairnClient client, CutCoordinator cutCoordinator)
       throws IOException, InterruptedException {
     Duration patience = timeout == null ? defaultTimeout() : timeout;
     try {
-      new SingleBackup(backups, client, cutter).run(patience, keep, this::print);
+      new SingleBackup(backups, client, cutCoordinator).run(patience, keep, this::print);
     } catch (CutDroppedException last) {
       throw CliException.failed(
           "No restore point could be created in "

@@ -2,7 +2,7 @@ package io.cairn.cli.backup;
 
 import io.cairn.backup.BackupDirectory;
 import io.cairn.backup.ContinuousBackup;
-import io.cairn.backup.Cutter;
+import io.cairn.backup.CutCoordinator;
 import io.cairn.cli.shell.DurationConverter;
 import io.cairn.cli.shell.Interruption;
 import io.cairn.client.CairnClient;
@@ -49,13 +49,13 @@ final class FollowCommand extends RecordingCommand {
   Duration copyEvery;
 
   @Override
-  void record(BackupDirectory backups, CairnClient client, Cutter cutter)
+  void record(BackupDirectory backups, CairnClient client, CutCoordinator cutCoordinator)
       throws IOException, InterruptedException {
     ContinuousBackup.Schedule schedule = new ContinuousBackup.Schedule(cutEvery, copyEvery, keep);
     AtomicBoolean stops = new AtomicBoolean();
     Interruption signal =
         new Interruption(() -> stops.set(true), ContinuousBackup.LAST_CUT.plusSeconds(5));
-    try (ContinuousBackup backup = new ContinuousBackup(backups, client, cutter, schedule)) {
+    try (ContinuousBackup backup = new ContinuousBackup(backups, client, cutCoordinator, schedule)) {
       while (!Thread.interrupted()) {
         if (stops.get()) {
           backup.finish();

@@ -1,7 +1,7 @@
 package io.cairn.cli.backup;
 
 import io.cairn.backup.BackupDirectory;
-import io.cairn.backup.Cutter;
+import io.cairn.backup.CutCoordinator;
 import io.cairn.cli.shell.BulkCommand;
 import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.DurationConverter;
@@ -45,13 +45,13 @@ abstract class RecordingCommand extends BulkCommand {
   @Override
   protected final int run(CairnClient client) throws IOException, InterruptedException {
     try (BackupDirectory backups = directory.open(shell());
-        Cutter cutter = new Cutter(this::channelTo)) {
+        CutCoordinator cutCoordinator = new CutCoordinator(this::channelTo)) {
       backups.keepAtLeast(keepRuns);
-      record(backups, client, cutter);
+      record(backups, client, cutCoordinator);
       return ExitCode.OK;
     }
   }
 
-  abstract void record(BackupDirectory backups, CairnClient client, Cutter cutter)
+  abstract void record(BackupDirectory backups, CairnClient client, CutCoordinator cutCoordinator)
       throws IOException, InterruptedException;
 }

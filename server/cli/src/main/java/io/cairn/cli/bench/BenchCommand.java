@@ -209,7 +209,7 @@ public final class BenchCommand extends ClientCommand {
     }
     shell().out().flush();
     if (svg != null) {
-      Files.writeString(svg, BenchPicture.of(result, heading));
+      Files.writeString(svg, BenchChart.of(result, heading));
     }
   }
 }

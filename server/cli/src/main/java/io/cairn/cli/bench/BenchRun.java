@@ -20,7 +20,7 @@ final class BenchRun implements PacedLoop.Sender {
 
   private final Plan plan;
   private final Workload workload;
-  private final Target target;
+  private final BenchTarget target;
   private final LoopClock clock;
   private final long startNanos;
   private final Recording recording;
@@ -30,7 +30,7 @@ final class BenchRun implements PacedLoop.Sender {
   private Request next;
 
   /** Creates a run that begins now. */
-  BenchRun(Plan plan, Workload workload, Target target, LoopClock clock) {
+  BenchRun(Plan plan, Workload workload, BenchTarget target, LoopClock clock) {
     this.plan = plan;
     this.workload = workload;
     this.target = target;

@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
  * Sends operations to nodes through several clients, round-robin. Each running scan uses one
  * thread, because the client offers scans only as blocking iterators.
  */
-final class ClientTarget implements Target, AutoCloseable {
+final class ClientTarget implements BenchTarget, AutoCloseable {
 
   /** The most scans at the same time: as many as a node admits by default. */
   static final int MAX_SCANS = 64;

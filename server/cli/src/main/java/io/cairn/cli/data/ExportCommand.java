@@ -101,7 +101,7 @@ public final class ExportCommand extends BulkCommand {
   @Mixin RangeOptions range;
   @Mixin BytesOption bytes;
   @Mixin LevelOption consistency;
-  @Mixin MomentOption moment;
+  @Mixin SnapshotReadOption moment;
 
   @Override
   protected void checkArguments() {

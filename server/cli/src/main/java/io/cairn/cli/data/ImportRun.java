@@ -177,10 +177,10 @@ final class ImportRun implements BulkWriter.Listener<ImportRun.NumberedRow> {
   }
 
   @Override
-  public boolean shouldRepeat(BulkWriter.Setback setback) {
-    boolean repeats = deservesRepetition(setback);
+  public boolean shouldRepeat(BulkWriter.FailedBatch failedBatch) {
+    boolean repeats = deservesRepetition(failedBatch);
     if (repeats) {
-      setback.pause(PAUSE_MILLIS);
+      failedBatch.pause(PAUSE_MILLIS);
     }
     return repeats;
   }
@@ -190,9 +190,9 @@ final class ImportRun implements BulkWriter.Listener<ImportRun.NumberedRow> {
    * happens when a busy replica is out of sync for a moment. Like any put of an import, the
    * repetition overwrites what other clients wrote.
    */
-  static boolean deservesRepetition(BulkWriter.Setback setback) {
-    return setback.failure() instanceof BelowLevelException
-        && setback.failedNanos() - setback.beganNanos() < PATIENCE_NANOS;
+  static boolean deservesRepetition(BulkWriter.FailedBatch failedBatch) {
+    return failedBatch.failure() instanceof BelowLevelException
+        && failedBatch.failedNanos() - failedBatch.beganNanos() < PATIENCE_NANOS;
   }
 
   long confirmedRows() {

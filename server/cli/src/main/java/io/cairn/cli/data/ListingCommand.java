@@ -27,7 +27,7 @@ abstract class ListingCommand extends ClientCommand {
 
   @Mixin BytesOption bytes;
   @Mixin ReadLevelOption consistency;
-  @Mixin MomentOption moment;
+  @Mixin SnapshotReadOption moment;
   @Mixin DataFormat format;
 
   @Override

@@ -144,7 +144,7 @@ public final class DemoCommand extends BaseCommand {
 
   private boolean run(LocalCluster cluster, Path folder, Duration writing)
       throws IOException, InterruptedException {
-    DemoStory story = new DemoStory(shell().out());
+    DemoNarrator story = new DemoNarrator(shell().out());
     story.tell("Starting three nodes, each a process of its own. Their data is in " + folder + ".");
     cluster.start("demo", DemoNodes.SIZE, DemoNodes.SMALL);
     try (CairnClient client =
@@ -170,7 +170,7 @@ public final class DemoCommand extends BaseCommand {
       DemoLoad strong = new DemoLoad(client.async(), ConsistencyLevel.STRONG, VALUE_BYTES, rate);
       DemoLoad eventual =
           new DemoLoad(client.async(), ConsistencyLevel.EVENTUAL, VALUE_BYTES, rate);
-      DemoPlay play = new DemoPlay(cluster, observer, strong, eventual, story);
+      DemoFailover play = new DemoFailover(cluster, observer, strong, eventual, story);
       play.awaitServing();
       strong.start();
       eventual.start();

@@ -35,11 +35,11 @@ final class DemoGrowth {
   private final LocalCluster cluster;
   private final CairnClient observer;
   private final DemoLoad load;
-  private final DemoStory story;
+  private final DemoNarrator story;
   private int told;
   private long toldNanos = System.nanoTime();
 
-  DemoGrowth(LocalCluster cluster, CairnClient observer, DemoLoad load, DemoStory story) {
+  DemoGrowth(LocalCluster cluster, CairnClient observer, DemoLoad load, DemoNarrator story) {
     this.cluster = cluster;
     this.observer = observer;
     this.load = load;
@@ -102,7 +102,7 @@ final class DemoGrowth {
     await("no replica on node " + lost, then -> !held(then).containsKey(lost));
     story.tell(
         "Other nodes have its replicas. Longest time between two confirmed writes: "
-            + DemoStory.seconds(load.longestGapNanos())
+            + DemoNarrator.seconds(load.longestGapNanos())
             + ".");
   }
 

@@ -3,7 +3,7 @@ package io.cairn.cli.shell;
 import picocli.CommandLine.Option;
 
 /** The base of all subcommands. */
-public abstract class BaseCommand extends HelpedCommand {
+public abstract class BaseCommand extends CommandWithHelp {
 
   @Option(
       names = "--verbose",

@@ -5,8 +5,8 @@ import io.cairn.cli.shell.DataOut;
 import io.cairn.cli.shell.Json;
 import io.cairn.cli.shell.Table;
 import io.cairn.cli.shell.Units;
-import io.cairn.cli.top.Ranking.Kind;
-import io.cairn.cli.top.Ranking.Row;
+import io.cairn.cli.top.TopRanking.Kind;
+import io.cairn.cli.top.TopRanking.Row;
 import java.io.IOException;
 import java.util.Locale;
 import java.util.Map;
@@ -18,8 +18,8 @@ public final class TopReport {
 
   private final ClusterSample sample;
   private final int limit;
-  private final Ranking reads;
-  private final Ranking writes;
+  private final TopRanking reads;
+  private final TopRanking writes;
 
   public TopReport(ClusterSample sample) {
     this(sample, DEFAULT_DELIMITERS, DEFAULT_LIMIT);
@@ -28,8 +28,8 @@ public final class TopReport {
   TopReport(ClusterSample sample, String delimiters, int limit) {
     this.sample = sample;
     this.limit = limit;
-    reads = new Ranking(sample.calls().stream().filter(it -> !it.getWrite()).toList(), delimiters);
-    writes = new Ranking(sample.calls().stream().filter(it -> it.getWrite()).toList(), delimiters);
+    reads = new TopRanking(sample.calls().stream().filter(it -> !it.getWrite()).toList(), delimiters);
+    writes = new TopRanking(sample.calls().stream().filter(it -> it.getWrite()).toList(), delimiters);
   }
 
   void print(DataOut out) {
@@ -44,7 +44,7 @@ public final class TopReport {
     print(out, "Writes", writes);
   }
 
-  private void print(DataOut out, String title, Ranking ranking) {
+  private void print(DataOut out, String title, TopRanking ranking) {
     out.println("");
     if (ranking.calls() == 0 && ranking.bytes() == 0) {
       out.println(title + ": none");
@@ -103,7 +103,7 @@ public final class TopReport {
     });
   }
 
-  private void write(JsonWriter json, Ranking ranking) throws IOException {
+  private void write(JsonWriter json, TopRanking ranking) throws IOException {
     writeRates(json.beginObject(), ranking.calls(), ranking.bytes());
     json.name("busiest").beginArray();
     for (Kind kind : Kind.values()) {

@@ -66,13 +66,13 @@ public final class PageServer implements AutoCloseable {
   }
 
   private final HttpPort server;
-  private final ClusterSurvey cluster;
+  private final ClusterPoller cluster;
   private final KeyBrowser keys;
   private final Function<String, ManagedChannel> channels;
   private final String root;
 
   private PageServer(
-      int port, ClusterSurvey cluster, KeyBrowser keys, Function<String, ManagedChannel> channels)
+      int port, ClusterPoller cluster, KeyBrowser keys, Function<String, ManagedChannel> channels)
       throws IOException {
     this.cluster = cluster;
     this.keys = keys;
@@ -96,7 +96,7 @@ public final class PageServer implements AutoCloseable {
       CairnClient client,
       Function<String, CairnClient> connect,
       Function<String, ManagedChannel> channels) {
-    ClusterSurvey cluster = new ClusterSurvey(client, connect);
+    ClusterPoller cluster = new ClusterPoller(client, connect);
     try {
       PageServer page = new PageServer(port, cluster, new KeyBrowser(client), channels);
       page.server.start();

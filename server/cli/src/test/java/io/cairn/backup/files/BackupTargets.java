@@ -73,7 +73,7 @@ public final class BackupTargets {
             List.of(
                 new Frontier.Span(low, new Bound(0, 1, 2)),
                 new Frontier.Span(new Range(middle, Key.EMPTY), new Bound(1, 1, 2))));
-    Origin origin = new Origin("cluster", "random", List.of("store"));
+    BackupOrigin origin = new BackupOrigin("cluster", "random", List.of("store"));
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     new StoredCut(1, origin, bounds, 2, List.of(new Gap(Gap.Kind.MISSING, low)))
         .write(new DataOutputStream(bytes));

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.sun.net.httpserver.HttpServer;
 import io.cairn.backup.files.DirectoryTarget;
 import io.cairn.backup.files.Gap;
-import io.cairn.backup.files.Origin;
+import io.cairn.backup.files.BackupOrigin;
 import io.cairn.backup.files.Run;
 import io.cairn.backup.files.RunWriter;
 import io.cairn.backup.files.StoredCut;
@@ -120,7 +120,7 @@ class BackupCommandTest {
     run.flush(RunWriter.NO_CURSOR);
     run.cutAfterFlush(
         new StoredCut(
-            4000, new Origin("shop", "id-of-status", List.of()), bounds, 7, List.of(gap)));
+            4000, new BackupOrigin("shop", "id-of-status", List.of()), bounds, 7, List.of(gap)));
 
     TestShell.Result result = list("--verify");
     assertThat(result.exitCode()).isEqualTo(ExitCode.UNHEALTHY);

@@ -15,7 +15,7 @@ import io.cairn.backup.BackupListener.Meter;
 import io.cairn.backup.Restore;
 import io.cairn.backup.files.DirectoryTarget;
 import io.cairn.backup.files.Gap;
-import io.cairn.backup.files.Origin;
+import io.cairn.backup.files.BackupOrigin;
 import io.cairn.backup.files.Run;
 import io.cairn.backup.files.RunWriter;
 import io.cairn.backup.files.StoredChange;
@@ -294,7 +294,7 @@ class RestoreTest {
     }
   }
 
-  private void salvageWithAGap(Origin origin) throws IOException {
+  private void salvageWithAGap(BackupOrigin origin) throws IOException {
     Range lost = new Range(Key.of("d".getBytes(UTF_8)), Key.of("f".getBytes(UTF_8)));
     run.add(put("b", "1", 1));
     run.add(put("d", "old", 1));
@@ -311,7 +311,7 @@ class RestoreTest {
 
   @Test
   void aMissingRangeUndoesNoDeleteInItsOwnCluster() throws IOException {
-    salvageWithAGap(Origin.of(client.describe()));
+    salvageWithAGap(BackupOrigin.of(client.describe()));
     shell.run("put", "d", "live");
     assertThat(restore(folder, "--replace").err())
         .contains("of this cluster", "2 keys in MISSING ranges", "left out");
@@ -322,7 +322,7 @@ class RestoreTest {
 
   @Test
   void aMissingRangeIsNamedAndKeepsItsLiveKeys() throws IOException {
-    salvageWithAGap(new Origin("lost", "", List.of()));
+    salvageWithAGap(new BackupOrigin("lost", "", List.of()));
     shell.run("put", "d", "live");
     shell.run("put", "d2", "live");
     assertThat(restoredWithGaps()).containsExactly("b=1", "d=live", "d2=live", "e=found");

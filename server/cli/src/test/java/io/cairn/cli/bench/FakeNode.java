@@ -9,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongUnaryOperator;
 
 /** A fake node with its own clock. Time passes only while the sender waits. */
-final class FakeNode implements Target, LoopClock {
+final class FakeNode implements BenchTarget, LoopClock {
 
   private record Answer(long nanos, CompletableFuture<Object> future) {}
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
-import io.cairn.client.BulkWriter.Setback;
+import io.cairn.client.BulkWriter.FailedBatch;
 import io.cairn.client.CairnException;
 import java.lang.reflect.Method;
 import java.util.concurrent.TimeUnit;
@@ -20,7 +20,7 @@ class ImportRunTest {
     long beganNanos = System.nanoTime() - TimeUnit.HOURS.toNanos(1);
     long failedNanos = beganNanos + TimeUnit.SECONDS.toNanos(afterSeconds);
     return ImportRun.deservesRepetition(
-        new Setback(failure, 1, beganNanos, failedNanos, failedNanos));
+        new FailedBatch(failure, 1, beganNanos, failedNanos, failedNanos));
   }
 
   @Test

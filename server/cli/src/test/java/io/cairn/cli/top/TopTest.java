@@ -14,7 +14,7 @@ import io.cairn.cli.TestNode;
 import io.cairn.cli.TestShell;
 import io.cairn.cli.shell.DataOut;
 import io.cairn.cli.shell.ExitCode;
-import io.cairn.cli.top.Ranking.Kind;
+import io.cairn.cli.top.TopRanking.Kind;
 import io.cairn.client.CairnClient;
 import io.cairn.node.CairnNode;
 import io.cairn.node.TestNodes;
@@ -135,7 +135,7 @@ class TopTest {
     calls.add(call("app/v1/hot", 50, 50).build());
     calls.add(call("app/v1/warm", 49, 50).build());
     calls.add(call("app/v1/large", 1, 1_000).setUser("billing").build());
-    Ranking ranking = new Ranking(calls, "/:");
+    TopRanking ranking = new TopRanking(calls, "/:");
 
     assertThat(names(ranking, Kind.KEY, 1)).containsExactly("app/v1/large", "app/v1/hot");
     assertThat(names(ranking, Kind.KEY, 100)).hasSize(3);
@@ -178,7 +178,7 @@ class TopTest {
         .setBytes(bytes);
   }
 
-  private static List<String> names(Ranking ranking, Kind kind, int limit) {
+  private static List<String> names(TopRanking ranking, Kind kind, int limit) {
     return ranking.busiest(kind, limit).stream().map(row -> row.name().text()).toList();
   }
 

@@ -6,7 +6,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.client.BulkWriter.Entry;
-import io.cairn.client.BulkWriter.Setback;
+import io.cairn.client.BulkWriter.FailedBatch;
 import io.cairn.client.internal.Call;
 import io.cairn.client.internal.Route;
 import io.cairn.client.internal.Rpc;
@@ -68,7 +68,7 @@ final class Batches<S> {
   private final ClientState client;
   private final BulkWriter.Options options;
   private final Function<S, Entry> entryOf;
-  private final Predicate<Setback> shouldRepeat;
+  private final Predicate<FailedBatch> shouldRepeat;
   private final BiConsumer<List<S>, @Nullable CairnException> onEnd;
   private final Round first;
   private final Executor failures;
@@ -86,7 +86,7 @@ final class Batches<S> {
       ClientState client,
       BulkWriter.Options options,
       Function<S, Entry> entryOf,
-      Predicate<Setback> shouldRepeat,
+      Predicate<FailedBatch> shouldRepeat,
       BiConsumer<List<S>, @Nullable CairnException> onEnd) {
     this.client = client;
     this.options = options;
@@ -287,12 +287,12 @@ final class Batches<S> {
   private void onFailure(List<S> slots, Round round, CairnException failure, long sentNanos) {
     long nowNanos = System.nanoTime();
     long beganNanos = round.repetitions == 0 ? nowNanos : round.beganNanos;
-    Setback setback = new Setback(failure, round.repetitions, beganNanos, sentNanos, nowNanos);
-    failures.execute(() -> sendAgainOrFail(slots, round, setback));
+    FailedBatch failedBatch = new FailedBatch(failure, round.repetitions, beganNanos, sentNanos, nowNanos);
+    failures.execute(() -> sendAgainOrFail(slots, round, failedBatch));
   }
 
-  private void sendAgainOrFail(List<S> slots, Round round, Setback setback) {
-    CairnException failure = setback.failure();
+  private void sendAgainOrFail(List<S> slots, Round round, FailedBatch failedBatch) {
+    CairnException failure = failedBatch.failure();
     Failure reason = failure.reason();
     boolean isUnfit = reason == Failure.INVALID_TRANSACTION && !failure.outcomeUnknown();
     if (slots.size() > 1 && mayDivide(failure)) {
@@ -301,14 +301,14 @@ final class Batches<S> {
         batchBytes = (int) Math.min(batchBytes, bytes / 2);
       }
       send(slots, new Round(true, round.isFenced, 0, 0));
-    } else if (isStopped || !shouldRepeat.test(setback)) {
+    } else if (isStopped || !shouldRepeat.test(failedBatch)) {
       onEnd.accept(slots, failure);
     } else if (isUnfit || reason == Failure.LOCK_LOST) {
       send(slots, new Round(round.isAlone, !isUnfit, 0, 0));
     } else {
       send(
           slots,
-          new Round(round.isAlone, round.isFenced, round.repetitions + 1, setback.beganNanos()));
+          new Round(round.isAlone, round.isFenced, round.repetitions + 1, failedBatch.beganNanos()));
     }
   }
 

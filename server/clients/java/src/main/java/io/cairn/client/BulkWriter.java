@@ -77,7 +77,7 @@ public final class BulkWriter<E extends BulkWriter.Entry> implements AutoCloseab
      * Returns true to send a failed batch again, as a new write. May block, and may run beside the
      * other methods. Must not throw.
      */
-    default boolean shouldRepeat(Setback setback) {
+    default boolean shouldRepeat(FailedBatch failedBatch) {
       return false;
     }
   }
@@ -91,7 +91,7 @@ public final class BulkWriter<E extends BulkWriter.Entry> implements AutoCloseab
    * @param beganNanos when the batch first failed
    * @param sentNanos when it was last sent
    */
-  public record Setback(
+  public record FailedBatch(
       CairnException failure, int repetitions, long beganNanos, long sentNanos, long failedNanos) {
 
     /** Waits until this long after the failure, so that batches that fail together wait once. */

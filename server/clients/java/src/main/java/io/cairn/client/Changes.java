@@ -44,11 +44,11 @@ public final class Changes implements Iterable<ChangeBatch>, AutoCloseable {
 
   private volatile boolean isClientClosed;
 
-  private final Dependents.Dependent dependent =
+  private final OpenResources.Resource resource =
       () -> {
         isClientClosed = true;
         var _ = end(); // the client waits for it
-        return Dependents.DONE;
+        return OpenResources.DONE;
       };
 
   private Changes(ClientState client, WatchOptions options, @Nullable KeptCursor kept) {
@@ -61,7 +61,7 @@ public final class Changes implements Iterable<ChangeBatch>, AutoCloseable {
   static Changes open(ClientState client, WatchOptions options, @Nullable KeptCursor kept) {
     client.callbacks().requireMayBlock();
     Changes changes = new Changes(client, options, kept);
-    client.dependents().add(changes.dependent);
+    client.openResources().add(changes.resource);
     boolean begun = false;
     try {
       changes.streams.start();
@@ -185,8 +185,8 @@ public final class Changes implements Iterable<ChangeBatch>, AutoCloseable {
 
   private CompletableFuture<?> end() {
     streams.close();
-    CompletableFuture<?> saved = kept == null ? Dependents.DONE : kept.end();
-    client.dependents().remove(dependent);
+    CompletableFuture<?> saved = kept == null ? OpenResources.DONE : kept.end();
+    client.openResources().remove(resource);
     return saved;
   }
 }

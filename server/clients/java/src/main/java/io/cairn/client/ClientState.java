@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class ClientState extends CallState implements AutoCloseable {
   private final ClientOptions options;
   private final CallReports reports;
-  private final Dependents dependents;
+  private final OpenResources openResources;
   private final Locks locks;
   private final AsyncCairnClient ownCalls;
   private volatile Runnable onClosed = () -> {};
@@ -35,7 +35,7 @@ final class ClientState extends CallState implements AutoCloseable {
     super(nodes, options, timer, random, clientId);
     this.options = options;
     this.reports = reports;
-    dependents = new Dependents();
+    openResources = new OpenResources();
     locks = new Locks();
     ownCalls = AsyncCairnClient.ofOwnCalls(this);
   }
@@ -44,7 +44,7 @@ final class ClientState extends CallState implements AutoCloseable {
     super(shared, principal, isLastHop);
     options = shared.options;
     reports = shared.reports;
-    dependents = shared.dependents;
+    openResources = shared.openResources;
     locks = shared.locks;
     ownCalls = shared.ownCalls;
   }
@@ -74,15 +74,15 @@ final class ClientState extends CallState implements AutoCloseable {
     return level == ConsistencyLevel.SESSION ? (int) options.maxStaleness().toMillis() : 0;
   }
 
-  /** Like {@link Dependents#await}, but returns at once in the callback of a call. */
+  /** Like {@link OpenResources#await}, but returns at once in the callback of a call. */
   void awaitIfMayBlock(CompletableFuture<?> future, long nanos) {
     if (callbacks().mayBlock()) {
-      Dependents.await(future, nanos);
+      OpenResources.await(future, nanos);
     }
   }
 
-  Dependents dependents() {
-    return dependents;
+  OpenResources openResources() {
+    return openResources;
   }
 
   Locks locks() {
@@ -98,14 +98,14 @@ final class ClientState extends CallState implements AutoCloseable {
   void endBefore(EmbeddedNode node) {
     onClosed =
         node.beforeClose(() -> {
-          var _ = dependents.end(); // the first caller has waited
+          var _ = openResources.end(); // the first caller has waited
         });
   }
 
   @Override
   public void close() {
-    if (callbacks().mayBlock() || dependents.isEmpty()) {
-      var _ = dependents.end().thenRun(this::disconnect); // it does not fail
+    if (callbacks().mayBlock() || openResources.isEmpty()) {
+      var _ = openResources.end().thenRun(this::disconnect); // it does not fail
     } else {
       callbacks().execute(this::close); // this thread must deliver the responses to the last writes
     }

@@ -16,7 +16,7 @@ import java.util.function.Function;
 public interface Codec<T> {
 
   /** UTF-8. */
-  Codec<String> TEXT = of(text -> Text.encode("text", text), bytes -> Text.decode("value", bytes));
+  Codec<String> TEXT = of(text -> RowText.encode("text", text), bytes -> RowText.decode("value", bytes));
 
   /** The bytes themselves. */
   Codec<byte[]> BYTES = of(byte[]::clone, bytes -> bytes);
@@ -56,7 +56,7 @@ public interface Codec<T> {
   static <T> Codec<T> ofText(
       Function<? super T, String> encode, Function<String, ? extends T> decode) {
     return of(
-        value -> Text.encode("text", encode.apply(value)),
-        bytes -> decode.apply(Text.decode("value", bytes)));
+        value -> RowText.encode("text", encode.apply(value)),
+        bytes -> decode.apply(RowText.decode("value", bytes)));
   }
 }

@@ -54,11 +54,11 @@ public final class DistributedKVStore implements AutoCloseable {
    *     path, or if the user has no home and nothing else names a directory
    */
   public DistributedKVStore() {
-    this(EmbeddedNodes.acquire(EmbeddedNodes.defaultDirectory()));
+    this(EmbeddedNodeRegistry.acquire(EmbeddedNodeRegistry.defaultDirectory()));
   }
 
-  private DistributedKVStore(EmbeddedNodes.Shared shared) {
-    this(shared.newClient(), () -> EmbeddedNodes.release(shared));
+  private DistributedKVStore(EmbeddedNodeRegistry.Shared shared) {
+    this(shared.newClient(), () -> EmbeddedNodeRegistry.release(shared));
   }
 
   private DistributedKVStore(CairnClient client, Runnable onClose) {
@@ -74,7 +74,7 @@ public final class DistributedKVStore implements AutoCloseable {
    *     path
    */
   public static DistributedKVStore open(Path dataDirectory) {
-    return new DistributedKVStore(EmbeddedNodes.acquire(dataDirectory));
+    return new DistributedKVStore(EmbeddedNodeRegistry.acquire(dataDirectory));
   }
 
   /**
@@ -105,7 +105,7 @@ public final class DistributedKVStore implements AutoCloseable {
    * @param value may be empty; at most 1 MiB as UTF-8 by default
    */
   public void put(String key, String value, ConsistencyLevel level) {
-    client.put(Text.encode("key", key), Text.encode("value", value), level);
+    client.put(RowText.encode("key", key), RowText.encode("value", value), level);
   }
 
   /**
@@ -116,7 +116,7 @@ public final class DistributedKVStore implements AutoCloseable {
    * }</pre>
    */
   public void put(String key, String value, WriteOption... options) {
-    client.put(Text.encode("key", key), Text.encode("value", value), options);
+    client.put(RowText.encode("key", key), RowText.encode("value", value), options);
   }
 
   /**
@@ -138,8 +138,8 @@ public final class DistributedKVStore implements AutoCloseable {
     new PutAll<>(
             client.state(),
             entries,
-            entry -> Text.encode("key", entry.getKey()),
-            entry -> Text.encode("value", entry.getValue()),
+            entry -> RowText.encode("key", entry.getKey()),
+            entry -> RowText.encode("value", entry.getValue()),
             WriteOptions.of(ConsistencyLevel.STRONG, options))
         .run();
   }
@@ -159,8 +159,8 @@ public final class DistributedKVStore implements AutoCloseable {
    * @throws InvalidRequestException if the value is not text
    */
   public @Nullable String get(String key, ConsistencyLevel level) {
-    VersionedValue value = client.get(Text.encode("key", key), level);
-    return value == null ? null : Text.decode("value", value.value());
+    VersionedValue value = client.get(RowText.encode("key", key), level);
+    return value == null ? null : RowText.decode("value", value.value());
   }
 
   /** Returns those of the keys that exist with their values, in the order given. */
@@ -176,12 +176,12 @@ public final class DistributedKVStore implements AutoCloseable {
   public Map<String, String> multiGet(Collection<String> keys, ConsistencyLevel level) {
     List<String> names = List.copyOf(keys);
     List<@Nullable VersionedValue> values =
-        client.multiGet(names.stream().map(key -> Text.encode("key", key)).toList(), level);
+        client.multiGet(names.stream().map(key -> RowText.encode("key", key)).toList(), level);
     Map<String, String> found = new LinkedHashMap<>();
     for (int i = 0; i < names.size(); i++) {
       VersionedValue value = values.get(i);
       if (value != null) {
-        found.put(names.get(i), Text.decode("value", value.value()));
+        found.put(names.get(i), RowText.decode("value", value.value()));
       }
     }
     return found;
@@ -194,7 +194,7 @@ public final class DistributedKVStore implements AutoCloseable {
 
   /** Returns true if a key exists. */
   public boolean exists(String key, ConsistencyLevel level) {
-    return client.exists(Text.encode("key", key), level);
+    return client.exists(RowText.encode("key", key), level);
   }
 
   /** Deletes a key. Does nothing if the key does not exist. */
@@ -204,7 +204,7 @@ public final class DistributedKVStore implements AutoCloseable {
 
   /** Deletes a key. Does nothing if the key does not exist. */
   public void delete(String key, ConsistencyLevel level) {
-    client.delete(Text.encode("key", key), level);
+    client.delete(RowText.encode("key", key), level);
   }
 
   /** Sets a key to a value if the key does not exist. Returns false if it exists. */
@@ -222,19 +222,19 @@ public final class DistributedKVStore implements AutoCloseable {
    * example because somebody else was faster: read it, and try again.
    */
   public boolean replace(String key, String expected, String value, WriteOption... options) {
-    return putIf(key, value, Condition.value(Text.encode("expected value", expected)), options);
+    return putIf(key, value, Condition.value(RowText.encode("expected value", expected)), options);
   }
 
   private boolean putIf(String key, String value, Condition condition, WriteOption... options) {
     return client
-        .putIf(Text.encode("key", key), Text.encode("value", value), condition, options)
+        .putIf(RowText.encode("key", key), RowText.encode("value", value), condition, options)
         .done();
   }
 
   /** Deletes a key if it has the expected value. Returns false if it has another or none. */
   public boolean delete(String key, String expected) {
     return client
-        .deleteIf(Text.encode("key", key), Condition.value(Text.encode("expected value", expected)))
+        .deleteIf(RowText.encode("key", key), Condition.value(RowText.encode("expected value", expected)))
         .done();
   }
 
@@ -265,7 +265,7 @@ public final class DistributedKVStore implements AutoCloseable {
   private @Nullable String transactOn(
       String key, Function<TextTransaction, @Nullable String> work) {
     return client.transactOn(
-        Text.encode("key", key), transaction -> work.apply(new TextTransaction(transaction)));
+        RowText.encode("key", key), transaction -> work.apply(new TextTransaction(transaction)));
   }
 
   /**
@@ -276,12 +276,12 @@ public final class DistributedKVStore implements AutoCloseable {
    * @return false if the key does not exist
    */
   public boolean setExpiry(String key, Duration ttl) {
-    return client.setExpiry(Text.encode("key", key), ttl);
+    return client.setExpiry(RowText.encode("key", key), ttl);
   }
 
   /** Makes a key permanent. Otherwise like {@link #setExpiry}. */
   public boolean removeExpiry(String key) {
-    return client.removeExpiry(Text.encode("key", key));
+    return client.removeExpiry(RowText.encode("key", key));
   }
 
   /**
@@ -290,7 +290,7 @@ public final class DistributedKVStore implements AutoCloseable {
    * @see CairnClient#extendExpiry
    */
   public boolean extendExpiry(String key, Duration ttl) {
-    return client.extendExpiry(Text.encode("key", key), ttl);
+    return client.extendExpiry(RowText.encode("key", key), ttl);
   }
 
   /**
@@ -302,7 +302,7 @@ public final class DistributedKVStore implements AutoCloseable {
    *     the sum does not fit a long
    */
   public long increment(String key, long delta, WriteOption... options) {
-    return client.increment(Text.encode("key", key), delta, options);
+    return client.increment(RowText.encode("key", key), delta, options);
   }
 
   /**
@@ -360,7 +360,7 @@ public final class DistributedKVStore implements AutoCloseable {
   public Set<String> keys() {
     Set<String> keys = new LinkedHashSet<>();
     try (CloseableIterator<byte[]> iterator = client.keys(allStrong())) {
-      iterator.forEachRemaining(key -> keys.add(Text.decode("key", key)));
+      iterator.forEachRemaining(key -> keys.add(RowText.decode("key", key)));
     }
     return keys;
   }
@@ -378,7 +378,7 @@ public final class DistributedKVStore implements AutoCloseable {
    * <p>Reading the stream throws an {@link InvalidRequestException} if a key is not text.
    */
   public Stream<String> keyStream() {
-    return client.keys(allStrong()).stream().map(key -> Text.decode("key", key));
+    return client.keys(allStrong()).stream().map(key -> RowText.decode("key", key));
   }
 
   /** Returns the entries whose keys start with a prefix, in key order, as a map in memory. */
@@ -394,7 +394,7 @@ public final class DistributedKVStore implements AutoCloseable {
   public Map<String, String> scan(String prefix, int limit) {
     ScanOptions.requirePositive(limit);
     ScanOptions first =
-        ScanOptions.in(KeyRange.prefix(Text.encode("prefix", prefix)))
+        ScanOptions.in(KeyRange.prefix(RowText.encode("prefix", prefix)))
             .at(ConsistencyLevel.STRONG)
             .limit(limit);
     Map<String, String> found = new LinkedHashMap<>();
@@ -406,7 +406,7 @@ public final class DistributedKVStore implements AutoCloseable {
 
   /** Like {@link #scan}, for any number of entries. Close it, as a {@link #keyStream}. */
   public Stream<Map.Entry<String, String>> entryStream(String prefix, ConsistencyLevel level) {
-    return entryStream(ScanOptions.in(KeyRange.prefix(Text.encode("prefix", prefix))).at(level));
+    return entryStream(ScanOptions.in(KeyRange.prefix(RowText.encode("prefix", prefix))).at(level));
   }
 
   /**
@@ -414,19 +414,19 @@ public final class DistributedKVStore implements AutoCloseable {
    */
   public Stream<Map.Entry<String, String>> entryStreamAtOneMoment(String prefix) {
     return entryStream(
-        ScanOptions.in(KeyRange.prefix(Text.encode("prefix", prefix))).atOneMoment());
+        ScanOptions.in(KeyRange.prefix(RowText.encode("prefix", prefix))).atOneMoment());
   }
 
   private Stream<Map.Entry<String, String>> entryStream(ScanOptions options) {
     return client.scan(options).stream()
         .map(entry ->
             Map.entry(
-                Text.decode("key", entry.key()), Text.decode("value", entry.value().value())));
+                RowText.decode("key", entry.key()), RowText.decode("value", entry.value().value())));
   }
 
   /** Counts the keys that start with a prefix. It reads them all, so many keys take long. */
   public long count(String prefix) {
-    KeyRange range = KeyRange.prefix(Text.encode("prefix", prefix));
+    KeyRange range = KeyRange.prefix(RowText.encode("prefix", prefix));
     try (Stream<byte[]> keys =
         client.keys(ScanOptions.in(range).at(ConsistencyLevel.STRONG)).stream()) {
       return keys.count();
@@ -446,7 +446,7 @@ public final class DistributedKVStore implements AutoCloseable {
     if (prefix.isEmpty()) {
       throw new IllegalArgumentException("the prefix is empty, which would mean every key");
     }
-    return Text.encode("prefix", prefix);
+    return RowText.encode("prefix", prefix);
   }
 
   /**
@@ -543,7 +543,7 @@ public final class DistributedKVStore implements AutoCloseable {
    * @param ttl the time from the program's death until the key expires; at least 1 s in practice
    */
   public KeptKey keep(String key, String value, Duration ttl) {
-    return client.keep(Text.encode("key", key), Text.encode("value", value), ttl);
+    return client.keep(RowText.encode("key", key), RowText.encode("value", value), ttl);
   }
 
   /**
@@ -554,7 +554,7 @@ public final class DistributedKVStore implements AutoCloseable {
    * @throws IllegalStateException if this thread already holds the lock
    */
   public Lock lock(String name, Duration ttl) {
-    return client.lock(Text.encode("name", name), ttl);
+    return client.lock(RowText.encode("name", name), ttl);
   }
 
   /**
@@ -562,12 +562,12 @@ public final class DistributedKVStore implements AutoCloseable {
    * somebody else still holds the lock after that time.
    */
   public @Nullable Lock tryLock(String name, Duration ttl, Duration wait) {
-    return client.tryLock(Text.encode("name", name), ttl, wait);
+    return client.tryLock(RowText.encode("name", name), ttl, wait);
   }
 
   /** Returns who holds a lock; null if it is free, or its value does not name a process. */
   public @Nullable LockHolder lockHolderOrNull(String name) {
-    return client.lockHolderOrNull(Text.encode("name", name));
+    return client.lockHolderOrNull(RowText.encode("name", name));
   }
 
   /**
@@ -579,7 +579,7 @@ public final class DistributedKVStore implements AutoCloseable {
    * @param leads called when this candidate is elected; it leads until the callback returns
    */
   public Election election(String name, String candidate, Duration ttl, Consumer<Lock> leads) {
-    return client.election(Text.encode("name", name), candidate, ttl, leads);
+    return client.election(RowText.encode("name", name), candidate, ttl, leads);
   }
 
   /**

@@ -45,7 +45,7 @@ public final class Election implements AutoCloseable {
 
   /** The thread that waits for the lock, and runs the function. */
   final class Candidate extends Thread {
-    private final Dependents.Dependent dependent = Election.this::withdraw;
+    private final OpenResources.Resource resource = Election.this::withdraw;
 
     private Candidate() {
       super("cairn-election");
@@ -61,7 +61,7 @@ public final class Election implements AutoCloseable {
       try {
         campaign();
       } finally {
-        state.dependents().remove(dependent);
+        state.openResources().remove(resource);
         ended.complete(true);
       }
     }
@@ -94,7 +94,7 @@ public final class Election implements AutoCloseable {
       throw CairnException.of(Failure.KEY_EMPTY, "The name of an election must not be empty.");
     }
     Election election = new Election(state, client, key.clone(), candidate, ttl, leads);
-    state.dependents().add(election.thread.dependent);
+    state.openResources().add(election.thread.resource);
     election.thread.start();
     return election;
   }
@@ -219,6 +219,6 @@ public final class Election implements AutoCloseable {
   private CompletableFuture<?> withdraw() {
     closed = true;
     thread.interrupt();
-    return thread.equals(Thread.currentThread()) ? Dependents.DONE : ended;
+    return thread.equals(Thread.currentThread()) ? OpenResources.DONE : ended;
   }
 }

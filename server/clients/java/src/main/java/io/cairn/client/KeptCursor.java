@@ -112,7 +112,7 @@ final class KeptCursor {
 
   /** Stores the newest cursor if needed. The future completes when that has succeeded or failed. */
   synchronized CompletableFuture<?> end() {
-    return state.dependents().finishBeforeEnd(put.thenCompose(earlier -> endOf()));
+    return state.openResources().finishBeforeEnd(put.thenCompose(earlier -> endOf()));
   }
 
   private synchronized CompletableFuture<?> endOf() {

@@ -19,14 +19,14 @@ public final class KeptKey implements AutoCloseable {
   private final byte[] key;
   private final byte[] value;
   private final Duration ttl;
-  private final Dependents.Dependent dependent =
+  private final OpenResources.Resource resource =
       () -> {
         var _ = delete(); // the client waits for it
-        return Dependents.DONE;
+        return OpenResources.DONE;
       };
 
   // Guarded by this
-  private CompletableFuture<?> put = Dependents.DONE;
+  private CompletableFuture<?> put = OpenResources.DONE;
   private @Nullable CompletableFuture<?> deleted;
 
   private KeptKey(ClientState state, byte[] key, byte[] value, Duration ttl) {
@@ -53,7 +53,7 @@ public final class KeptKey implements AutoCloseable {
 
   private synchronized CompletableFuture<Long> begin() {
     WriteOption.expireAfter(ttl); // rejects an invalid ttl before anything is registered
-    state.dependents().add(dependent);
+    state.openResources().add(resource);
     return write();
   }
 
@@ -92,8 +92,8 @@ public final class KeptKey implements AutoCloseable {
       CompletableFuture<?> deletion =
           put.handle((version, failure) -> true) // a put under way could bring the key back
               .thenCompose(over -> state.ownCalls().deleteIf(key, Condition.value(value)));
-      deleted = state.dependents().finishBeforeEnd(deletion);
-      state.dependents().remove(dependent);
+      deleted = state.openResources().finishBeforeEnd(deletion);
+      state.openResources().remove(resource);
     }
     return deleted;
   }

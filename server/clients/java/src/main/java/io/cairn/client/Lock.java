@@ -50,8 +50,8 @@ public final class Lock implements AutoCloseable {
 
   private final boolean continuesStreak;
 
-  private final Dependents.Dependent dependent =
-      new Dependents.Dependent() {
+  private final OpenResources.Resource resource =
+      new OpenResources.Resource() {
         @Override
         public CompletableFuture<?> stop() {
           return lose();
@@ -71,7 +71,7 @@ public final class Lock implements AutoCloseable {
   private volatile long heldUntilNanos;
 
   private volatile boolean isLost;
-  private volatile CompletableFuture<?> queueLeft = Dependents.DONE;
+  private volatile CompletableFuture<?> queueLeft = OpenResources.DONE;
   private final AtomicBoolean closed = new AtomicBoolean();
   private final CompletableFuture<Boolean> released = new CompletableFuture<>();
 
@@ -111,7 +111,7 @@ public final class Lock implements AutoCloseable {
    * @throws CairnException if the client is being closed
    */
   void begin() {
-    state.dependents().add(dependent);
+    state.openResources().add(resource);
     state.locks().onTaken(this);
     renewAt(heldUntilNanos - heldNanos() + ttl.toNanos() / 3);
     watchTime();
@@ -176,7 +176,7 @@ public final class Lock implements AutoCloseable {
       }
       listeners.clear();
     }
-    return Dependents.allOf(told);
+    return OpenResources.allOf(told);
   }
 
   // Renewal
@@ -246,10 +246,10 @@ public final class Lock implements AutoCloseable {
       CompletableFuture<Boolean> isWanted = release(state, key, owner, ttl);
       var _ = // it does not fail
           state
-              .dependents()
+              .openResources()
               .finishBeforeEnd(isWanted)
               .thenRun(() -> onReleased(isWanted.join() || continuesStreak ? heldNanos : 0));
-      state.dependents().remove(dependent);
+      state.openResources().remove(resource);
     }
     return released;
   }

@@ -37,7 +37,7 @@ final class LockQueue {
   private volatile boolean hasJoined;
 
   private volatile boolean isLeaving;
-  private volatile CompletableFuture<?> joining = Dependents.DONE;
+  private volatile CompletableFuture<?> joining = OpenResources.DONE;
 
   /**
    * @param id 16 random hexadecimal digits

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * <p>However the wait ends, it leaves no key behind. A put whose answer nobody waits for is undone
  * in the background.
  */
-final class LockWait implements Dependents.Dependent {
+final class LockWait implements OpenResources.Resource {
   private static final SecureRandom RANDOM = new SecureRandom();
 
   /** A waiter that does not take a free lock within this time counts as dead. */
@@ -102,7 +102,7 @@ final class LockWait implements Dependents.Dependent {
           "This thread already holds the lock, so it would wait for itself: locks are not"
               + " reentrant.");
     }
-    state.dependents().add(this);
+    state.openResources().add(this);
     Lock lock = null;
     try {
       lock = awaitOrNull();
@@ -197,7 +197,7 @@ final class LockWait implements Dependents.Dependent {
   private CompletableFuture<?> undo(CompletableFuture<Written> put, byte[] owner) {
     cleanups.removeIf(CompletableFuture::isDone);
     return state
-        .dependents()
+        .openResources()
         .finishBeforeEnd(
             put.handle((written, failure) -> failure == null ? written.done() : mayApply(failure))
                 .thenCompose(taken ->
@@ -394,14 +394,14 @@ final class LockWait implements Dependents.Dependent {
     }
     boolean skipped = lock != null && isFree && untilMyTurnNanos() <= 0;
     CompletableFuture<?> left =
-        state.dependents().finishBeforeEnd(queue.leave(skipped ? queue.ahead() : List.of()));
-    state.dependents().remove(this);
+        state.openResources().finishBeforeEnd(queue.leave(skipped ? queue.ahead() : List.of()));
+    state.openResources().remove(this);
     ended.complete(true);
     if (lock != null) {
       lock.closeAfter(left);
     } else if (lastFailure == null) { // otherwise no node answers
       cleanups.add(left);
-      Dependents.await(Dependents.allOf(cleanups), ANSWER_NANOS);
+      OpenResources.await(OpenResources.allOf(cleanups), ANSWER_NANOS);
     }
   }
 

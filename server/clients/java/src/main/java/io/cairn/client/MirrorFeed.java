@@ -44,10 +44,10 @@ final class MirrorFeed {
   private final long maxBytes;
   private final CompletableFuture<Boolean> loaded = new CompletableFuture<>();
   private final FutureTask<Boolean> task = new FutureTask<>(this::run, true);
-  private final Dependents.Dependent dependent =
+  private final OpenResources.Resource resource =
       () -> {
         close();
-        return Dependents.DONE;
+        return OpenResources.DONE;
       };
 
   private volatile MirrorEntries published = new MirrorEntries();
@@ -71,7 +71,7 @@ final class MirrorFeed {
   static MirrorFeed open(ClientState client, byte[] prefix, long maxBytes) {
     client.callbacks().requireMayBlock();
     MirrorFeed feed = new MirrorFeed(client, prefix, maxBytes);
-    client.dependents().add(feed.dependent);
+    client.openResources().add(feed.resource);
     client.callbacks().execute(feed.task);
     try {
       if (!CairnClient.await(feed.loaded, false)) {
@@ -109,7 +109,7 @@ final class MirrorFeed {
   void close() {
     task.cancel(true);
     loaded.completeExceptionally(CairnException.closedMeanwhile());
-    client.dependents().remove(dependent);
+    client.openResources().remove(resource);
   }
 
   private void run() {

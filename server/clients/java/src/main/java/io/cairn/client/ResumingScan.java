@@ -8,7 +8,7 @@ import io.cairn.client.ScanStream.Chunk;
 import io.cairn.client.ScanStream.End;
 import io.cairn.client.ScanStream.Event;
 import io.cairn.client.internal.Failures;
-import io.cairn.client.internal.MomentLeaders;
+import io.cairn.client.internal.SnapshotReadLeaders;
 import io.cairn.client.internal.Node;
 import io.cairn.client.internal.Oversize;
 import io.cairn.client.internal.Probe;
@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>If the stream breaks, another one is opened after the last item that the caller got, from
  * whichever node then serves the next keys. A snapshot read fails instead. Over several
- * shards, it reads the parts of an {@link OpenMoment}.
+ * shards, it reads the parts of a {@link SnapshotReadHandle}.
  *
  * <p>A scan that the caller forgot to close ends when it is garbage collected. Until then it holds
  * two chunks and the stream's flow-control window (up to 8 MiB) in the client, and counts towards
@@ -109,11 +109,11 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
    */
   private static final class Current<Q, A, T> {
     private @Nullable ScanStream<Q, A, T> stream;
-    private volatile @Nullable OpenMoment moment;
+    private volatile @Nullable SnapshotReadHandle moment;
 
     synchronized void closeAll() {
       close();
-      OpenMoment open = moment;
+      SnapshotReadHandle open = moment;
       moment = null;
       if (open != null) {
         open.close();
@@ -158,7 +158,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
   }
 
   private void advance() throws InterruptedException {
-    OpenMoment moment = current.moment;
+    SnapshotReadHandle moment = current.moment;
     if ((options.limit() > 0 && returned >= options.limit())
         || (moment != null && !moment.hasPart())) {
       close();
@@ -197,7 +197,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     if (client.isClosed()) {
       throw fail(Failures.closedMeanwhile(), null);
     }
-    OpenMoment moment = current.moment;
+    SnapshotReadHandle moment = current.moment;
     if (moment != null) {
       openPart(moment);
       return;
@@ -217,8 +217,8 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
       return;
     }
     boolean hasParts = options.oneMoment() && shard != lastShard(map);
-    MomentLeaders leaders =
-        hasParts ? new MomentLeaders(client, map, range.start(), range.end()) : null;
+    SnapshotReadLeaders leaders =
+        hasParts ? new SnapshotReadLeaders(client, map, range.start(), range.end()) : null;
     node = leaders == null ? client.wayTo(node) : leaders.way(node);
     if (node.equals(brokenNode)) {
       node.reconnect();
@@ -230,11 +230,11 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     }
   }
 
-  private void takeMoment(Node node, MomentLeaders leaders) throws InterruptedException {
+  private void takeMoment(Node node, SnapshotReadLeaders leaders) throws InterruptedException {
     Probe lost = leaders.lostProbeOrNull(Math.min(retries.leftNanos(), retries.attemptNanos()));
     FailureStatus failure;
     if (lost == null) {
-      OpenMoment moment = new OpenMoment(node, client.principal(), options, rpc.keysOnly());
+      SnapshotReadHandle moment = new SnapshotReadHandle(node, client.principal(), options, rpc.keysOnly());
       current.moment = moment;
       failure = moment.takeOrRefuse(retries.attemptNanos(), retries.leftNanos());
     } else {
@@ -248,7 +248,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     }
   }
 
-  private void openPart(OpenMoment moment) throws InterruptedException {
+  private void openPart(SnapshotReadHandle moment) throws InterruptedException {
     MomentPart part = moment.part();
     if (map().nodeOrNull(part.getNodeId()) == null) {
       client.cluster().awaitRefresh();
@@ -375,7 +375,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     current.close();
     retries.onProgress();
     KeyRange rest = open.rest;
-    OpenMoment moment = current.moment;
+    SnapshotReadHandle moment = current.moment;
     if (moment != null) {
       moment.onPartRead();
     } else if (rest == null) {
@@ -419,7 +419,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     }
     open.hasAnswered = true;
     hasMoment = options.oneMoment();
-    OpenMoment moment = current.moment;
+    SnapshotReadHandle moment = current.moment;
     if (moment != null) {
       moment.onChunk();
     }

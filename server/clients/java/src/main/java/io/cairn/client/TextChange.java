@@ -22,7 +22,7 @@ public final class TextChange {
    * @throws InvalidRequestException if the key is not text
    */
   public String key() {
-    return Text.decode("key", change.key());
+    return RowText.decode("key", change.key());
   }
 
   /**
@@ -32,12 +32,12 @@ public final class TextChange {
    */
   public @Nullable String value() {
     byte[] value = change.value();
-    return value == null ? null : Text.decode("value", value);
+    return value == null ? null : RowText.decode("value", value);
   }
 
   /** True if the change sets or deletes this key. */
   public boolean concerns(String key) {
-    return change.concerns(Text.encode("key", key));
+    return change.concerns(RowText.encode("key", key));
   }
 
   /**

@@ -25,13 +25,13 @@ public final class TextTransaction {
    * @throws InvalidRequestException if the value is not text
    */
   public @Nullable String get(String key) {
-    byte[] value = transaction.get(Text.encode("key", key));
-    return value == null ? null : Text.decode("value", value);
+    byte[] value = transaction.get(RowText.encode("key", key));
+    return value == null ? null : RowText.decode("value", value);
   }
 
   /** Returns true if a key exists. */
   public boolean exists(String key) {
-    return transaction.exists(Text.encode("key", key));
+    return transaction.exists(RowText.encode("key", key));
   }
 
   /**
@@ -53,8 +53,8 @@ public final class TextTransaction {
   public Map<String, String> scan(String prefix, int limit) {
     Map<String, String> entries = new LinkedHashMap<>();
     transaction
-        .scan(KeyRange.prefix(Text.encode("prefix", prefix)), limit)
-        .forEach((key, value) -> entries.put(Text.decode("key", key), Text.decode("value", value)));
+        .scan(KeyRange.prefix(RowText.encode("prefix", prefix)), limit)
+        .forEach((key, value) -> entries.put(RowText.decode("key", key), RowText.decode("value", value)));
     return entries;
   }
 
@@ -64,12 +64,12 @@ public final class TextTransaction {
    * @param options a time to live, or none
    */
   public void put(String key, String value, WriteOption... options) {
-    transaction.put(Text.encode("key", key), Text.encode("value", value), options);
+    transaction.put(RowText.encode("key", key), RowText.encode("value", value), options);
   }
 
   /** Deletes a key. */
   public void delete(String key) {
-    transaction.delete(Text.encode("key", key));
+    transaction.delete(RowText.encode("key", key));
   }
 
   /**
@@ -83,7 +83,7 @@ public final class TextTransaction {
           "the prefix is empty, which would mean every key: for that, clear KeyRange.all() in a"
               + " transaction of CairnClient");
     }
-    transaction.clear(KeyRange.prefix(Text.encode("prefix", prefix)));
+    transaction.clear(KeyRange.prefix(RowText.encode("prefix", prefix)));
   }
 
   /**
@@ -93,7 +93,7 @@ public final class TextTransaction {
    * @param options a time to live applies only if the key does not exist yet
    */
   public void increment(String key, long delta, WriteOption... options) {
-    transaction.increment(Text.encode("key", key), delta, options);
+    transaction.increment(RowText.encode("key", key), delta, options);
   }
 
   /**

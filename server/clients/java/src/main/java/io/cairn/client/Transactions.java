@@ -24,7 +24,7 @@ final class Transactions {
 
   private final ClientState state;
   private final CairnClient client;
-  private final KeyTurns turns = new KeyTurns();
+  private final KeyMutexes turns = new KeyMutexes();
 
   Transactions(ClientState state, CairnClient client) {
     this.state = state;
@@ -34,7 +34,7 @@ final class Transactions {
   /** Runs a function that uses only this key, taking turns with the client's other threads. */
   <T extends @Nullable Object> T runOn(byte[] key, Function<Transaction, T> work) {
     state.callbacks().requireMayBlock();
-    try (KeyTurns.Turn turn = turns.take(key, state.options().deadline())) {
+    try (KeyMutexes.Turn turn = turns.take(key, state.options().deadline())) {
       NavigableMap<byte[], Transaction.Found> known = new TreeMap<>(Arrays::compareUnsigned);
       Transaction.Found inherited = turn.inheritedOrNull();
       if (inherited != null) {
@@ -101,7 +101,7 @@ final class Transactions {
   private static void requireDone(Transaction transaction, @Nullable Object result) {
     transaction.end();
     // Without writes nothing can commit in part, and a stream is most likely a view of the reads.
-    String work = UnfinishedWork.findOrNull(result, transaction.onlyReads());
+    String work = DeferredWorkCheck.findOrNull(result, transaction.onlyReads());
     if (work != null || transaction.isUsedLate()) {
       throw new IllegalStateException(
           "The transaction's function has "

@@ -43,7 +43,7 @@ public final class Txn {
 
   /** Writes only if the key does not exist. */
   public Txn ifAbsent(String key) {
-    return ifAbsent(Text.encode("key", key));
+    return ifAbsent(RowText.encode("key", key));
   }
 
   /** Writes only if the key exists. */
@@ -53,7 +53,7 @@ public final class Txn {
 
   /** Writes only if the key exists. */
   public Txn ifPresent(String key) {
-    return ifPresent(Text.encode("key", key));
+    return ifPresent(RowText.encode("key", key));
   }
 
   /** Writes only if the key has this value. */
@@ -63,7 +63,7 @@ public final class Txn {
 
   /** Writes only if the key has this value. */
   public Txn ifValue(String key, String value) {
-    return ifValue(Text.encode("key", key), Text.encode("value", value));
+    return ifValue(RowText.encode("key", key), RowText.encode("value", value));
   }
 
   /**
@@ -81,7 +81,7 @@ public final class Txn {
    * @param version as for {@link Condition#version}
    */
   public Txn ifVersion(String key, long version) {
-    return ifVersion(Text.encode("key", key), version);
+    return ifVersion(RowText.encode("key", key), version);
   }
 
   /**
@@ -126,7 +126,7 @@ public final class Txn {
    * @param options a time to live, or none
    */
   public Txn put(String key, String value, WriteOption... options) {
-    return put(Text.encode("key", key), Text.encode("value", value), options);
+    return put(RowText.encode("key", key), RowText.encode("value", value), options);
   }
 
   /** Deletes a key. */
@@ -137,7 +137,7 @@ public final class Txn {
 
   /** Deletes a key. */
   public Txn delete(String key) {
-    return delete(Text.encode("key", key));
+    return delete(RowText.encode("key", key));
   }
 
   /**
@@ -162,7 +162,7 @@ public final class Txn {
    * @param options a time to live applies only if the key does not exist yet
    */
   public Txn increment(String key, long delta, WriteOption... options) {
-    return increment(Text.encode("key", key), delta, options);
+    return increment(RowText.encode("key", key), delta, options);
   }
 
   /** Deletes all keys of a range. Must come before all other writes. */
@@ -179,7 +179,7 @@ public final class Txn {
 
   /** Returns what the key had before the writes, in {@link TxnResult#found}. */
   public Txn get(String key) {
-    return get(Text.encode("key", key));
+    return get(RowText.encode("key", key));
   }
 
   /** Writes only if nothing in the ranges has changed. */

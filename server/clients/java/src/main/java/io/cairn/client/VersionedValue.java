@@ -25,7 +25,7 @@ public record VersionedValue(byte[] value, long version, long modifiedMillis, lo
    * @throws InvalidRequestException if the value is not UTF-8
    */
   public String text() {
-    return Text.decode("value", value);
+    return RowText.decode("value", value);
   }
 
   @Override

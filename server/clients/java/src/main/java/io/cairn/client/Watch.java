@@ -46,12 +46,12 @@ public final class Watch implements AutoCloseable {
   /** The thread that is calling the listener, or the callbacks of {@link #begun}. */
   private volatile @Nullable Thread reporter;
 
-  private final Dependents.Dependent dependent =
-      new Dependents.Dependent() {
+  private final OpenResources.Resource resource =
+      new OpenResources.Resource() {
         @Override
         public CompletableFuture<?> stop() {
           streams.close();
-          return isReporter() ? Dependents.DONE : quiet;
+          return isReporter() ? OpenResources.DONE : quiet;
         }
 
         @Override
@@ -99,7 +99,7 @@ public final class Watch implements AutoCloseable {
   }
 
   private void start() {
-    client.dependents().add(dependent);
+    client.openResources().add(resource);
     try {
       streams.start();
     } catch (CairnException invalid) {
@@ -174,9 +174,9 @@ public final class Watch implements AutoCloseable {
     streams.close();
     quiet.complete(true);
     if (kept != null) {
-      Dependents.await(kept.end(), client.options().deadline().toNanos());
+      OpenResources.await(kept.end(), client.options().deadline().toNanos());
     }
-    client.dependents().remove(dependent);
+    client.openResources().remove(resource);
     saved.complete(true);
     reporter = null;
     Throwable cause = failure == null ? CairnException.closedMeanwhile() : failure;
@@ -224,7 +224,7 @@ public final class Watch implements AutoCloseable {
   public void close() {
     streams.close();
     if (kept != null && !isReporter()) {
-      client.awaitIfMayBlock(saved, Dependents.PATIENCE_NANOS);
+      client.awaitIfMayBlock(saved, OpenResources.PATIENCE_NANOS);
     }
   }
 }

@@ -6,7 +6,7 @@ import com.google.protobuf.ByteString;
 import io.cairn.api.FeedCursors;
 import io.cairn.replication.core.position.Bound;
 import io.cairn.replication.core.position.Cursor;
-import io.cairn.replication.core.position.Place;
+import io.cairn.replication.core.position.FeedPosition;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.v1.ResponseHeader;
 import java.util.HashMap;
@@ -64,7 +64,7 @@ final class WatchBarrier {
       byShard.put(header.getShard(), header);
     }
     boolean isBehind = false;
-    for (Place place : places(cursor)) {
+    for (FeedPosition place : places(cursor)) {
       ResponseHeader leader = byShard.get(place.shard());
       if (leader == null) {
         return Verdict.OTHER_SHARDS;
@@ -78,7 +78,7 @@ final class WatchBarrier {
     return isBehind ? Verdict.BEHIND : Verdict.PASSED;
   }
 
-  private List<Place> places(byte[] bytes) {
+  private List<FeedPosition> places(byte[] bytes) {
     Cursor cursor = requireNonNull(FeedCursors.readOrNull(ByteString.copyFrom(bytes))).cursor();
     return cursor.places().stream().filter(place -> !place.keysOf(watched).isEmpty()).toList();
   }

@@ -74,7 +74,7 @@ public final class WatchOptions {
 
   /** One key or several. */
   public static WatchOptions key(String... keys) {
-    return key(Arrays.stream(keys).map(key -> Text.encode("key", key)).toArray(byte[][]::new));
+    return key(Arrays.stream(keys).map(key -> RowText.encode("key", key)).toArray(byte[][]::new));
   }
 
   /** All keys that start with these bytes. */
@@ -84,7 +84,7 @@ public final class WatchOptions {
 
   /** All keys that start with this text. */
   public static WatchOptions prefix(String prefix) {
-    return prefix(Text.encode("key", prefix));
+    return prefix(RowText.encode("key", prefix));
   }
 
   /** The keys of one range or several. */
@@ -132,7 +132,7 @@ public final class WatchOptions {
 
   /** Makes the watch save its cursor in a key of the store. See {@link #cursorIn(byte[])}. */
   public WatchOptions cursorIn(String newKey) {
-    return cursorIn(Text.encode("key", newKey));
+    return cursorIn(RowText.encode("key", newKey));
   }
 
   /** Reports only changes of these types. */

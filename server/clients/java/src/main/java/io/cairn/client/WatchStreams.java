@@ -7,7 +7,7 @@ import io.cairn.api.FeedCursors;
 import io.cairn.client.internal.Failures;
 import io.cairn.client.internal.Node;
 import io.cairn.client.internal.Oversize;
-import io.cairn.client.internal.Pulse;
+import io.cairn.client.internal.ConnectionLiveness;
 import io.cairn.client.internal.ReadAhead;
 import io.cairn.client.internal.ShardMap;
 import io.cairn.client.internal.WatchShards;
@@ -125,7 +125,7 @@ final class WatchStreams implements AutoCloseable {
     /** The node, or its sibling that carries this call. */
     private final Node carrier;
 
-    private final Pulse pulse;
+    private final ConnectionLiveness pulse;
     private final ReadAhead ahead = new ReadAhead(budget);
     private final WatchRequest request;
     private final ClientCall<WatchRequest, WatchResponse> call;

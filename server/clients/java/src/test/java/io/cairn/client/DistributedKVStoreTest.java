@@ -72,28 +72,28 @@ class DistributedKVStoreTest {
   @Test
   void theDefaultDirectoryIsTheUsersUnlessAPropertyNamesOne() {
     String home = System.getProperty("user.home");
-    assertThat(EmbeddedNodes.defaultDirectory(null, null, home))
+    assertThat(EmbeddedNodeRegistry.defaultDirectory(null, null, home))
         .isEqualTo(Path.of(home, ".cairn", "embedded"));
-    assertThat(EmbeddedNodes.defaultDirectory("", "", home))
+    assertThat(EmbeddedNodeRegistry.defaultDirectory("", "", home))
         .isEqualTo(Path.of(home, ".cairn", "embedded"));
-    assertThat(EmbeddedNodes.defaultDirectory(null, "b", home)).isEqualTo(Path.of("b"));
-    assertThat(EmbeddedNodes.defaultDirectory("a", "b", home)).isEqualTo(Path.of("a"));
+    assertThat(EmbeddedNodeRegistry.defaultDirectory(null, "b", home)).isEqualTo(Path.of("b"));
+    assertThat(EmbeddedNodeRegistry.defaultDirectory("a", "b", home)).isEqualTo(Path.of("a"));
   }
 
   /** Java reports such home directories for a user without an account and for service users. */
   @Test
   void withoutAHomeItAsksForADirectory() {
     for (String home : List.of("?", "", directory.resolve("nonexistent").toString())) {
-      assertThatThrownBy(() -> EmbeddedNodes.defaultDirectory(null, null, home))
+      assertThatThrownBy(() -> EmbeddedNodeRegistry.defaultDirectory(null, null, home))
           .isInstanceOf(IllegalStateException.class)
           .hasMessageContaining("set the environment variable CAIRN_DATA_DIR");
-      assertThat(EmbeddedNodes.defaultDirectory(null, "b", home)).isEqualTo(Path.of("b"));
+      assertThat(EmbeddedNodeRegistry.defaultDirectory(null, "b", home)).isEqualTo(Path.of("b"));
     }
   }
 
   @Test
   void withoutANodeOnTheClassPathItSaysWhatToAdd() {
-    assertThatThrownBy(() -> EmbeddedNodes.provider(ClassLoader.getPlatformClassLoader()))
+    assertThatThrownBy(() -> EmbeddedNodeRegistry.provider(ClassLoader.getPlatformClassLoader()))
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("io.cairn:cairn-server-node")
         .hasMessageContaining("DistributedKVStore.connect");

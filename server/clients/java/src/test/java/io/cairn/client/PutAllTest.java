@@ -274,8 +274,8 @@ class PutAllTest {
           }
 
           @Override
-          public boolean shouldRepeat(BulkWriter.Setback setback) {
-            return setback.repetitions() < 2;
+          public boolean shouldRepeat(BulkWriter.FailedBatch failedBatch) {
+            return failedBatch.repetitions() < 2;
           }
         };
     BulkWriter.Options options =

@@ -33,12 +33,12 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Authenticates and authorises the calls of the client port. It intercepts every service, so a call is checked against its {@link Rules rule} before the node serves or forwards it. Calls from this process bypass it. One thread calls {@link #look}; the other methods are thread-safe.
+ * Authenticates and authorises the calls of the client port. It intercepts every service, so a call is checked against its {@link AccessRules rule} before the node serves or forwards it. Calls from this process bypass it. One thread calls {@link #maybeReload}; the other methods are thread-safe.
  */
 public final class Access {
 
   /** The origin of a connection's latest call. Keeping it saves hashing the token for each call. */
-  private static final Attributes.Key<AtomicReference<Origin>> LATEST =
+  private static final Attributes.Key<AtomicReference<CallOrigin>> LATEST =
       Attributes.Key.create("cairn-origin");
 
   /** The calls with which an operator finds out why a node does not serve. */
@@ -59,7 +59,7 @@ public final class Access {
   private final Sampler sampler = new Sampler();
   private final boolean hasSecurePeers;
   private final boolean requiresCertificate;
-  private final Map<Integer, Origin> peers = new ConcurrentHashMap<>();
+  private final Map<Integer, CallOrigin> peers = new ConcurrentHashMap<>();
   private final Set<GuardedStream<?, ?>> streams = ConcurrentHashMap.newKeySet();
 
   private volatile boolean isHeldBack;
@@ -99,8 +99,8 @@ public final class Access {
   }
 
   /** Reloads the access file if it has changed, and ends the streams that it no longer allows. */
-  public void look() {
-    if (file != null && file.look()) {
+  public void maybeReload() {
+    if (file != null && file.maybeReload()) {
       log.uses(file.value());
       streams.forEach(GuardedStream::check);
     }
@@ -111,14 +111,14 @@ public final class Access {
     return new ServerTransportFilter() {
       @Override
       public Attributes transportReady(Attributes transport) {
-        Origin first = new Origin(Access.this, Connection.of(transport, tls), null);
+        CallOrigin first = new CallOrigin(Access.this, Connection.of(transport, tls), null);
         return transport.toBuilder().set(LATEST, new AtomicReference<>(first)).build();
       }
     };
   }
 
   public ServerServiceDefinition guard(ServerServiceDefinition service) {
-    if (Rules.isOpen(service.getServiceDescriptor().getName())) {
+    if (AccessRules.isOpen(service.getServiceDescriptor().getName())) {
       return service;
     }
     ServerServiceDefinition.Builder guarded =
@@ -128,7 +128,7 @@ public final class Access {
   }
 
   private <Q, R> ServerMethodDefinition<Q, R> guard(ServerMethodDefinition<Q, R> method) {
-    Rules.Rule<Q> rule = Rules.of(method.getMethodDescriptor());
+    AccessRules.Rule<Q> rule = AccessRules.of(method.getMethodDescriptor());
     return method.withServerCallHandler(
         (call, headers) -> begin(call, headers, rule, method.getServerCallHandler()));
   }
@@ -136,12 +136,12 @@ public final class Access {
   private <Q, R> ServerCall.Listener<Q> begin(
       ServerCall<Q, R> call,
       Metadata headers,
-      Rules.Rule<Q> usual,
+      AccessRules.Rule<Q> usual,
       ServerCallHandler<Q, R> service) {
-    Origin caller = originOf(call, headers);
-    Origin origin = headers.containsKey(Forwarding.RELAYED) ? caller.asRelayed() : caller;
-    Rules.Rule<Q> rule =
-        origin.isForwarded() ? Rules.ofForwarded(call.getMethodDescriptor()) : usual;
+    CallOrigin caller = originOf(call, headers);
+    CallOrigin origin = headers.containsKey(Forwarding.RELAYED) ? caller.asRelayed() : caller;
+    AccessRules.Rule<Q> rule =
+        origin.isForwarded() ? AccessRules.ofForwarded(call.getMethodDescriptor()) : usual;
     FailureStatus refusal =
         isHeldBack && !DIAGNOSTIC.contains(GuardedCall.name(call))
             ? HELD_BACK
@@ -157,19 +157,19 @@ public final class Access {
     if (GuardedCall.name(call).equals(KvGrpc.getPipelineMethod().getFullMethodName())) {
       // Ending this stream would leave the outcome of its writes unknown. It refuses operations.
       return Contexts.interceptCall(
-          Context.current().withValue(Origin.CURRENT, origin), call, headers, service);
+          Context.current().withValue(CallOrigin.CURRENT, origin), call, headers, service);
     }
     GuardedStream<Q, R> guarded = new GuardedStream<>(call, origin, rule, log);
     return guarded.guard(Principals.start(origin.principal(), guarded, headers, service), streams);
   }
 
-  private Origin originOf(ServerCall<?, ?> call, Metadata headers) {
-    AtomicReference<Origin> latest = Objects.requireNonNull(call.getAttributes().get(LATEST));
-    Origin last = Objects.requireNonNull(latest.get());
+  private CallOrigin originOf(ServerCall<?, ?> call, Metadata headers) {
+    AtomicReference<CallOrigin> latest = Objects.requireNonNull(call.getAttributes().get(LATEST));
+    CallOrigin last = Objects.requireNonNull(latest.get());
     if (file == null && !hasSecurePeers) {
       return last;
     }
-    Origin origin = last.with(headers.get(Tokens.HEADER));
+    CallOrigin origin = last.with(headers.get(Tokens.HEADER));
     latest.lazySet(origin);
     return origin.onBehalfOf(Principals.claimedBy(headers));
   }
@@ -185,9 +185,9 @@ public final class Access {
     }
     return peers
         .computeIfAbsent(
-            nodeId, id -> new Origin(this, new Connection(id.toString(), true, null), null))
+            nodeId, id -> new CallOrigin(this, new Connection(id.toString(), true, null), null))
         .onBehalfOf(principal)
-        .refusalOrNull(method.getFullMethodName(), Rules.of(method), request);
+        .refusalOrNull(method.getFullMethodName(), AccessRules.of(method), request);
   }
 
   /** True if other nodes may have an access file, which needs TLS between the nodes. */
@@ -197,7 +197,7 @@ public final class Access {
 
   /** True if a caller without a token or certificate may do everything. */
   public boolean isOpen() {
-    return file == null || file.value().anonymous().has(Duty.ADMINISTER);
+    return file == null || file.value().anonymous().has(Privilege.ADMINISTER);
   }
 
   /** True if only clients with a certificate can connect. */

@@ -122,7 +122,7 @@ final class AccessFile {
       own.add(named.getValue());
     }
     User rights = byRoles.computeIfAbsent(own, _ -> combine(own, node));
-    User user = new User(name, rights.read(), rights.write(), rights.duties());
+    User user = new User(name, rights.read(), rights.write(), rights.privileges());
     List<ScalarNode> tokens = yaml.list(fields.get("tokens"));
     List<ScalarNode> certificates = items(fields.get("certificate"));
     if (user.isAnonymous()) {

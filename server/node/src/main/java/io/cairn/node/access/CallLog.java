@@ -69,7 +69,7 @@ final class CallLog {
   }
 
   /** Shows an operator which hosts still lack a token. */
-  void anonymous(Origin origin) {
+  void anonymous(CallOrigin origin) {
     String host = origin.address().replaceAll(":\\d+$", "");
     String more =
         anonymousHosts.computeIfAbsent(host, _ -> new LogThrottle()).passOrNull(System.nanoTime());
@@ -78,7 +78,7 @@ final class CallLog {
     }
   }
 
-  void refused(Origin origin, User user, KeyRights.Denial denial) {
+  void refused(CallOrigin origin, User user, KeyPermissions.Denial denial) {
     onRefusal.run();
     String more =
         refusals
@@ -90,14 +90,14 @@ final class CallLog {
   }
 
   /** Logs a dangerous request before it has any effect, because its caller may not wait for the end. */
-  void began(Origin origin, Object request) {
+  void began(CallOrigin origin, Object request) {
     List<String> deeds = deeds(request, MAX_UNCHECKED_LINES);
     for (int i = 0; i < deeds.size(); i++) { // no iterator for the many calls that have none
       AUDIT.info("{} asks to {}", origin, deeds.get(i));
     }
   }
 
-  void ended(Origin origin, Object request, @Nullable Object response, Status.Code code) {
+  void ended(CallOrigin origin, Object request, @Nullable Object response, Status.Code code) {
     List<String> deeds =
         deeds(request, code == Status.Code.OK ? Integer.MAX_VALUE : MAX_UNCHECKED_LINES);
     if (!deeds.isEmpty()) {

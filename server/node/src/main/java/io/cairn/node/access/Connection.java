@@ -1,7 +1,7 @@
 package io.cairn.node.access;
 
 import io.cairn.node.config.Address;
-import io.cairn.node.tls.NodeRule;
+import io.cairn.node.tls.NodeCertificatePolicy;
 import io.cairn.node.tls.TlsFiles;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
@@ -34,11 +34,11 @@ record Connection(String address, boolean isNode, @Nullable String commonName) {
         List<X509Certificate> chain =
             Stream.of(session.getPeerCertificates()).map(X509Certificate.class::cast).toList();
         return tls.isOfNode(chain)
-            ? new Connection(address, true, NodeRule.commonNameOrNull(chain.getFirst()))
+            ? new Connection(address, true, NodeCertificatePolicy.commonNameOrNull(chain.getFirst()))
             : new Connection(
                 address,
                 false,
-                tls.isOfClient(chain) ? NodeRule.commonNameOrNull(chain.getFirst()) : null);
+                tls.isOfClient(chain) ? NodeCertificatePolicy.commonNameOrNull(chain.getFirst()) : null);
       } catch (SSLPeerUnverifiedException noCertificate) {
         // it may still send a token
       }

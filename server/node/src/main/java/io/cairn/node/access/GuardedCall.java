@@ -18,8 +18,8 @@ final class GuardedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
   /** Hands the trace to the service. gRPC's Context would cost several objects for each call. */
   static final ThreadLocal<Trace> STARTING = ThreadLocal.withInitial(() -> Trace.NONE);
 
-  private final Origin origin;
-  private final Rules.Rule<Q> rule;
+  private final CallOrigin origin;
+  private final AccessRules.Rule<Q> rule;
   private final CallLog log;
   private final SlowCalls slowCalls;
   private final Trace trace = new Trace();
@@ -30,7 +30,7 @@ final class GuardedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
   private boolean isExplained; // guarded by trace
 
   GuardedCall(
-      ServerCall<Q, R> call, Origin origin, Rules.Rule<Q> rule, CallLog log, SlowCalls slowCalls) {
+      ServerCall<Q, R> call, CallOrigin origin, AccessRules.Rule<Q> rule, CallLog log, SlowCalls slowCalls) {
     super(call);
     this.origin = origin;
     this.rule = rule;

@@ -15,15 +15,15 @@ import org.jspecify.annotations.Nullable;
  * lock keeps that refusal apart from the service's messages.
  */
 final class GuardedStream<Q, R> extends SimpleForwardingServerCall<Q, R> {
-  private final Origin origin;
-  private final Rules.Rule<Q> rule;
+  private final CallOrigin origin;
+  private final AccessRules.Rule<Q> rule;
   private final CallLog log;
   private volatile @Nullable Q request;
   private volatile boolean isRefused;
   private boolean isClosed; // guarded by this
   private @Nullable User admitted; // guarded by this
 
-  GuardedStream(ServerCall<Q, R> call, Origin origin, Rules.Rule<Q> rule, CallLog log) {
+  GuardedStream(ServerCall<Q, R> call, CallOrigin origin, AccessRules.Rule<Q> rule, CallLog log) {
     super(call);
     this.origin = origin;
     this.rule = rule;

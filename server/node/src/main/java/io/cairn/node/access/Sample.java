@@ -43,7 +43,7 @@ final class Sample {
   /**
    * @param calls 1, or 0 for further bytes of a call that has been offered
    */
-  void offer(Origin origin, ByteString key, int calls, long bytes) {
+  void offer(CallOrigin origin, ByteString key, int calls, long bytes) {
     double draw = ThreadLocalRandom.current().nextDouble();
     if (isChosen(draw, calls, (double) bytes)) {
       keep(new Kept(describe(origin, key).setCalls(calls).setBytes((double) bytes).build(), draw));
@@ -58,7 +58,7 @@ final class Sample {
     return isChosen(one.draw, one.call.getCalls(), one.call.getBytes());
   }
 
-  private SampledCall.Builder describe(Origin origin, ByteString key) {
+  private SampledCall.Builder describe(CallOrigin origin, ByteString key) {
     SampledCall.Builder call = SampledCall.newBuilder().setWrite(isWrite);
     int end = Math.min(key.size(), KEY_BYTES);
     if (end < key.size()) {

@@ -58,8 +58,8 @@ public final class Sampler {
     return recordings.length > 0;
   }
 
-  /** See {@link Origin#count}. */
-  void count(Origin origin, Object request, @Nullable Object response) {
+  /** See {@link CallOrigin#count}. */
+  void count(CallOrigin origin, Object request, @Nullable Object response) {
     for (Recording recording : recordings) {
       recording.count(origin, CallLog.unwrapped(request), response);
     }
@@ -80,7 +80,7 @@ public final class Sampler {
       return Stream.concat(reads.estimates().stream(), writes.estimates().stream()).toList();
     }
 
-    private void count(Origin origin, Object request, @Nullable Object response) {
+    private void count(CallOrigin origin, Object request, @Nullable Object response) {
       switch (response) {
         case ScanResponse chunk -> {
           for (Entry entry : chunk.getEntriesList()) {
@@ -94,7 +94,7 @@ public final class Sampler {
       }
     }
 
-    private void countRequest(Origin origin, Object request, @Nullable Object response) {
+    private void countRequest(CallOrigin origin, Object request, @Nullable Object response) {
       switch (request) {
         case GetRequest get -> {
           Object answer = response instanceof PipelineAnswer piped ? piped.getGet() : response;
@@ -124,7 +124,7 @@ public final class Sampler {
       }
     }
 
-    private void countTxn(Origin origin, TxnRequest txn, List<OptionalValue> found) {
+    private void countTxn(CallOrigin origin, TxnRequest txn, List<OptionalValue> found) {
       txn.getChecksList().forEach(check -> read(origin, check.getKey(), 0));
       read(origin, txn.getGetsList(), found);
       for (TxnWrite write : txn.getWritesList()) {
@@ -139,18 +139,18 @@ public final class Sampler {
     /**
      * @param values empty if the call has failed
      */
-    private void read(Origin origin, List<ByteString> keys, List<OptionalValue> values) {
+    private void read(CallOrigin origin, List<ByteString> keys, List<OptionalValue> values) {
       for (int i = 0; i < keys.size(); i++) {
         int bytes = i < values.size() ? values.get(i).getValue().getData().size() : 0;
         read(origin, keys.get(i), bytes);
       }
     }
 
-    private void read(Origin origin, ByteString key, long valueBytes) {
+    private void read(CallOrigin origin, ByteString key, long valueBytes) {
       reads.offer(origin, key, 1, key.size() + valueBytes);
     }
 
-    private void write(Origin origin, ByteString key, long valueBytes) {
+    private void write(CallOrigin origin, ByteString key, long valueBytes) {
       writes.offer(origin, key, 1, key.size() + valueBytes);
     }
   }

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The node's TLS files and access file, and the thread that reloads them. Thread-safe. */
 public final class Security implements AutoCloseable {
-  private static final long LOOK_MILLIS = 1_000;
+  private static final long RELOAD_MILLIS = 1_000;
 
   private final @Nullable TlsFiles tls;
   private final Access access;
@@ -61,10 +61,10 @@ public final class Security implements AutoCloseable {
     thread = new NodeThread("cairn-security", failStop);
     if (tls != null) {
       tls.setUsers(access::hasCertificate);
-      thread.every(LOOK_MILLIS, tls::look);
+      thread.every(RELOAD_MILLIS, tls::maybeReload);
     }
     if (hasUsers) {
-      thread.every(LOOK_MILLIS, access::look);
+      thread.every(RELOAD_MILLIS, access::maybeReload);
     }
   }
 

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Set;
 
 /** A user, with the combined permissions of its roles. Immutable. */
-record User(String name, KeySet read, KeySet write, Set<Duty> duties) {
+record User(String name, KeySet read, KeySet write, Set<Privilege> privileges) {
   static final String ANONYMOUS = "anonymous";
 
   // The names of the access file have no parentheses.
@@ -21,19 +21,19 @@ record User(String name, KeySet read, KeySet write, Set<Duty> duties) {
   static User of(String name, List<Role> roles) {
     List<ByteString> read = new ArrayList<>();
     List<ByteString> write = new ArrayList<>();
-    Set<Duty> duties = EnumSet.noneOf(Duty.class);
+    Set<Privilege> privileges = EnumSet.noneOf(Privilege.class);
     for (Role role : roles) {
       read.addAll(role.read());
       write.addAll(role.write());
-      duties.addAll(role.duties());
-      duties.add(Duty.USE);
+      privileges.addAll(role.privileges());
+      privileges.add(Privilege.USE);
     }
     read.addAll(write);
-    return new User(name, KeySet.of(read), KeySet.of(write), duties);
+    return new User(name, KeySet.of(read), KeySet.of(write), privileges);
   }
 
-  boolean has(Duty duty) {
-    return duties.contains(duty);
+  boolean has(Privilege privilege) {
+    return privileges.contains(privilege);
   }
 
   boolean isAnonymous() {

@@ -22,13 +22,13 @@ record Users(
   Set<String> names() {
     return Stream.of(byToken.values(), byCertificate.values(), List.of(anonymous))
         .flatMap(Collection::stream)
-        .filter(user -> user.has(Duty.USE))
+        .filter(user -> user.has(Privilege.USE))
         .map(User::name)
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
   List<String> advice() {
-    return anonymous.has(Duty.ADMINISTER)
+    return anonymous.has(Privilege.ADMINISTER)
         ? List.of(
             "The access file gives anonymous the role admin, so callers need no token: remove that"
                 + " user once all clients have theirs.")

@@ -7,14 +7,14 @@ import io.cairn.node.config.CairnVersion;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.request.Answers;
-import io.cairn.node.request.Checks;
+import io.cairn.node.request.RequestValidator;
 import io.cairn.node.request.Lanes;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
 import io.cairn.node.status.NodeProblems;
 import io.cairn.node.status.NodeView;
 import io.cairn.node.thread.NodeThread;
-import io.cairn.node.upkeep.Upkeep;
+import io.cairn.node.upkeep.PeriodicTasks;
 import io.cairn.peer.v1.AccessQuestion;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.storage.StoreStatistics;
@@ -65,7 +65,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
   private final NodeView node;
   private final Shards shards;
-  private final Upkeep upkeep;
+  private final PeriodicTasks upkeep;
   private final NodeMetrics metrics;
   private final ExecutorService statusThread;
   private final Digests digests;
@@ -130,7 +130,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
             .setHeader(header())
             .setVersion(CairnVersion.version())
             .setUptimeMillis((System.nanoTime() - node.startedNanos()) / 1_000_000)
-            .setHealth(node.healthBoard().health())
+            .setHealth(node.healthReporter().health())
             .addAllProblems(problems.all())
             .putAllUnreachable(problems.unreachable())
             .addAllRisks(problems.risks())
@@ -175,7 +175,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
   @Override
   public void change(ChangeRequest request, StreamObserver<ChangeResponse> observer) {
-    FailureStatus problem = new Checks(node.config().limits()).change(request);
+    FailureStatus problem = new RequestValidator(node.config().limits()).change(request);
     if (problem != null) {
       observer.onError(problem.withWriteOutcome(problem.failure().writeOutcome()).toException());
       return;
@@ -219,7 +219,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
   @Override
   public void backups(BackupsRequest request, StreamObserver<BackupsResponse> observer) {
-    FailureStatus problem = new Checks(node.config().limits()).backups(request);
+    FailureStatus problem = new RequestValidator(node.config().limits()).backups(request);
     if (problem != null) {
       observer.onError(problem.toException());
       return;

@@ -6,12 +6,12 @@ import com.google.protobuf.ByteString;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.node.request.Answers;
-import io.cairn.node.shard.Damage;
+import io.cairn.node.shard.DamagedShards;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
 import io.cairn.node.status.NodeView;
 import io.cairn.node.thread.NodeThread;
-import io.cairn.node.thread.Pace;
+import io.cairn.node.thread.ByteRateLimiter;
 import io.cairn.node.upkeep.FileCheck;
 import io.cairn.storage.StoreClosedException;
 import io.cairn.storage.StoreCursor;
@@ -66,7 +66,7 @@ final class Digests implements AutoCloseable {
     private final DigestRequest request;
     private final ServerCallStreamObserver<DigestResponse> caller;
     private final DigestResponse.Builder answer = DigestResponse.newBuilder();
-    private final Pace pace = new Pace(bytesPerSecond, this::isOver);
+    private final ByteRateLimiter pace = new ByteRateLimiter(bytesPerSecond, this::isOver);
     private long toldNanos = System.nanoTime() - PROGRESS_NANOS;
 
     Run(DigestRequest request, ServerCallStreamObserver<DigestResponse> caller) {
@@ -82,7 +82,7 @@ final class Digests implements AutoCloseable {
       try {
         answer.setState(request.getMetadata() ? checkMetadata() : read());
       } catch (RuntimeException failed) {
-        if (!Damage.isCauseOf(failed)) {
+        if (!DamagedShards.isCauseOf(failed)) {
           caller.onError(Answers.of(failed).toException());
           return;
         }

@@ -12,7 +12,7 @@ import io.cairn.node.kv.commit.CommitLinks;
 import io.cairn.node.kv.commit.Commits;
 import io.cairn.node.peer.PeerCodec;
 import io.cairn.node.peer.PeerNetwork;
-import io.cairn.node.peer.StrangerCheck;
+import io.cairn.node.peer.ClusterIdCheck;
 import io.cairn.node.quorum.MetadataClient;
 import io.cairn.node.quorum.QuorumMember;
 import io.cairn.node.shard.ReplicaLinks;
@@ -23,12 +23,12 @@ import io.cairn.node.snapshot.SnapshotSource;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.node.tls.TlsFiles;
-import io.cairn.node.upkeep.Upkeep;
+import io.cairn.node.upkeep.PeriodicTasks;
 import io.cairn.peer.v1.Commit;
 import io.cairn.peer.v1.CommitRequest;
 import io.cairn.peer.v1.Hello;
 import io.cairn.peer.v1.PeerMessage;
-import io.cairn.replication.core.cluster.Contact;
+import io.cairn.replication.core.cluster.ClusterConnectivity;
 import io.cairn.replication.core.cluster.LinkStatus;
 import io.cairn.replication.core.cluster.Readiness;
 import io.cairn.replication.core.metadata.ClusterMetadata;
@@ -37,7 +37,7 @@ import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.placement.Placement;
-import io.cairn.replication.metadata.SoleMetadata;
+import io.cairn.replication.metadata.StandaloneMetadata;
 import io.cairn.v1.KvGrpc;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -62,11 +62,11 @@ public final class ClusterNode implements AutoCloseable {
   private final NodeThread quorumThread;
 
   private final MetadataScrub scrub;
-  private final Contact contact = new Contact();
-  private final NoteExchange notes;
+  private final ClusterConnectivity connectivity = new ClusterConnectivity();
+  private final BackupNoteExchange notes;
   private final Access access;
   private final AccessExchange accessFiles;
-  private final Objections objections;
+  private final ChangePreflight preflight;
   private final Hello hello;
   private final PeerRouter router = new PeerRouter();
   private final @Nullable PeerNetwork network;
@@ -81,7 +81,7 @@ public final class ClusterNode implements AutoCloseable {
   private volatile @Nullable Shards shards;
   private volatile @Nullable Membership membership;
   private volatile @Nullable SnapshotFetcher fetcher;
-  private volatile @Nullable SizeWatch sizes;
+  private volatile @Nullable ShardSizeMonitor sizes;
   private @Nullable SnapshotSource snapshots;
 
   /** Opens the metadata; nothing is sent or registered yet. */
@@ -106,7 +106,7 @@ public final class ClusterNode implements AutoCloseable {
               ? null
               : new PeerNetwork(
                   hello,
-                  new StrangerCheck(directory, new Acquaintance()),
+                  new ClusterIdCheck(directory, new ClusterIdentity()),
                   tls,
                   timer,
                   failStop,
@@ -115,7 +115,7 @@ public final class ClusterNode implements AutoCloseable {
       if (cluster == null || network == null) {
         member = null;
         client = null;
-        SoleMetadata own =
+        StandaloneMetadata own =
             StandaloneFile.open(directory, NodeThread.factory("cairn-metadata", failStop));
         plain = own;
         scrub = new MetadataScrub(own::check);
@@ -136,11 +136,11 @@ public final class ClusterNode implements AutoCloseable {
       quorum =
           new NodeQuorum(
               plain, hello.getNodeId(), hello.getClusterId(), network, () -> shards, timer);
-      notes = new NoteExchange(directory, quorum, network, quorumThread);
+      notes = new BackupNoteExchange(directory, quorum, network, quorumThread);
       accessFiles = new AccessExchange(access, directory.identity(), quorum, network);
       long reserveBytes = config.log().diskReserveBytes();
-      objections =
-          new Objections(
+      preflight =
+          new ChangePreflight(
               directory, reserveBytes, quorum::current, () -> shards, network, quorumThread);
       router.attach(network, member);
     } catch (IOException | RuntimeException failed) {
@@ -158,7 +158,7 @@ public final class ClusterNode implements AutoCloseable {
   }
 
   /** A node outside the quorum cannot harm it, and learns the id with the metadata. */
-  private final class Acquaintance implements StrangerCheck.Acquaintance {
+  private final class ClusterIdentity implements ClusterIdCheck.ClusterIdentity {
     @Override
     public boolean isFounded() {
       return member != null && member.isFounded();
@@ -214,7 +214,7 @@ public final class ClusterNode implements AutoCloseable {
    * @param clientAddress address at which clients call this node; empty if it is unknown
    * @param commits takes part in transactions over several shards
    */
-  public void start(Shards opened, Upkeep upkeep, String clientAddress, Commits commits) {
+  public void start(Shards opened, PeriodicTasks upkeep, String clientAddress, Commits commits) {
     if (isAlone()) {
       StandaloneFile.checkNotLost(
           directory, opened.held().stream().anyMatch(shard -> shard.log().lastEpoch() > 0));
@@ -251,7 +251,7 @@ public final class ClusterNode implements AutoCloseable {
               quorum,
               member == null ? null : member.answers(),
               snapshots,
-              new PeerService.Exchanges(notes, accessFiles, objections));
+              new PeerService.Exchanges(notes, accessFiles, preflight));
       Address listening = network.listen(cluster.peerListen(), service);
       if (member != null) {
         opened.onTick(member.answers()::tick);
@@ -267,10 +267,10 @@ public final class ClusterNode implements AutoCloseable {
             directory,
             List.of(peerAddress, clientAddress),
             StandaloneFile.firstStarts(config, directory),
-            new Membership.Surroundings(quorum, network, opened, upkeep, failStop, timer, router));
+            new Membership.Dependencies(quorum, network, opened, upkeep, failStop, timer, router));
     membership = started;
     router.attach(started);
-    SizeWatch watch = new SizeWatch(hello.getNodeId(), opened, upkeep, started::propose);
+    ShardSizeMonitor watch = new ShardSizeMonitor(hello.getNodeId(), opened, upkeep, started::propose);
     sizes = watch;
     upkeep.onMeasured(watch::check);
     if (client != null) {
@@ -290,7 +290,7 @@ public final class ClusterNode implements AutoCloseable {
     return scrub.check();
   }
 
-  public NoteExchange backupNotes() {
+  public BackupNoteExchange backupNotes() {
     return notes;
   }
 
@@ -298,8 +298,8 @@ public final class ClusterNode implements AutoCloseable {
     return accessFiles;
   }
 
-  public Objections objections() {
-    return objections;
+  public ChangePreflight objections() {
+    return preflight;
   }
 
   public MetadataQuorum quorum() {
@@ -364,7 +364,7 @@ public final class ClusterNode implements AutoCloseable {
 
   /** The problems that hinder nothing yet, one sentence each. */
   public List<String> risks() {
-    SizeWatch watch = sizes;
+    ShardSizeMonitor watch = sizes;
     return watch == null ? List.of() : watch.problems();
   }
 
@@ -378,7 +378,7 @@ public final class ClusterNode implements AutoCloseable {
     List<String> problems = new ArrayList<>(member == null ? List.of() : member.problems());
     Membership started = membership;
     if (!isAlone() && started != null && !started.isRegistered()) {
-      problems.add(Enrolment.NOT_TAKEN_IN);
+      problems.add(NodeRegistrar.NOT_TAKEN_IN);
     }
     if (started != null) {
       problems.addAll(started.clockProblems());
@@ -404,7 +404,7 @@ public final class ClusterNode implements AutoCloseable {
    *
    * @param isStrict true if absent members are no excuse. They never are for a lost disk.
    */
-  public List<String> waitedForBecause(boolean isStrict) {
+  public List<String> readinessProblems(boolean isStrict) {
     NodeConfig.Cluster cluster = config.cluster();
     if (cluster == null || network == null) {
       return List.of();
@@ -420,7 +420,7 @@ public final class ClusterNode implements AutoCloseable {
     int self = directory.identity().nodeId();
     LinkStatus seen = links();
     ClusterMetadata metadata = quorum.current();
-    List<String> outdated = contact.outdatedBecause(self, seen, metadata, System.nanoTime());
+    List<String> outdated = connectivity.outdatedReasons(self, seen, metadata, System.nanoTime());
     List<String> problems =
         new ArrayList<>(
             Readiness.problems(
@@ -448,7 +448,7 @@ public final class ClusterNode implements AutoCloseable {
   }
 
   /** The reasons why a load balancer should send its calls to other nodes, one sentence each. */
-  public List<String> cannotServeBecause() {
+  public List<String> servingProblems() {
     if (isAlone()) {
       return List.of();
     }
@@ -459,7 +459,7 @@ public final class ClusterNode implements AutoCloseable {
     ClusterMetadata metadata = quorum.current();
     return metadata.shards().isEmpty()
         ? List.of(Readiness.NO_SHARDS)
-        : contact.cutOffBecause(
+        : connectivity.cutOffReasons(
             directory.identity().nodeId(), links(), metadata, System.nanoTime());
   }
 

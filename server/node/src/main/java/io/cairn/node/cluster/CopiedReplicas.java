@@ -2,7 +2,7 @@ package io.cairn.node.cluster;
 
 import io.cairn.node.shard.Shards;
 import io.cairn.node.snapshot.SnapshotFetcher;
-import io.cairn.replication.core.host.History;
+import io.cairn.replication.core.host.ReplicaHistory;
 import io.cairn.replication.core.placement.Placement;
 import java.io.IOException;
 
@@ -16,7 +16,7 @@ record CopiedReplicas(Shards shards, Runnable onReopened) implements SnapshotFet
   }
 
   @Override
-  public boolean deleteStore(int shard, History successor) throws IOException {
+  public boolean deleteStore(int shard, ReplicaHistory successor) throws IOException {
     return shards.deleteStore(shard, successor);
   }
 

@@ -4,9 +4,9 @@ import com.google.protobuf.ByteString;
 import io.cairn.node.peer.PeerCodec;
 import io.cairn.peer.v1.PeerMessage;
 import io.cairn.peer.v1.Suspect;
-import io.cairn.replication.core.cluster.Hearsay;
+import io.cairn.replication.core.cluster.MetadataGossip;
 import io.cairn.replication.core.cluster.Heartbeat;
-import io.cairn.replication.core.cluster.Usage;
+import io.cairn.replication.core.cluster.NodeUsage;
 import io.cairn.replication.core.metadata.DiskHealth;
 import io.cairn.replication.core.metadata.LogEnd;
 import io.cairn.replication.core.metadata.ProcessId;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param metadata digest of the sender's newest metadata, if it is a member of the metadata quorum
  * @param agreed null unless the controller reports to a node that lags or has a sick disk; then the
- *     encoded metadata for its {@link Hearsay}, or empty if it has that
+ *     encoded metadata for its {@link MetadataGossip}, or empty if it has that
  */
 record HeartbeatMessage(
     Heartbeat heartbeat, MetadataDigests.Digest metadata, @Nullable ByteString agreed) {
@@ -56,7 +56,7 @@ record HeartbeatMessage(
                     PeerCodec.process(
                         suspect.getNodeId(), suspect.getStoreId(), suspect.getIncarnation()))
                 .toList(),
-            new Usage(
+            new NodeUsage(
                 new Placement.Disk(wire.getDiskTotalBytes(), wire.getDiskFreeBytes()),
                 wire.getBusy(),
                 wire.getSaturated(),
@@ -84,7 +84,7 @@ record HeartbeatMessage(
   }
 
   PeerMessage toMessage() {
-    Usage usage = heartbeat.usage();
+    NodeUsage usage = heartbeat.usage();
     io.cairn.peer.v1.Heartbeat.Builder wire =
         io.cairn.peer.v1.Heartbeat.newBuilder()
             .setReady(heartbeat.ready())

@@ -6,7 +6,7 @@ import io.cairn.peer.v1.PeerMessage;
 import io.cairn.replication.core.cluster.ClusterHost;
 import io.cairn.replication.core.cluster.ClusterMember;
 import io.cairn.replication.core.cluster.Heartbeat;
-import io.cairn.replication.core.cluster.Usage;
+import io.cairn.replication.core.cluster.NodeUsage;
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
@@ -31,10 +31,10 @@ final class MemberIo implements ClusterHost {
 
   private final int self;
   private final @Nullable PeerNetwork network;
-  private final Membership.Surroundings around;
+  private final Membership.Dependencies dependencies;
   private final MetadataDigests digests;
   private final BooleanSupplier isReady;
-  private final Enrolment.Proposer proposer;
+  private final NodeRegistrar.Proposer proposer;
   private @Nullable HeartbeatMessage last;
 
   /** The {@link #last} heartbeat. A link that gets the same message again sends only a mark. */
@@ -42,13 +42,13 @@ final class MemberIo implements ClusterHost {
 
   MemberIo(
       int self,
-      Membership.Surroundings around,
+      Membership.Dependencies dependencies,
       MetadataDigests digests,
       BooleanSupplier isReady,
-      Enrolment.Proposer proposer) {
+      NodeRegistrar.Proposer proposer) {
     this.self = self;
-    this.around = around;
-    network = around.network();
+    this.dependencies = dependencies;
+    network = dependencies.network();
     this.digests = digests;
     this.isReady = isReady;
     this.proposer = proposer;
@@ -66,7 +66,7 @@ final class MemberIo implements ClusterHost {
 
   @Override
   public List<LogEnd> logEnds() {
-    return around.shards().held().stream()
+    return dependencies.shards().held().stream()
         .map(shard ->
             new LogEnd(
                 shard.number(), self, shard.log().lastEpoch(), shard.status().durableEndOffset()))
@@ -75,23 +75,23 @@ final class MemberIo implements ClusterHost {
 
   @Override
   public boolean isDiskFull() {
-    return around.shards().held().stream()
+    return dependencies.shards().held().stream()
         .anyMatch(shard -> shard.log().space() != LogSpace.AVAILABLE);
   }
 
   @Override
   public boolean isShortOfSpace() {
-    return around.shards().held().stream().anyMatch(shard -> shard.log().isShortOfSpace());
+    return dependencies.shards().held().stream().anyMatch(shard -> shard.log().isShortOfSpace());
   }
 
   @Override
-  public Usage usage() {
-    return around.upkeep().usage();
+  public NodeUsage usage() {
+    return dependencies.upkeep().usage();
   }
 
   @Override
   public DiskHealth.Report diskHealth() {
-    return around.upkeep().disk().health().report();
+    return dependencies.upkeep().disk().health().report();
   }
 
   @Override
@@ -107,7 +107,7 @@ final class MemberIo implements ClusterHost {
   }
 
   @Override
-  public void sendHearsay(int nodeId, Heartbeat heartbeat, @Nullable ClusterMetadata newer) {
+  public void sendGossip(int nodeId, Heartbeat heartbeat, @Nullable ClusterMetadata newer) {
     ByteString agreed = newer == null ? ByteString.EMPTY : encode(newer);
     if (network != null) {
       network.sendHeartbeat(
@@ -144,6 +144,6 @@ final class MemberIo implements ClusterHost {
 
   @Override
   public void fail(String what, RuntimeException why) {
-    around.failStop().fail(what, why);
+    dependencies.failStop().fail(what, why);
   }
 }

@@ -7,12 +7,12 @@ import io.cairn.node.peer.AddressBook;
 import io.cairn.node.peer.PeerNetwork;
 import io.cairn.node.quorum.ForkCheck;
 import io.cairn.node.quorum.LevelCheck;
-import io.cairn.node.shard.Adopter;
-import io.cairn.node.shard.Rest;
+import io.cairn.node.shard.ReconcilerDriver;
+import io.cairn.node.shard.IdleTimers;
 import io.cairn.node.shard.Shards;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
-import io.cairn.node.upkeep.Upkeep;
+import io.cairn.node.upkeep.PeriodicTasks;
 import io.cairn.replication.core.Timeouts;
 import io.cairn.replication.core.cluster.ClockExchange;
 import io.cairn.replication.core.cluster.ClusterClock;
@@ -23,7 +23,7 @@ import io.cairn.replication.core.link.LinkReport;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.IsrChange.AlterIsr;
-import io.cairn.replication.core.metadata.LevelRise;
+import io.cairn.replication.core.metadata.FeatureLevelUpgrade;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
@@ -66,11 +66,11 @@ final class Membership {
    *
    * @param network null for a standalone node
    */
-  record Surroundings(
+  record Dependencies(
       NodeQuorum quorum,
       @Nullable PeerNetwork network,
       Shards shards,
-      Upkeep upkeep,
+      PeriodicTasks upkeep,
       FailStop failStop,
       NodeThread timer,
       PeerRouter router) {}
@@ -80,8 +80,8 @@ final class Membership {
   private final NodeQuorum quorum;
   private final @Nullable PeerNetwork network;
   private final Shards shards;
-  private final Upkeep upkeep;
-  private final Rest rest;
+  private final PeriodicTasks upkeep;
+  private final IdleTimers idleTimers;
   private final FailStop failStop;
   private final NodeThread thread;
   private final boolean isVoter;
@@ -91,7 +91,7 @@ final class Membership {
       new ClusterClock(
           System::currentTimeMillis, () -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
   private final @Nullable ClockExchange clocks;
-  private final Enrolment enrolment;
+  private final NodeRegistrar registrar;
   private final AddressBook addresses; // used only by the cluster's thread
 
   /**
@@ -110,7 +110,7 @@ final class Membership {
   // Used only by the cluster's thread
   private ClusterMetadata metadata = ClusterMetadata.empty();
 
-  private final Adopter adopter;
+  private final ReconcilerDriver reconcilerDriver;
 
   /**
    * @param endpoints addresses of this node: for other nodes (empty if there are none), then for
@@ -122,17 +122,17 @@ final class Membership {
       DataDirectory directory,
       List<String> endpoints,
       List<Key> firstStarts,
-      Surroundings around) {
+      Dependencies dependencies) {
     this.directory = directory;
     self = directory.process();
-    quorum = around.quorum();
-    network = around.network();
-    shards = around.shards();
-    upkeep = around.upkeep();
-    rest = shards.rest();
-    failStop = around.failStop();
-    thread = around.timer();
-    adopter = new Adopter(shards, self, thread, around.router());
+    quorum = dependencies.quorum();
+    network = dependencies.network();
+    shards = dependencies.shards();
+    upkeep = dependencies.upkeep();
+    idleTimers = shards.rest();
+    failStop = dependencies.failStop();
+    thread = dependencies.timer();
+    reconcilerDriver = new ReconcilerDriver(shards, self, thread, dependencies.router());
     NodeConfig.Cluster cluster = config.cluster();
     String zone = cluster == null ? "" : cluster.zone();
     List<Integer> members =
@@ -147,9 +147,9 @@ final class Membership {
             ? null
             : new ClockExchange(clock, self.nodeId(), members, quorum, network::readClock);
     if (clocks != null) {
-      around.router().attach(clock);
+      dependencies.router().attach(clock);
     }
-    enrolment = new Enrolment(directory, endpoints, zone, timeoutTicks, around, this::register);
+    registrar = new NodeRegistrar(directory, endpoints, zone, timeoutTicks, dependencies, this::register);
     member =
         new ClusterMember(
             new ClusterMember.Setup(
@@ -159,13 +159,13 @@ final class Membership {
                 Timeouts.of(timeoutTicks),
                 cluster == null ? LinkReport.Distant.UNSET : cluster.distant(),
                 cluster != null && cluster.gathersLeaders()),
-            quorum.hearsay(),
-            rest,
+            quorum.gossip(),
+            idleTimers,
             new MemberIo(
                 self.nodeId(),
-                around,
+                dependencies,
                 digests,
-                () -> isRegistered() && adopter.isDone(),
+                () -> isRegistered() && reconcilerDriver.isDone(),
                 this::propose),
             network);
   }
@@ -194,7 +194,7 @@ final class Membership {
     quorum.listen(this::hear);
     thread.execute(this::connect);
     thread.execute(() -> onTick(1));
-    rest.every(thread, TICK_MILLIS, Timeouts.HEARTBEAT_TICKS, this::onTick);
+    idleTimers.every(thread, TICK_MILLIS, Timeouts.HEARTBEAT_TICKS, this::onTick);
   }
 
   /** Proposes a change for the replica of a shard. Any thread. */
@@ -222,7 +222,7 @@ final class Membership {
 
   /** True if the cluster has registered this process, as far as this node knows. */
   boolean isRegistered() {
-    return enrolment.isRegistered();
+    return registrar.isRegistered();
   }
 
   /** Returns the controller's last plan; an empty one on other nodes. Any thread. */
@@ -236,7 +236,7 @@ final class Membership {
    */
   long millisUntilLevelRises() {
     long ticksLeft = member.controller().ticksUntilLevelRises();
-    return ticksLeft == LevelRise.NEVER ? -1 : ticksLeft * TICK_MILLIS;
+    return ticksLeft == FeatureLevelUpgrade.NEVER ? -1 : ticksLeft * TICK_MILLIS;
   }
 
   // Reports of other nodes
@@ -259,16 +259,16 @@ final class Membership {
   void onHeartbeat(ProcessId from, HeartbeatMessage message) {
     reports.add(() -> {
       if (message.agreed() != null) {
-        quorum.hearsay().onController(from.nodeId());
-        onHearsay(from, message.agreed());
+        quorum.gossip().onController(from.nodeId());
+        onGossip(from, message.agreed());
       }
       compare(from, message.metadata());
       member.onHeartbeat(from, message.heartbeat());
     });
     if (message.heartbeat().hasNews() || message.agreed() != null) {
-      rest.disturb();
+      idleTimers.disturb();
     }
-    if (!rest.isResting()) {
+    if (!idleTimers.isResting()) {
       thread.execute(this::takeReports);
     }
   }
@@ -293,14 +293,14 @@ final class Membership {
   }
 
   void onRelayed(ProcessId from, ByteString encoded) {
-    report(() -> onHearsay(from, encoded));
+    report(() -> onGossip(from, encoded));
   }
 
-  private void onHearsay(ProcessId from, ByteString encoded) {
+  private void onGossip(ProcessId from, ByteString encoded) {
     try {
       if (!encoded.isEmpty()) {
         ClusterMetadata told = MetadataCodec.decodeMetadata(encoded.toByteArray());
-        quorum.hearsay().onMetadata(told);
+        quorum.gossip().onMetadata(told);
         hear(told);
       }
     } catch (MetadataFormatException unknown) {
@@ -362,14 +362,14 @@ final class Membership {
     }
     logChanges(metadata, newer);
     metadata = newer;
-    if (!enrolment.onMetadata(newer)) {
+    if (!registrar.onMetadata(newer)) {
       return;
     }
     connect();
     if (clocks != null) {
       clocks.askNewNodes();
     }
-    adopter.onMetadata(newer);
+    reconcilerDriver.onMetadata(newer);
     member.onMetadata(newer);
   }
 
@@ -398,7 +398,7 @@ final class Membership {
    * cluster may have moved it elsewhere meanwhile.
    */
   void onReopened() {
-    thread.execute(adopter::advance);
+    thread.execute(reconcilerDriver::advance);
   }
 
   /** Logs which other nodes have come up or gone down. */
@@ -422,7 +422,7 @@ final class Membership {
       return; // the others notice its silence, and it must not register again
     }
     if (!leaving) {
-      enrolment.tick(metadata.version());
+      registrar.tick(metadata.version());
     }
     for (ProcessId sender : List.copyOf(senders)) {
       senders.remove(sender);
@@ -436,7 +436,7 @@ final class Membership {
    */
   @SuppressWarnings("FutureReturnValueIgnored") // its callback handles both endings
   private void propose(MetadataChange change, Consumer<@Nullable ChangeResult> then) {
-    rest.disturb();
+    idleTimers.disturb();
     quorum
         .propose(change)
         .whenComplete((result, failed) -> {
@@ -460,10 +460,10 @@ final class Membership {
     if (network == null) {
       return; // nobody else can lead
     }
-    HandOver handOver = new HandOver(self.nodeId(), shards);
-    handOver.awaitCommitted(Math.min(COMMIT_MILLIS, timeoutMillis));
+    ShutdownHandover shutdownHandover = new ShutdownHandover(self.nodeId(), shards);
+    shutdownHandover.awaitCommitted(Math.min(COMMIT_MILLIS, timeoutMillis));
     leaving = true;
     thread.execute(member::leave);
-    handOver.awaitNotNeeded(timeoutMillis);
+    shutdownHandover.awaitNotNeeded(timeoutMillis);
   }
 }

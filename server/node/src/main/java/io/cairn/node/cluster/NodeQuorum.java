@@ -7,8 +7,8 @@ import io.cairn.node.shard.Shards;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.peer.v1.MoveAnswer;
 import io.cairn.peer.v1.MoveRequest;
-import io.cairn.replication.core.cluster.Hearsay;
-import io.cairn.replication.core.cluster.PlannedMoves;
+import io.cairn.replication.core.cluster.MetadataGossip;
+import io.cairn.replication.core.cluster.LeaderDrain;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.MetadataChange;
@@ -24,16 +24,16 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This node's access to the metadata quorum. It includes what {@link Hearsay} has learned from other nodes, and lets {@link PlannedMoves} prepare each proposal.
+ * This node's access to the metadata quorum. It includes what {@link MetadataGossip} has learned from other nodes, and lets {@link LeaderDrain} prepare each proposal.
  */
-final class NodeQuorum implements MetadataQuorum, PlannedMoves.Host {
+final class NodeQuorum implements MetadataQuorum, LeaderDrain.Host {
   private final MetadataQuorum quorum;
   private final String clusterId;
   private final @Nullable PeerNetwork network;
   private final Supplier<@Nullable Shards> shards;
   private final NodeThread timer;
-  private final Hearsay hearsay;
-  private final PlannedMoves moves;
+  private final MetadataGossip gossip;
+  private final LeaderDrain moves;
 
   /**
    * @param network null for a standalone node
@@ -51,15 +51,15 @@ final class NodeQuorum implements MetadataQuorum, PlannedMoves.Host {
     this.network = network;
     this.shards = shards;
     this.timer = timer;
-    hearsay = new Hearsay(self, quorum, System::nanoTime);
-    moves = new PlannedMoves(self, timer, this);
+    gossip = new MetadataGossip(self, quorum, System::nanoTime);
+    moves = new LeaderDrain(self, timer, this);
   }
 
-  Hearsay hearsay() {
-    return hearsay;
+  MetadataGossip gossip() {
+    return gossip;
   }
 
-  PlannedMoves moves() {
+  LeaderDrain moves() {
     return moves;
   }
 
@@ -104,7 +104,7 @@ final class NodeQuorum implements MetadataQuorum, PlannedMoves.Host {
 
   @Override
   public ClusterMetadata current() {
-    return hearsay.current();
+    return gossip.current();
   }
 
   @Override
@@ -114,12 +114,12 @@ final class NodeQuorum implements MetadataQuorum, PlannedMoves.Host {
 
   @Override
   public boolean isController() {
-    return hearsay.isController();
+    return gossip.isController();
   }
 
   @Override
   public int controllerOrNone() {
-    return hearsay.controllerOrNone();
+    return gossip.controllerOrNone();
   }
 
   @Override

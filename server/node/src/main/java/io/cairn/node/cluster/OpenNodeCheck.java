@@ -2,7 +2,7 @@ package io.cairn.node.cluster;
 
 import io.cairn.node.access.Access;
 import io.cairn.node.config.NodeConfig;
-import io.cairn.node.data.Protections;
+import io.cairn.node.data.SecurityMarkers;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.peer.v1.AccessAnswer;
@@ -32,7 +32,7 @@ public final class OpenNodeCheck implements AutoCloseable {
   private static final long SERVING_PAUSE_MILLIS = 1_000;
 
   private final NodeConfig config;
-  private final Protections protections;
+  private final SecurityMarkers securityMarkers;
   private final Access access;
   private final ClusterNode cluster;
   private final FailStop failStop;
@@ -54,23 +54,23 @@ public final class OpenNodeCheck implements AutoCloseable {
   }
 
   /** True if the node must serve no client until the check has passed. */
-  public static boolean holdsBack(NodeConfig config, Protections protections) {
-    return isNeeded(config) && !protections.isClusterOpen();
+  public static boolean holdsBack(NodeConfig config, SecurityMarkers securityMarkers) {
+    return isNeeded(config) && !securityMarkers.isClusterOpen();
   }
 
   /** Starts the check, on a node that has joined its cluster. */
   public OpenNodeCheck(
       NodeConfig config,
-      Protections protections,
+      SecurityMarkers securityMarkers,
       Access access,
       ClusterNode cluster,
       FailStop failStop) {
     this.config = config;
-    this.protections = protections;
+    this.securityMarkers = securityMarkers;
     this.access = access;
     this.cluster = cluster;
     this.failStop = failStop;
-    hasPassed = protections.isClusterOpen();
+    hasPassed = securityMarkers.isClusterOpen();
     thread = new NodeThread("cairn-open-check", failStop);
     thread.execute(this::turn);
   }
@@ -140,7 +140,7 @@ public final class OpenNodeCheck implements AutoCloseable {
 
   private void record(boolean isOpen) {
     try {
-      protections.recordClusterOpen(isOpen);
+      securityMarkers.recordClusterOpen(isOpen);
     } catch (IOException failed) {
       LOG.warn("Whether the cluster is open cannot be recorded: {}", failed.toString());
     }

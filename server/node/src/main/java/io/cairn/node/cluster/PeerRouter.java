@@ -13,7 +13,7 @@ import io.cairn.node.snapshot.SnapshotFetcher;
 import io.cairn.peer.v1.Hello;
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.cluster.ClusterClock;
-import io.cairn.replication.core.host.History;
+import io.cairn.replication.core.host.ReplicaHistory;
 import io.cairn.replication.core.host.RepairHost;
 import io.cairn.replication.core.link.LinkMeter;
 import io.cairn.replication.core.metadata.IsrChange;
@@ -199,12 +199,12 @@ final class PeerRouter implements ReplicaLinks, Repairer.Links, PeerNetwork.List
   }
 
   @Override
-  public void askHistory(int shard, Consumer<@Nullable History> then) {
+  public void askHistory(int shard, Consumer<@Nullable ReplicaHistory> then) {
     SnapshotFetcher started = fetcher;
     if (started != null) {
       started.fetchHistory(shard, then);
     } else { // a standalone node, whose shard was merged
-      then.accept(History.of(Invariant.checkPresent(shards, "shards").table().metadata(), shard));
+      then.accept(ReplicaHistory.of(Invariant.checkPresent(shards, "shards").table().metadata(), shard));
     }
   }
 

@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 final class PeerService extends PeerGrpc.PeerImplBase {
 
   /** The parts that compare what nodes keep outside the metadata. */
-  record Exchanges(NoteExchange notes, AccessExchange access, Objections objections) {}
+  record Exchanges(BackupNoteExchange notes, AccessExchange access, ChangePreflight objections) {}
 
   private final String clusterId;
   private final ProcessId self;
@@ -230,7 +230,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
     if (!admits(request.getClusterId(), observer)) {
       return;
     }
-    if (Objections.isFor(request)) {
+    if (ChangePreflight.isFor(request)) {
       exchanges.objections.answer(request, objection -> answer(objection, observer));
     } else {
       answer(exchanges.access.answer(request), observer);

@@ -8,7 +8,7 @@ import io.cairn.node.data.NodeStartException;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.metadata.QuorumFiles;
-import io.cairn.replication.metadata.SoleMetadata;
+import io.cairn.replication.metadata.StandaloneMetadata;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -24,11 +24,11 @@ final class StandaloneFile {
   /**
    * @throws NodeStartException if the file is damaged or lost
    */
-  static SoleMetadata open(DataDirectory directory, ThreadFactory threads) {
+  static StandaloneMetadata open(DataDirectory directory, ThreadFactory threads) {
     // The directory's level follows that of the metadata.
     checkNotLost(directory, directory.identity().level() > CairnVersion.release().oldestLevel());
     try {
-      return SoleMetadata.open(directory.identity().nodeId(), directory.soleMetadata(), threads);
+      return StandaloneMetadata.open(directory.identity().nodeId(), directory.soleMetadata(), threads);
     } catch (IOException failed) {
       String advice = Advice.after(failed);
       throw new NodeStartException(
@@ -58,7 +58,7 @@ final class StandaloneFile {
         && Files.exists(directory.soleMetadata())
         && !hasJoined(directory)) {
       // The node was standalone until now, so it proposes the shards that it already has.
-      try (SoleMetadata own = open(directory, Executors.defaultThreadFactory())) {
+      try (StandaloneMetadata own = open(directory, Executors.defaultThreadFactory())) {
 
         return own.current().shards().values().stream().map(ShardMetadata::start).toList();
       }

@@ -18,7 +18,7 @@ import java.util.List;
 
 /**
  * A file that keeps operations after they were cut off from a shard's log. Another node now leads
- * without them. Some may have been acknowledged: as EVENTUAL, or see {@link DoubtReports}. If an
+ * without them. Some may have been acknowledged: as EVENTUAL, or see {@link InDoubtReports}. If an
  * operation was offered to the new leader to be written again, a later line reports the outcome.
  * The node appends one JSON object a line, syncs the file, and never reads it:
  *

@@ -1,12 +1,12 @@
 package io.cairn.node.data;
 
 import io.cairn.files.DurableFiles;
-import io.cairn.replication.core.host.History;
-import io.cairn.replication.core.host.Remains;
+import io.cairn.replication.core.host.ReplicaHistory;
+import io.cairn.replication.core.host.DamagedReplicaState;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.replica.CommitMark;
-import io.cairn.replication.journal.LogRemains;
+import io.cairn.replication.journal.LogSalvager;
 import io.cairn.storage.StoreException;
 import io.cairn.storage.engine.SalvageReader;
 import io.cairn.storage.engine.StoreVerifier;
@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The log and the store of a damaged replica that is closed, and about to be replaced or deleted.
  * They may be the last copy of confirmed writes, because a leader was elected without them. So they
- * are set aside unless the rule of {@link Remains} shows that they are not (I16).
+ * are set aside unless the rule of {@link DamagedReplicaState} shows that they are not (I16).
  *
  * <pre>
  *   shards/N.set-aside     while it is filled; after a crash the next attempt continues
@@ -74,7 +74,7 @@ public final class DamagedReplica {
    *
    * @return the unconfirmed records that the caller must save before it deletes the log
    */
-  public List<LogRecord> maybeSetAside(History successor) throws IOException {
+  public List<LogRecord> maybeSetAside(ReplicaHistory successor) throws IOException {
     if (Files.exists(draft)) {
       setAside();
     }
@@ -87,11 +87,11 @@ public final class DamagedReplica {
     return leftovers;
   }
 
-  /** See {@link Remains#leftoversOrNull}. */
-  public @Nullable List<LogRecord> leftoversOrNull(History successor) {
+  /** See {@link DamagedReplicaState#leftoversOrNull}. */
+  public @Nullable List<LogRecord> leftoversOrNull(ReplicaHistory successor) {
     try {
       // The start has restored what the journal had for this log, and other logs write it now.
-      LogRemains logged = LogRemains.survey(log, log.resolveSibling(DataDirectory.JOURNAL));
+      LogSalvager logged = LogSalvager.survey(log, log.resolveSibling(DataDirectory.JOURNAL));
       // After a divergence, epochs with the same number need not have the same records.
       return DIVERGED.equals(directory.shards().damageOrNull(shard))
           ? null
@@ -102,7 +102,7 @@ public final class DamagedReplica {
     }
   }
 
-  private Remains examine(LogRemains logged, History successor) throws IOException {
+  private DamagedReplicaState examine(LogSalvager logged, ReplicaHistory successor) throws IOException {
     long epoch = Math.max(logged.lastEpoch(), applied.epoch());
     Map<Long, Long> ends = new TreeMap<>(logged.epochEnds());
     // The mark may be from a log that a snapshot has replaced since.
@@ -126,10 +126,10 @@ public final class DamagedReplica {
     if (first != null) {
       crcs.put(first.epoch(), first.crc());
     }
-    return new Remains(new History(ends, crcs, 0), applied, committed, end, Files.exists(store));
+    return new DamagedReplicaState(new ReplicaHistory(ends, crcs, 0), applied, committed, end, Files.exists(store));
   }
 
-  private long storedOffset(LogRemains remains) throws IOException {
+  private long storedOffset(LogSalvager remains) throws IOException {
     try {
       return StoreVerifier.appliedOffset(store);
     } catch (StoreException damaged) {
@@ -163,8 +163,8 @@ public final class DamagedReplica {
       number++;
     }
     DurableFiles.move(draft, finished(number));
-    directory.setAside().look();
-    LOG.error("{}", SetAsideFolders.problem(finished(number)));
+    directory.setAside().refresh();
+    LOG.error("{}", QuarantinedFolders.problem(finished(number)));
   }
 
   private Path finished(int number) {

@@ -5,7 +5,7 @@ import io.cairn.node.config.NodeConfig;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.journal.SharedJournal;
 import io.cairn.replication.metadata.QuorumFiles;
-import io.cairn.replication.metadata.SoleMetadata;
+import io.cairn.replication.metadata.StandaloneMetadata;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -30,7 +30,7 @@ import java.util.stream.Stream;
  *   known-nodes       addresses to ask for the metadata, on a node outside the quorum
  *   newest-starts     the newest start of each node, on a member of the metadata quorum
  *   backup-notes      the last stored cut, and the unfinished restores
- *   requires-*        the settings that the node may not lose, and cluster-is-open: see Protections
+ *   requires-*        the settings that the node may not lose, and cluster-is-open: see SecurityMarkers
  *   shards.properties the committed end of each shard, to recognise a wrong folder
  *   shards/N/owner    the data directory to which the folder belongs
  *   shards/N/log      the log of shard N
@@ -73,11 +73,11 @@ public final class DataDirectory implements AutoCloseable {
   private final Path realPath;
   private final FileChannel lockChannel;
   private volatile NodeIdentity identity; // only its level and its random id change
-  private final Starts starts;
+  private final Incarnations incarnations;
   private final ShardFolders shards;
-  private final SetAsideFolders setAside;
-  private final DoubtReports doubts;
-  private final Histories histories;
+  private final QuarantinedFolders setAside;
+  private final InDoubtReports doubts;
+  private final HistoryFiles historyFiles;
   private final int firstShards;
 
   /**
@@ -118,16 +118,16 @@ public final class DataDirectory implements AutoCloseable {
       identity = readOrCreate(path, config);
       PrivateData.close(path); // only now, because a mistyped path may be anybody's directory
       NestedDirectories.warnIfInsideAnother(realPath);
-      starts = Starts.next(path);
+      incarnations = Incarnations.next(path);
       shards = findFolders(path, identity);
-      if (Starts.lastWasOfEarlierRelease(path)) {
+      if (Incarnations.lastWasOfEarlierRelease(path)) {
         dropStaleNotes(path);
       }
-      setAside = new SetAsideFolders(path.resolve("shards"));
-      setAside.look();
-      doubts = new DoubtReports(path.resolve("cut-off"));
-      doubts.look();
-      histories = new Histories(path, shards);
+      setAside = new QuarantinedFolders(path.resolve("shards"));
+      setAside.refresh();
+      doubts = new InDoubtReports(path.resolve("cut-off"));
+      doubts.refresh();
+      historyFiles = new HistoryFiles(path, shards);
     } catch (IOException | RuntimeException refused) {
       closeQuietly(lockChannel, refused);
       throw refused;
@@ -148,7 +148,7 @@ public final class DataDirectory implements AutoCloseable {
 
   private static Set<Integer> standaloneShards(Path path, NodeIdentity identity)
       throws IOException {
-    try (SoleMetadata sole = SoleMetadata.open(identity.nodeId(), path.resolve(SOLE_METADATA))) {
+    try (StandaloneMetadata sole = StandaloneMetadata.open(identity.nodeId(), path.resolve(SOLE_METADATA))) {
       return sole.current().shards().keySet();
     }
   }
@@ -172,7 +172,7 @@ public final class DataDirectory implements AutoCloseable {
    */
   public synchronized void noteStart() {
     try {
-      starts.write(path);
+      incarnations.write(path);
       IdentityFile.mend(path);
     } catch (IOException failed) {
       throw unusable("The data directory " + path, failed);
@@ -348,12 +348,12 @@ public final class DataDirectory implements AutoCloseable {
 
   /** The id of this process on this directory. */
   public ProcessId process() {
-    return new ProcessId(identity.nodeId(), identity.storeUuid(), starts.current());
+    return new ProcessId(identity.nodeId(), identity.storeUuid(), incarnations.current());
   }
 
   /** The incarnations of all processes before this one. */
   public Set<Long> earlierStarts() {
-    return starts.earlier();
+    return incarnations.earlier();
   }
 
   /** The file in which a standalone node keeps its metadata. */
@@ -381,15 +381,15 @@ public final class DataDirectory implements AutoCloseable {
     return path.resolve("known-nodes");
   }
 
-  public Histories histories() {
-    return histories;
+  public HistoryFiles histories() {
+    return historyFiles;
   }
 
-  public DoubtReports doubts() {
+  public InDoubtReports doubts() {
     return doubts;
   }
 
-  public SetAsideFolders setAside() {
+  public QuarantinedFolders setAside() {
     return setAside;
   }
 

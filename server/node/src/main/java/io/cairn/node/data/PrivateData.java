@@ -30,9 +30,9 @@ final class PrivateData {
    * root of a volume may belong to another user, as with Kubernetes' fsGroup. Then all data folders are made private instead.
    */
   static void close(Path directory, Chmod chmod) throws IOException {
-    boolean isClosed = tryClose(directory, chmod);
+    boolean isPrivate = tryMakePrivate(directory, chmod);
     for (Path folder : foldersWithData(directory)) {
-      if ((!isClosed || Files.isSymbolicLink(folder)) && !tryClose(folder, chmod)) {
+      if ((!isPrivate || Files.isSymbolicLink(folder)) && !tryMakePrivate(folder, chmod)) {
         throw new NodeStartException(
             "Other users can read "
                 + folder
@@ -55,7 +55,7 @@ final class PrivateData {
   }
 
   /** Returns false if other users can still enter. A group that shares the folder is allowed to. */
-  private static boolean tryClose(Path folder, Chmod chmod) throws IOException {
+  private static boolean tryMakePrivate(Path folder, Chmod chmod) throws IOException {
     try {
       chmod.makePrivate(folder);
       return true;

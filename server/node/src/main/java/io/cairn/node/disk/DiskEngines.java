@@ -5,7 +5,7 @@ import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.CutOffFile;
 import io.cairn.node.data.DamagedReplica;
 import io.cairn.node.data.DataDirectory;
-import io.cairn.node.data.DiskRoom;
+import io.cairn.node.data.DiskFullPolicy;
 import io.cairn.node.data.NodeStartException;
 import io.cairn.node.flow.FileBudget;
 import io.cairn.node.flow.HeapBudget;
@@ -14,7 +14,7 @@ import io.cairn.node.shard.CommitMarks;
 import io.cairn.node.shard.Engines;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.snapshot.ReceivedSnapshot;
-import io.cairn.replication.core.host.History;
+import io.cairn.replication.core.host.ReplicaHistory;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.FeatureLevel;
 import io.cairn.replication.core.metadata.FormerShards;
@@ -63,7 +63,7 @@ public final class DiskEngines implements Engines {
   private final NodeConfig config;
   private final StoreResources storeResources;
   private final SharedJournal journal;
-  private final DiskRoom room;
+  private final DiskFullPolicy diskFullPolicy;
   private final CommitMarks marks;
   private final FileBudget files = FileBudget.ofThisProcess();
 
@@ -72,7 +72,7 @@ public final class DiskEngines implements Engines {
 
   public DiskEngines(DataDirectory directory, NodeConfig config) {
     this.directory = directory;
-    room = new DiskRoom(directory.path());
+    diskFullPolicy = new DiskFullPolicy(directory.path());
     marks =
         new CommitMarks(
             directory.path(),
@@ -185,7 +185,7 @@ public final class DiskEngines implements Engines {
   }
 
   @Override
-  public History history(int shard, ReplicaLog log) {
+  public ReplicaHistory history(int shard, ReplicaLog log) {
     return directory.histories().of(shard, log);
   }
 
@@ -202,12 +202,12 @@ public final class DiskEngines implements Engines {
   }
 
   @Override
-  public History mergedHistory(int shard) {
+  public ReplicaHistory mergedHistory(int shard) {
     return directory.histories().ofMerged(shard);
   }
 
   @Override
-  public void maybeSetAside(int shard, History successor) throws IOException {
+  public void maybeSetAside(int shard, ReplicaHistory successor) throws IOException {
     List<LogRecord> leftovers = damaged(shard).maybeSetAside(successor);
     if (leftovers.stream().anyMatch(record -> record.type() == LogRecord.Type.DATA)) {
       LOG.warn(
@@ -220,7 +220,7 @@ public final class DiskEngines implements Engines {
   }
 
   @Override
-  public boolean isPartOf(int shard, History successor) {
+  public boolean isPartOf(int shard, ReplicaHistory successor) {
     return damaged(shard).leftoversOrNull(successor) != null;
   }
 
@@ -236,7 +236,7 @@ public final class DiskEngines implements Engines {
   @Override
   public void installSnapshot(int shard) {
     try {
-      History successor = ReceivedSnapshot.successorOrNull(directory, shard, marks.of(shard));
+      ReplicaHistory successor = ReceivedSnapshot.successorOrNull(directory, shard, marks.of(shard));
       if (successor != null) {
         maybeSetAside(shard, successor);
       }
@@ -253,7 +253,7 @@ public final class DiskEngines implements Engines {
   }
 
   @Override
-  public void prepareSnapshot(int shard, History history, Function<Path, Shard.Copy> copy)
+  public void prepareSnapshot(int shard, ReplicaHistory history, Function<Path, Shard.Copy> copy)
       throws IOException {
     ReceivedSnapshot.prepare(directory, shard, history, copy);
   }
@@ -290,13 +290,13 @@ public final class DiskEngines implements Engines {
   }
 
   @Override
-  public boolean isWantOfSpace(int shard, Throwable failed) {
-    return room.isWantOfSpace(shard, failed);
+  public boolean isOutOfSpace(int shard, Throwable failed) {
+    return diskFullPolicy.isOutOfSpace(shard, failed);
   }
 
   @Override
   public boolean lacksInodes(boolean isSuspected) {
-    return room.lacksInodes(isSuspected);
+    return diskFullPolicy.lacksInodes(isSuspected);
   }
 
   @Override

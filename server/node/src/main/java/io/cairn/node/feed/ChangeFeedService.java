@@ -8,10 +8,10 @@ import io.cairn.node.flow.Admission;
 import io.cairn.node.forward.Forwarder;
 import io.cairn.node.forward.Routing;
 import io.cairn.node.metrics.NodeMetrics;
-import io.cairn.node.request.Call;
-import io.cairn.node.request.Checks;
+import io.cairn.node.request.CallDefinition;
+import io.cairn.node.request.RequestValidator;
 import io.cairn.node.request.Gate;
-import io.cairn.node.request.Surroundings;
+import io.cairn.node.request.CallContext;
 import io.cairn.node.thread.FailStop;
 import io.cairn.v1.ChangeFeedGrpc;
 import io.cairn.v1.WatchRequest;
@@ -24,30 +24,30 @@ public final class ChangeFeedService extends ChangeFeedGrpc.ChangeFeedImplBase
     implements AutoCloseable {
   private final Gate gate;
   private final Feeds feeds;
-  private final Call<WatchRequest, WatchCaller> watch;
+  private final CallDefinition<WatchRequest, WatchCaller> watch;
 
   public ChangeFeedService(
-      Surroundings around,
+      CallContext callContext,
       NodeIdentity identity,
       NodeConfig config,
       NodeMetrics metrics,
       FailStop failStop) {
-    gate = new Gate(around.admission(), around.answers());
-    feeds = new Feeds(around, identity.clusterId(), metrics, failStop);
+    gate = new Gate(callContext.admission(), callContext.answers());
+    feeds = new Feeds(callContext, identity.clusterId(), metrics, failStop);
     watch =
-        new Call<>(
+        new CallDefinition<>(
             metrics.call(NodeMetrics.Call.WATCH),
-            Call.Access.READ,
-            request -> new Checks(config.limits()).watch(request, config.feed().maxRanges()),
+            CallDefinition.Access.READ,
+            request -> new RequestValidator(config.limits()).watch(request, config.feed().maxRanges()),
             request -> Admission.CALL_BYTES + (long) request.getSerializedSize(),
             (request, bytes, caller) -> {
               try {
                 feeds.begin(request, caller);
               } finally {
-                around.admission().leave(bytes); // feeds have a budget of their own
+                callContext.admission().leave(bytes); // feeds have a budget of their own
               }
             });
-    around.shards().onTick(feeds::tick);
+    callContext.shards().onTick(feeds::tick);
   }
 
   @Override
@@ -62,7 +62,7 @@ public final class ChangeFeedService extends ChangeFeedGrpc.ChangeFeedImplBase
   }
 
   private BindableService forwarding(Forwarder forwarder, Routing routing) {
-    Call<WatchRequest, WatchCaller> forwarding =
+    CallDefinition<WatchRequest, WatchCaller> forwarding =
         watch.withAction((request, bytes, caller) -> {
           if (request.getShardsCount() == 0) {
             caller.setSuccessor(

@@ -24,7 +24,7 @@ final class FeedMessage implements ShardFeed.Sink {
    * @param keysOnly true to send no values
    * @param maxChanges of one message, unsigned; 0 for no limit
    */
-  record Wishes(Set<ChangeType> types, boolean keysOnly, int maxChanges) {
+  record Options(Set<ChangeType> types, boolean keysOnly, int maxChanges) {
     private boolean has(ChangeType type) {
       return types.isEmpty() || types.contains(type);
     }
@@ -42,7 +42,7 @@ final class FeedMessage implements ShardFeed.Sink {
   /** The approximate size of a change in a message, without its key and value. */
   private static final int CHANGE_OVERHEAD_BYTES = 32;
 
-  private final Wishes wishes;
+  private final Options options;
   private final ShardClock clock;
   private final WatchResponse.Builder message = WatchResponse.newBuilder();
   private long bytes;
@@ -51,8 +51,8 @@ final class FeedMessage implements ShardFeed.Sink {
   /**
    * @param clock gives the remaining time to live of keys
    */
-  FeedMessage(Wishes wishes, ShardClock clock) {
-    this.wishes = wishes;
+  FeedMessage(Options options, ShardClock clock) {
+    this.options = options;
     this.clock = clock;
   }
 
@@ -63,7 +63,7 @@ final class FeedMessage implements ShardFeed.Sink {
 
   @Override
   public boolean mayOverfill() {
-    return wishes.maxChanges() <= 0 || changes() < wishes.maxChanges();
+    return options.maxChanges() <= 0 || changes() < options.maxChanges();
   }
 
   boolean hasEntries() {
@@ -96,7 +96,7 @@ final class FeedMessage implements ShardFeed.Sink {
     switch (change.kind()) {
       case PUT -> {
         value.setTtlMillis(clock.timeLeft(change.expiryMillis(), System.nanoTime()));
-        if (!wishes.keysOnly()) {
+        if (!options.keysOnly()) {
           value.setData(slice(change, change.valuePosition(), change.valueLength()));
         }
         add(ChangeType.CHANGE_TYPE_PUT, key, ByteString.EMPTY, value);
@@ -130,7 +130,7 @@ final class FeedMessage implements ShardFeed.Sink {
             .setVersion(record.version())
             .setModifiedMillis(record.modifiedMillis())
             .setTtlMillis(clock.timeLeft(record.expiryMillis(), System.nanoTime()));
-    if (!wishes.keysOnly()) {
+    if (!options.keysOnly()) {
       value.setData(UnsafeByteOperations.unsafeWrap(record.value()));
     }
     add(
@@ -141,7 +141,7 @@ final class FeedMessage implements ShardFeed.Sink {
   }
 
   private void add(ChangeType type, ByteString key, ByteString end, Value.Builder value) {
-    if (wishes.has(type)) {
+    if (options.has(type)) {
       message.addChanges(Change.newBuilder().setType(type).setKey(key).setEnd(end).setValue(value));
       bytes += CHANGE_OVERHEAD_BYTES + (long) key.size() + end.size() + value.getData().size();
     }

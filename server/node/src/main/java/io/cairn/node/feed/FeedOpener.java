@@ -6,13 +6,13 @@ import io.cairn.api.FailureStatus;
 import io.cairn.api.FeedCursors;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
-import io.cairn.replication.core.feed.Continuation;
+import io.cairn.replication.core.feed.FeedResolver;
 import io.cairn.replication.core.feed.FeedRefusal;
 import io.cairn.replication.core.feed.FeedSource;
-import io.cairn.replication.core.feed.Opening;
+import io.cairn.replication.core.feed.FeedOpenResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.position.Cursor;
-import io.cairn.replication.core.position.Place;
+import io.cairn.replication.core.position.FeedPosition;
 import io.cairn.v1.WatchRequest;
 import java.util.HexFormat;
 import java.util.List;
@@ -20,12 +20,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens change feeds on this node's shards through {@link Continuation}, and converts its results to messages. Thread-safe.
+ * Opens change feeds on this node's shards through {@link FeedResolver}, and converts its results to messages. Thread-safe.
  */
 final class FeedOpener {
 
   /** An answer, and the count of splits and merges for which it holds. */
-  record Result(Opening opening, int keyChanges) {}
+  record Result(FeedOpenResult opening, int keyChanges) {}
 
   private final Shards shards;
   private final ByteString clusterId;
@@ -46,33 +46,33 @@ final class FeedOpener {
   Result open(WatchRequest request) {
     while (true) {
       ClusterMetadata metadata = metadata();
-      Opening opening = open(request, metadata);
+      FeedOpenResult opening = open(request, metadata);
       if (metadata.keyChanges() == metadata().keyChanges()) { // or a log may have known more
         return new Result(opening, metadata.keyChanges());
       }
     }
   }
 
-  private Opening open(WatchRequest request, ClusterMetadata metadata) {
+  private FeedOpenResult open(WatchRequest request, ClusterMetadata metadata) {
     if (metadata.shards().isEmpty()) {
       return FeedRefusal.noReplica(0);
     }
-    Continuation continuation =
-        new Continuation(
+    FeedResolver feedResolver =
+        new FeedResolver(
             metadata,
             shards.table().all().get(0).nodeId(),
             this::servingOrNull,
             FeedCursors.watched(request),
             request.getShardsList());
     if (!request.hasCursor()) {
-      return continuation.begin(request.getSnapshot());
+      return feedResolver.begin(request.getSnapshot());
     }
     FeedCursors.Saved saved = FeedCursors.readOrNull(request.getCursor());
     if (saved == null) {
       return FeedRefusal.invalid(FeedCursors.UNREADABLE);
     }
     return saved.clusterId().equals(clusterId)
-        ? continuation.resume(saved.cursor())
+        ? feedResolver.resume(saved.cursor())
         : FeedRefusal.invalid("The cursor belongs to another cluster.");
   }
 
@@ -84,7 +84,7 @@ final class FeedOpener {
         : shard.feedSourceOrNull();
   }
 
-  ByteString cursor(int keyChanges, List<Place> places) {
+  ByteString cursor(int keyChanges, List<FeedPosition> places) {
     return FeedCursors.write(clusterId, new Cursor(keyChanges, places));
   }
 

@@ -12,7 +12,7 @@ import io.cairn.node.forward.Forwarder;
 import io.cairn.node.forward.Routing;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.request.Answers;
-import io.cairn.node.request.Surroundings;
+import io.cairn.node.request.CallContext;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
@@ -47,7 +47,7 @@ final class Feeds implements AutoCloseable {
   private static final long END_MILLIS = 2_000;
   private static final long END_CHECK_MILLIS = 5;
 
-  private final Surroundings around;
+  private final CallContext callContext;
   private final NodeConfig.Feed limits;
 
   /**
@@ -69,14 +69,14 @@ final class Feeds implements AutoCloseable {
   private final Account readers;
   private volatile boolean closed;
 
-  Feeds(Surroundings around, String clusterId, NodeMetrics metrics, FailStop failStop) {
-    this.around = around;
-    HeapAccount heap = around.shards().heap();
+  Feeds(CallContext callContext, String clusterId, NodeMetrics metrics, FailStop failStop) {
+    this.callContext = callContext;
+    HeapAccount heap = callContext.shards().heap();
     limits = heap.budget().config().feed();
     held = heap.of(HeapAccount.Use.WATCHES);
     unsent = Account.fixed(heap.budget().unsentFeedBytes());
     readers = heap.of(HeapAccount.Use.LOG_READERS);
-    opener = new FeedOpener(around.shards(), clusterId);
+    opener = new FeedOpener(callContext.shards(), clusterId);
     this.metrics = metrics;
     int count = Math.max(2, Runtime.getRuntime().availableProcessors());
     // Most nodes have no feeds. When the pool drops tasks, close() has ended all subscriptions.
@@ -97,7 +97,7 @@ final class Feeds implements AutoCloseable {
 
   /** Begins a subscription whose request has been checked. */
   void begin(WatchRequest request, WatchCaller caller) {
-    begin(new Subscription(request, caller, this, around.answers()), open.size() - forwarded.get());
+    begin(new Subscription(request, caller, this, callContext.answers()), open.size() - forwarded.get());
   }
 
   /** Continues a feed through other nodes. Returns false if that cannot help. */
@@ -110,13 +110,13 @@ final class Feeds implements AutoCloseable {
     Relay relay =
         forwarder.mayOvercome(failure) ? forwarder.relayOrNull(caller.principal(), routing) : null;
     if (relay != null) {
-      begin(new ForwardedFeed(relay, request, caller, this, around.answers()), forwarded.get());
+      begin(new ForwardedFeed(relay, request, caller, this, callContext.answers()), forwarded.get());
     }
     return relay != null;
   }
 
   private void begin(OpenFeed feed, int ofItsKind) {
-    Answers answers = around.answers();
+    Answers answers = callContext.answers();
     FailureStatus refused =
         closed
             ? answers.notAdmitted(Failure.SHUTTING_DOWN)
@@ -156,7 +156,7 @@ final class Feeds implements AutoCloseable {
 
   /** Returns the feeds of a shard; null if the shard is gone. */
   @Nullable ShardFeeds ofShardOrNull(int number) {
-    Shard shard = around.shards().openOrNull(number);
+    Shard shard = callContext.shards().openOrNull(number);
     return shard == null
         ? null
         : byShard.computeIfAbsent(number, _ -> new ShardFeeds(shard, threads));
@@ -222,10 +222,10 @@ final class Feeds implements AutoCloseable {
   /** Delivers a tick to all feeds. Does not wait. */
   void tick() {
     byShard.values().forEach(ShardFeeds::tick);
-    byShard.keySet().removeIf(shard -> around.shards().openOrNull(shard) == null); // it was merged
+    byShard.keySet().removeIf(shard -> callContext.shards().openOrNull(shard) == null); // it was merged
     long nowNanos = System.nanoTime();
     open.forEach(subscription -> subscription.tick(nowNanos));
-    if (around.shards().heap().displacesWatches()) {
+    if (callContext.shards().heap().displacesWatches()) {
       open.stream()
           .max(Comparator.comparingLong(OpenFeed::heldBytes))
           .ifPresent(largest -> largest.refuse(NO_MEMORY));
@@ -245,7 +245,7 @@ final class Feeds implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
-    FailureStatus status = around.answers().notAdmitted(Failure.SHUTTING_DOWN);
+    FailureStatus status = callContext.answers().notAdmitted(Failure.SHUTTING_DOWN);
     open.forEach(subscription -> subscription.refuse(status));
     long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(END_MILLIS);
     try {

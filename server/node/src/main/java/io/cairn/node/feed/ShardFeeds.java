@@ -4,7 +4,7 @@ import io.cairn.node.shard.Shard;
 import io.cairn.replication.core.feed.FeedSource;
 import io.cairn.replication.core.feed.ParkedFeeds;
 import io.cairn.replication.core.feed.ShardFeed;
-import io.cairn.replication.core.position.Place;
+import io.cairn.replication.core.position.FeedPosition;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -51,7 +51,7 @@ final class ShardFeeds {
     wakeUps.remove(feed);
   }
 
-  synchronized Place place(ShardFeed feed) {
+  synchronized FeedPosition place(ShardFeed feed) {
     return feeds.place(feed);
   }
 

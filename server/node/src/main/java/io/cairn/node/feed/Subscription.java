@@ -3,10 +3,10 @@ package io.cairn.node.feed;
 import io.cairn.node.request.Answers;
 import io.cairn.node.shard.Shard;
 import io.cairn.replication.core.feed.FeedRefusal;
-import io.cairn.replication.core.feed.Obstacle;
-import io.cairn.replication.core.feed.Opening;
+import io.cairn.replication.core.feed.FeedStopReason;
+import io.cairn.replication.core.feed.FeedOpenResult;
 import io.cairn.replication.core.feed.ShardFeed;
-import io.cairn.replication.core.position.Place;
+import io.cairn.replication.core.position.FeedPosition;
 import io.cairn.v1.ResponseHeader;
 import io.cairn.v1.WatchRequest;
 import io.cairn.v1.WatchResponse;
@@ -67,12 +67,12 @@ final class Subscription extends OpenFeed {
   /** Limits a turn that joins the changes of many shards. */
   private static final int MOST_GROUPS = 128;
 
-  private final FeedMessage.Wishes wishes;
+  private final FeedMessage.Options options;
   private volatile List<Part> parts = List.of();
   private volatile boolean keepsFiles;
   // Used only in turns
   private @Nullable WatchRequest unanswered;
-  private List<Place> waiting = List.of();
+  private List<FeedPosition> waiting = List.of();
   private int nextPart;
   private int nextBehind;
   private long outOfTurnBytes;
@@ -86,8 +86,8 @@ final class Subscription extends OpenFeed {
     super(request, caller, all, answers);
     unanswered = request;
     unsent = new UnsentChanges(request);
-    wishes =
-        new FeedMessage.Wishes(
+    options =
+        new FeedMessage.Options(
             Set.copyOf(request.getOnlyList()), request.getKeysOnly(), request.getMaxChanges());
   }
 
@@ -161,7 +161,7 @@ final class Subscription extends OpenFeed {
       }
       return false;
     }
-    Opening.Accepted accepted = (Opening.Accepted) result.opening();
+    FeedOpenResult.Accepted accepted = (FeedOpenResult.Accepted) result.opening();
     List<Part> opened = new ArrayList<>();
     for (ShardFeed feed : accepted.feeds()) {
       ShardFeeds feeds = all.ofShardOrNull(feed.shard());
@@ -239,9 +239,9 @@ final class Subscription extends OpenFeed {
   /** Reads the next changes of one shard. Returns false if the subscription has ended. */
   private boolean advance(Part part) {
     Shard shard = part.feeds.shard();
-    FeedMessage message = new FeedMessage(wishes, shard.clock());
+    FeedMessage message = new FeedMessage(options, shard.clock());
     ShardFeed.Progress progress = part.feed.advance(shard.feedSource(), message);
-    Place place = part.feed.place();
+    FeedPosition place = part.feed.place();
     part.sentEndOffset = place.bound().offset();
     part.isBehind = progress == ShardFeed.Progress.MORE && !message.hasEntries();
     burstBytes += message.costBytes();
@@ -265,11 +265,11 @@ final class Subscription extends OpenFeed {
         }
       }
       case STOPPED -> {
-        Obstacle obstacle = part.feed.obstacleOrNull();
-        if (obstacle != null && obstacle != Obstacle.AHEAD) {
+        FeedStopReason obstacle = part.feed.obstacleOrNull();
+        if (obstacle != null && obstacle != FeedStopReason.AHEAD) {
           sendUnsent();
-          if (obstacle == Obstacle.SPLIT || obstacle == Obstacle.MERGED) {
-            List<Place> last = places();
+          if (obstacle == FeedStopReason.SPLIT || obstacle == FeedStopReason.MERGED) {
+            List<FeedPosition> last = places();
             last.remove(place);
             last.addAll(part.feed.lastPlaces(all.opener().metadata()));
             sendCursor(last);
@@ -296,13 +296,13 @@ final class Subscription extends OpenFeed {
     }
   }
 
-  private List<Place> places() {
-    List<Place> places = new ArrayList<>(waiting);
+  private List<FeedPosition> places() {
+    List<FeedPosition> places = new ArrayList<>(waiting);
     parts.forEach(part -> places.add(part.feeds.place(part.feed)));
     return places;
   }
 
-  private static boolean isCopying(List<Place> places) {
+  private static boolean isCopying(List<FeedPosition> places) {
     return places.stream().anyMatch(place -> place.copyFrom() != null);
   }
 
@@ -317,15 +317,15 @@ final class Subscription extends OpenFeed {
   }
 
   /** The places lie after the unsent changes, so these go along. */
-  private void sendCursor(List<Place> places) {
+  private void sendCursor(List<FeedPosition> places) {
     send(unsent.take(this::header), places);
   }
 
-  private void send(WatchResponse.Builder message, List<Place> places) {
+  private void send(WatchResponse.Builder message, List<FeedPosition> places) {
     send(message, all.opener().metadata().keyChanges(), places); // never older than the places
   }
 
-  private void send(WatchResponse.Builder message, int keyChanges, List<Place> places) {
+  private void send(WatchResponse.Builder message, int keyChanges, List<FeedPosition> places) {
     send(
         message
             .setCursor(all.opener().cursor(keyChanges, places))

@@ -3,9 +3,9 @@ package io.cairn.node.feed;
 import com.google.protobuf.ByteString;
 import io.cairn.api.FailureStatus;
 import io.cairn.node.access.Principals;
-import io.cairn.node.request.Arrival;
+import io.cairn.node.request.RequestMemory;
 import io.cairn.node.request.Refusable;
-import io.cairn.node.request.Wakeups;
+import io.cairn.node.request.StreamWakeups;
 import io.cairn.v1.WatchRequest;
 import io.cairn.v1.WatchResponse;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -23,10 +23,10 @@ final class WatchCaller implements Refusable {
   private final String principal = Principals.current();
 
   /** The heap of the request, which the feeds' own budget takes over. */
-  final long requestBytes = Arrival.handOver();
+  final long requestBytes = RequestMemory.handOver();
 
   private final long arrivedNanos = System.nanoTime();
-  private final Wakeups wakeups;
+  private final StreamWakeups wakeups;
 
   private volatile @Nullable Predicate<FailureStatus> successor;
 
@@ -40,7 +40,7 @@ final class WatchCaller implements Refusable {
     this.observer = (ServerCallStreamObserver<WatchResponse>) observer;
     this.timer = timer;
     this.isPlain = isPlain;
-    wakeups = new Wakeups(this.observer);
+    wakeups = new StreamWakeups(this.observer);
   }
 
   /** True for a generated stub, which leaves the choice of a node to its connection. */
@@ -52,7 +52,7 @@ final class WatchCaller implements Refusable {
     return principal;
   }
 
-  Wakeups wakeups() {
+  StreamWakeups wakeups() {
     return wakeups;
   }
 
@@ -96,7 +96,7 @@ final class WatchCaller implements Refusable {
     observer.onError(status.toException());
   }
 
-  /** See {@link Wakeups#reset}. */
+  /** See {@link StreamWakeups#reset}. */
   void reset(FailureStatus status) {
     if (!wakeups.reset(status.message())) {
       fail(status);

@@ -52,8 +52,8 @@ public final class ScanMemory {
   /**
    * @param reset frees the stream's messages. It runs on the thread of another scan.
    */
-  public Claim open(Outflow outflow, Runnable reset) {
-    return new Claim(outflow, reset);
+  public Claim open(ResponseFlow responseFlow, Runnable reset) {
+    return new Claim(responseFlow, reset);
   }
 
   public void onTick() {
@@ -65,7 +65,7 @@ public final class ScanMemory {
       }
       rollCallNanos = nowNanos;
       for (Claim holder : holders) {
-        int window = holder.outflow.window().getAsInt();
+        int window = holder.responseFlow.window().getAsInt();
         if (Math.abs((long) window - holder.window) >= LEAST_MOVE_BYTES) {
           holder.window = window;
           holder.movedNanos = nowNanos;
@@ -98,7 +98,7 @@ public final class ScanMemory {
     Moving() {
       for (Claim holder : holders) {
         if (holder.idleNanos(nanoTime.getAsLong()) < Holder.IDLE_NANOS) {
-          byConnection.merge(holder.outflow.connection(), holder.bytes, Long::sum);
+          byConnection.merge(holder.responseFlow.connection(), holder.bytes, Long::sum);
           allBytes += holder.bytes;
         }
       }
@@ -109,7 +109,7 @@ public final class ScanMemory {
      * The last quarter is for small messages, and for the large one that crosses the threshold.
      */
     boolean leaveRoomFor(Claim claim) {
-      long ownBytes = byConnection.getOrDefault(claim.outflow.connection(), 0L);
+      long ownBytes = byConnection.getOrDefault(claim.responseFlow.connection(), 0L);
       return ownBytes < limitBytes - limitBytes / 4 - allBytes;
     }
   }
@@ -160,7 +160,7 @@ public final class ScanMemory {
 
   /** The memory of one stream. */
   public final class Claim implements Holder {
-    private final Outflow outflow;
+    private final ResponseFlow responseFlow;
     private final Runnable reset;
 
     // Guarded by the ScanMemory
@@ -170,10 +170,10 @@ public final class ScanMemory {
     private long movedNanos;
     private long turnEndNanos = nanoTime.getAsLong();
 
-    private Claim(Outflow outflow, Runnable reset) {
-      this.outflow = outflow;
+    private Claim(ResponseFlow responseFlow, Runnable reset) {
+      this.responseFlow = responseFlow;
       this.reset = reset;
-      window = outflow.window().getAsInt();
+      window = responseFlow.window().getAsInt();
     }
 
     @Override

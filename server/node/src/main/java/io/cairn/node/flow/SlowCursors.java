@@ -66,7 +66,7 @@ public final class SlowCursors {
   private final long allowedBytes;
   private final long reserveBytes;
   private final LongSupplier nanos;
-  private final TimeShare measuring;
+  private final DutyCycle measuring;
   private Map<OpenCursor, Reader> readers = new HashMap<>();
   private Map<Sampling, Map<Set<OpenCursor>, Long>> measured = Map.of();
   private long checks;
@@ -83,7 +83,7 @@ public final class SlowCursors {
     this.reserveBytes = reserveBytes;
     this.nanos = nanos;
     long second = TimeUnit.SECONDS.toNanos(1);
-    measuring = new TimeShare(TIME_PARTS, second, second, nanos.getAsLong());
+    measuring = new DutyCycle(TIME_PARTS, second, second, nanos.getAsLong());
   }
 
   public void check(List<KeyValueStore> stores, long freeBytes) {

@@ -23,7 +23,7 @@
  * caller waits in that backlog, a {@link WorkQueue} refuses the calls that would miss their
  * deadlines. The backlog of a connection is made visible for this by its {@link InputQueue}. Where
  * nobody waits, as for compactions, a {@link Throttle} makes the writers wait, by holding their
- * answers back. Background work that could take all of the time gets a {@link TimeShare}.
+ * answers back. Background work that could take all of the time gets a {@link DutyCycle}.
  *
  * <p><b>Connections.</b> Each takes a file descriptor. The {@link FileBudget} gives the ports what
  * the stores leave, and a {@link ConnectionLimit} holds each port to that.

@@ -7,7 +7,7 @@ import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.client.Relay;
 import io.cairn.node.flow.Share;
-import io.cairn.node.request.Call;
+import io.cairn.node.request.CallDefinition;
 import io.cairn.node.request.Caller;
 import io.cairn.node.trace.Breakdown;
 import io.cairn.node.trace.Span;
@@ -38,7 +38,7 @@ final class ForwardedCall<Q, R> extends FailureFilter<R> implements Runnable {
 
   private final Forwarder forwarder;
   private final Routing routing;
-  private final Passage<Q, R> passage;
+  private final ForwardingRule<Q, R> rule;
   private final Q request;
   private final long bytes;
   private final @Nullable Deadline deadline = Context.current().getDeadline();
@@ -54,30 +54,30 @@ final class ForwardedCall<Q, R> extends FailureFilter<R> implements Runnable {
   ForwardedCall(
       Forwarder forwarder,
       Routing routing,
-      Passage<Q, R> passage,
+      ForwardingRule<Q, R> rule,
       Q request,
       long bytes,
       Caller<R> caller) {
     super(caller);
     this.forwarder = forwarder;
     this.routing = routing;
-    this.passage = passage;
+    this.rule = rule;
     this.request = request;
     this.bytes = bytes;
   }
 
-  void begin(Call.Action<Q, Caller<R>> local) {
+  void begin(CallDefinition.Action<Q, Caller<R>> local) {
     caller.whenEnded(this);
-    if (passage.isLocal().test(request)) {
+    if (rule.isLocal().test(request)) {
       local.begin(identified(), bytes, this);
     } else {
-      forward(request, new Share(forwarder.around().admission(), bytes), false);
+      forward(request, new Share(forwarder.callContext().admission(), bytes), false);
     }
   }
 
   /** Only an id lets another leader find out whether this one has applied the write. */
   private Q identified() {
-    Passage.Ids<Q> ids = passage.ids();
+    ForwardingRule.Ids<Q> ids = rule.ids();
     if (ids == null
         || ids.id().apply(request).getAttempt() != 0
         || !ids.writes(request)
@@ -85,7 +85,7 @@ final class ForwardedCall<Q, R> extends FailureFilter<R> implements Runnable {
       return request;
     }
     WriteId id =
-        forwarder.newId(forwarder.around().shards().of(ids.key().apply(request).toByteArray()));
+        forwarder.newId(forwarder.callContext().shards().of(ids.key().apply(request).toByteArray()));
     ownId = id;
     return ids.withId().apply(request, id);
   }
@@ -96,12 +96,12 @@ final class ForwardedCall<Q, R> extends FailureFilter<R> implements Runnable {
     boolean isCurable =
         forwarder.mayOvercome(status)
             || (ownId != null && status.failure() == Failure.SEEN_OFFSET_TOO_OLD);
-    Passage.Ids<Q> ids = passage.ids();
+    ForwardingRule.Ids<Q> ids = rule.ids();
     boolean maybeApplied =
         status.writeOutcome() == WriteOutcome.WRITE_OUTCOME_UNKNOWN
             && (ids == null || ids.writes(request));
     Q next = !isCurable ? null : maybeApplied ? secondAttemptOrNull() : request;
-    Share share = new Share(forwarder.around().admission(), 0);
+    Share share = new Share(forwarder.callContext().admission(), 0);
     if (next != null && share.tryGrow(bytes)) {
       forward(next, share, maybeApplied);
     } else {
@@ -110,7 +110,7 @@ final class ForwardedCall<Q, R> extends FailureFilter<R> implements Runnable {
   }
 
   private @Nullable Q secondAttemptOrNull() {
-    Passage.Ids<Q> ids = passage.ids();
+    ForwardingRule.Ids<Q> ids = rule.ids();
     if (ids == null) {
       return null;
     }
@@ -127,11 +127,11 @@ final class ForwardedCall<Q, R> extends FailureFilter<R> implements Runnable {
     Relay relay = forwarder.relayOrNull(caller.principal(), routing);
     if (relay == null || caller.isGone()) {
       share.end();
-      refuse(forwarder.around().answers().notAdmitted(Failure.SHUTTING_DOWN), maybeApplied);
+      refuse(forwarder.callContext().answers().notAdmitted(Failure.SHUTTING_DOWN), maybeApplied);
       return;
     }
     Relayed relayed = trace().add(new Relayed());
-    CompletableFuture<R> sent = passage.sender().send(relay, next, leftNanos());
+    CompletableFuture<R> sent = rule.sender().send(relay, next, leftNanos());
     whenEnded(() -> {
       sent.cancel(true);
       share.end();
@@ -161,11 +161,11 @@ final class ForwardedCall<Q, R> extends FailureFilter<R> implements Runnable {
         // An answer that was joined from those of several shards has this node's own header.
         return nodeId == null || nodeId == forwarder.nodeId() ? Breakdown.NO_PEER : nodeId;
       }
-      Passage.Ids<Q> ids = passage.ids();
+      ForwardingRule.Ids<Q> ids = rule.ids();
       return ids == null
           ? Breakdown.NO_PEER
           : forwarder
-              .around()
+              .callContext()
               .shards()
               .of(ids.key().apply(request).toByteArray())
               .status()
@@ -185,14 +185,14 @@ final class ForwardedCall<Q, R> extends FailureFilter<R> implements Runnable {
     if (failure instanceof CancellationException) {
       return; // nobody waits any longer
     }
-    Passage.Ids<Q> ids = passage.ids();
+    ForwardingRule.Ids<Q> ids = rule.ids();
     boolean isApplied = ids == null ? isWrite() : ids.writes(request);
     if (failure != null) {
       refuse(Forwarder.statusOf(failure), maybeApplied);
     } else if (tryHold(share, ((MessageLite) answer).getSerializedSize(), isApplied)) {
       caller.answer(answer);
     } else {
-      refuse(forwarder.around().answers().notAdmitted(Failure.OVERLOADED), isApplied);
+      refuse(forwarder.callContext().answers().notAdmitted(Failure.OVERLOADED), isApplied);
     }
     caller.flush();
   }
@@ -202,7 +202,7 @@ final class ForwardedCall<Q, R> extends FailureFilter<R> implements Runnable {
   }
 
   private boolean isWrite() {
-    return passage.ids() != null || request instanceof ClearRequest;
+    return rule.ids() != null || request instanceof ClearRequest;
   }
 
   private void refuse(FailureStatus status, boolean maybeApplied) {
@@ -216,7 +216,7 @@ final class ForwardedCall<Q, R> extends FailureFilter<R> implements Runnable {
     } else if (isWrite() && outcome == WriteOutcome.WRITE_OUTCOME_UNSPECIFIED) {
       told = status.withWriteOutcome(status.failure().writeOutcome());
     }
-    forwarder.around().answers().refuseRead(caller, told);
+    forwarder.callContext().answers().refuseRead(caller, told);
   }
 
   /** Ends the attempt before, if there was one. */

@@ -2,7 +2,7 @@ package io.cairn.node.forward;
 
 import com.google.protobuf.ByteString;
 import io.cairn.client.Relay;
-import io.cairn.node.request.Surroundings;
+import io.cairn.node.request.CallContext;
 import io.cairn.node.shard.Shards;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
@@ -35,7 +35,7 @@ final class ForwardedClear extends CompletableFuture<ClearResponse> {
     }
   }
 
-  private final Surroundings around;
+  private final CallContext callContext;
   private final Relay relay;
   private final KeySelection keys;
   private final Consistency level;
@@ -45,8 +45,8 @@ final class ForwardedClear extends CompletableFuture<ClearResponse> {
   private volatile @Nullable CompletableFuture<?> current;
 
   ForwardedClear(
-      Surroundings around, Relay relay, KeySelection keys, Consistency level, long timeoutNanos) {
-    this.around = around;
+      CallContext callContext, Relay relay, KeySelection keys, Consistency level, long timeoutNanos) {
+    this.callContext = callContext;
     this.relay = relay;
     this.keys = keys;
     this.level = level;
@@ -60,7 +60,7 @@ final class ForwardedClear extends CompletableFuture<ClearResponse> {
       finish();
       return this;
     }
-    ScanRange part = around.shards().table().firstPart(Shards.rangeOf(rest)).range();
+    ScanRange part = callContext.shards().table().firstPart(Shards.rangeOf(rest)).range();
     KeyRange asked =
         KeyRange.newBuilder()
             .setStart(ByteString.copyFrom(part.start()))
@@ -92,7 +92,7 @@ final class ForwardedClear extends CompletableFuture<ClearResponse> {
   }
 
   private void finish() {
-    complete((parts == 1 ? joined : joined.setHeader(around.answers().header(List.of()))).build());
+    complete((parts == 1 ? joined : joined.setHeader(callContext.answers().header(List.of()))).build());
   }
 
   @Override

@@ -10,7 +10,7 @@ import io.cairn.node.flow.HeapAccount;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.request.Answers;
 import io.cairn.node.request.Caller;
-import io.cairn.node.request.Surroundings;
+import io.cairn.node.request.CallContext;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
@@ -58,7 +58,7 @@ public final class Forwarder implements AutoCloseable {
   private static final FailureStatus ABANDONED =
       FailureStatus.ofRead(Failure.DEADLINE_EXCEEDED, "The caller no longer waits for the clear.");
 
-  private final Surroundings around;
+  private final CallContext callContext;
   private final Self self;
   private final FailStop failStop;
   private final Counter forwarded;
@@ -69,8 +69,8 @@ public final class Forwarder implements AutoCloseable {
   private List<Integer> unreached = List.of(); // used only by the thread that ticks
   private volatile boolean closed; // written under the lock
 
-  public Forwarder(Surroundings around, Self self, NodeMetrics metrics, FailStop failStop) {
-    this.around = around;
+  public Forwarder(CallContext callContext, Self self, NodeMetrics metrics, FailStop failStop) {
+    this.callContext = callContext;
     this.self = self;
     this.failStop = failStop;
     forwarded = metrics.counter("cairn.calls.forwarded", "Calls forwarded to other nodes");
@@ -87,8 +87,8 @@ public final class Forwarder implements AutoCloseable {
     return self.nodeId();
   }
 
-  public Surroundings around() {
-    return around;
+  public CallContext callContext() {
+    return callContext;
   }
 
   /**
@@ -101,7 +101,7 @@ public final class Forwarder implements AutoCloseable {
 
   /** True if no other node could take over a shard. */
   public boolean isAlone() {
-    return around.shards().table().metadata().nodes().size() <= 1;
+    return callContext.shards().table().metadata().nodes().size() <= 1;
   }
 
   /** Returns the id for a write that came without one, and that this node tries first. */
@@ -141,13 +141,13 @@ public final class Forwarder implements AutoCloseable {
       Consumer<FailureStatus> onFailure) {
     Relay open = relayOrNull(caller.principal());
     if (open == null) {
-      onFailure.accept(asUnknown(around.answers().notAdmitted(Failure.SHUTTING_DOWN)));
+      onFailure.accept(asUnknown(callContext.answers().notAdmitted(Failure.SHUTTING_DOWN)));
       return () -> {};
     }
     long deadline = caller.deadlineNanos();
     long nanos =
         deadline == Long.MAX_VALUE ? ForwardedCall.DEFAULT_NANOS : deadline - System.nanoTime();
-    ForwardedClear clear = new ForwardedClear(around, open, keys, level, nanos);
+    ForwardedClear clear = new ForwardedClear(callContext, open, keys, level, nanos);
     clear
         .clearFrom(Key.EMPTY)
         .whenComplete((cleared, failure) -> {
@@ -190,7 +190,7 @@ public final class Forwarder implements AutoCloseable {
 
   private synchronized @Nullable Relay openOrNull() {
     if (relay == null && !closed) {
-      Account events = around.shards().heap().of(HeapAccount.Use.FORWARDED_EVENTS);
+      Account events = callContext.shards().heap().of(HeapAccount.Use.FORWARDED_EVENTS);
       relay = new Relay(self, events.used(), events::limit);
     }
     return relay;

@@ -3,9 +3,9 @@ package io.cairn.node.forward;
 import com.google.protobuf.ByteString;
 import io.cairn.api.FeedCursors;
 import io.cairn.node.request.Answers;
-import io.cairn.node.request.Call;
+import io.cairn.node.request.CallDefinition;
 import io.cairn.node.request.Caller;
-import io.cairn.node.request.Checks;
+import io.cairn.node.request.RequestValidator;
 import io.cairn.node.request.PipelinedCall;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.ShardTable;
@@ -36,23 +36,23 @@ public record Forwards(Forwarder forwarder, Routing routing, boolean pipelined) 
   /** Adds forwarding to a read of one key. */
   public <Q, R> PipelinedCall<Q, R> read(
       PipelinedCall<Q, R> own,
-      Passage.Sender<Q, R> sender,
+      ForwardingRule.Sender<Q, R> sender,
       Function<Q, ByteString> key,
       Function<Q, Consistency> level) {
-    return add(own, new Passage<>(it -> serves(key.apply(it), level.apply(it)), sender, null));
+    return add(own, new ForwardingRule<>(it -> serves(key.apply(it), level.apply(it)), sender, null));
   }
 
   /** Adds forwarding to a request that may have a write id. */
   public <Q, R> PipelinedCall<Q, R> write(
       PipelinedCall<Q, R> own,
-      Passage.Sender<Q, R> sender,
+      ForwardingRule.Sender<Q, R> sender,
       Function<Q, ByteString> key,
       Function<Q, WriteId> id,
       BiFunction<Q, WriteId, Q> withId) {
-    Passage.Ids<Q> ids = new Passage.Ids<>(key, id, withId);
+    ForwardingRule.Ids<Q> ids = new ForwardingRule.Ids<>(key, id, withId);
     return add(
         own,
-        new Passage<>(it -> serves(key.apply(it), Consistency.CONSISTENCY_STRONG), sender, ids));
+        new ForwardingRule<>(it -> serves(key.apply(it), Consistency.CONSISTENCY_STRONG), sender, ids));
   }
 
   /**
@@ -60,12 +60,12 @@ public record Forwards(Forwarder forwarder, Routing routing, boolean pipelined) 
    */
   public PipelinedCall<MultiGetRequest, MultiGetResponse> multiGet(
       PipelinedCall<MultiGetRequest, MultiGetResponse> own, int maxAnswerBytes) {
-    Passage<MultiGetRequest, MultiGetResponse> passage =
-        new Passage<>(
+    ForwardingRule<MultiGetRequest, MultiGetResponse> rule =
+        new ForwardingRule<>(
             it -> it.getKeysList().stream().allMatch(key -> serves(key, it.getConsistency())),
             (relay, request, nanos) -> joined(relay.multiGet(request, nanos), maxAnswerBytes),
             null);
-    return add(own, passage);
+    return add(own, rule);
   }
 
   @SuppressWarnings("FutureReturnValueIgnored") // the callbacks handle both endings
@@ -82,7 +82,7 @@ public record Forwards(Forwarder forwarder, Routing routing, boolean pipelined) 
           answer.hasHeader()
               ? answer
               : answer.toBuilder()
-                  .setHeader(forwarder.around().answers().header(List.of()))
+                  .setHeader(forwarder.callContext().answers().header(List.of()))
                   .build();
       MultiGetResponse fitted = Answers.fittedOrNull(whole, maxBytes);
       if (fitted == null) {
@@ -96,20 +96,20 @@ public record Forwards(Forwarder forwarder, Routing routing, boolean pipelined) 
 
   public PipelinedCall<ClearRequest, ClearResponse> clear(
       PipelinedCall<ClearRequest, ClearResponse> own) {
-    Passage<ClearRequest, ClearResponse> passage =
-        new Passage<>(
+    ForwardingRule<ClearRequest, ClearResponse> rule =
+        new ForwardingRule<>(
             this::leadsOnlyShardOf,
             (relay, request, nanos) ->
                 new ForwardedClear(
-                        forwarder.around(), relay, keysOf(request), request.getConsistency(), nanos)
+                        forwarder.callContext(), relay, keysOf(request), request.getConsistency(), nanos)
                     .clearFrom(Key.EMPTY),
             null);
-    return add(own, passage, it -> routing.forwards(pipelined || it.getPartial()));
+    return add(own, rule, it -> routing.forwards(pipelined || it.getPartial()));
   }
 
   private boolean leadsOnlyShardOf(ClearRequest request) {
     ScanRange range = Shards.rangeOf(FeedCursors.range(request.getRange()));
-    List<ShardTable.Part> parts = forwarder.around().shards().table().parts(range);
+    List<ShardTable.Part> parts = forwarder.callContext().shards().table().parts(range);
     return parts.size() <= 1
         && parts.stream().allMatch(part -> serves(part.shard(), Consistency.CONSISTENCY_STRONG));
   }
@@ -118,17 +118,17 @@ public record Forwards(Forwarder forwarder, Routing routing, boolean pipelined) 
     return KeySelection.of(List.of(FeedCursors.range(request.getRange())));
   }
 
-  private <Q, R> PipelinedCall<Q, R> add(PipelinedCall<Q, R> own, Passage<Q, R> passage) {
-    return add(own, passage, it -> routing.forwards(pipelined));
+  private <Q, R> PipelinedCall<Q, R> add(PipelinedCall<Q, R> own, ForwardingRule<Q, R> rule) {
+    return add(own, rule, it -> routing.forwards(pipelined));
   }
 
   private <Q, R> PipelinedCall<Q, R> add(
-      PipelinedCall<Q, R> own, Passage<Q, R> passage, Predicate<Q> forwards) {
-    Call.Action<Q, Caller<R>> local = own.call().action();
-    Call.Action<Q, Caller<R>> action =
+      PipelinedCall<Q, R> own, ForwardingRule<Q, R> rule, Predicate<Q> forwards) {
+    CallDefinition.Action<Q, Caller<R>> local = own.call().action();
+    CallDefinition.Action<Q, Caller<R>> action =
         (request, bytes, caller) -> {
           if (forwards.test(request)) {
-            new ForwardedCall<>(forwarder, routing, passage, request, bytes, caller).begin(local);
+            new ForwardedCall<>(forwarder, routing, rule, request, bytes, caller).begin(local);
           } else {
             local.begin(request, bytes, caller);
           }
@@ -137,10 +137,10 @@ public record Forwards(Forwarder forwarder, Routing routing, boolean pipelined) 
   }
 
   private boolean serves(ByteString key, Consistency level) {
-    return forwarder.isAlone() || serves(forwarder.around().shards().of(key.toByteArray()), level);
+    return forwarder.isAlone() || serves(forwarder.callContext().shards().of(key.toByteArray()), level);
   }
 
   private static boolean serves(Shard shard, Consistency level) {
-    return shard.status().readRefusalOrNull(Checks.level(level)) == null;
+    return shard.status().readRefusalOrNull(RequestValidator.level(level)) == null;
   }
 }

@@ -20,13 +20,13 @@ import io.cairn.node.kv.read.Scans;
 import io.cairn.node.kv.write.ClearCall;
 import io.cairn.node.kv.write.WriteCall;
 import io.cairn.node.metrics.NodeMetrics;
-import io.cairn.node.request.Call;
-import io.cairn.node.request.Call.Access;
-import io.cairn.node.request.Checks;
+import io.cairn.node.request.CallDefinition;
+import io.cairn.node.request.CallDefinition.Access;
+import io.cairn.node.request.RequestValidator;
 import io.cairn.node.request.PipelinePath;
 import io.cairn.node.request.PipelinedCall;
 import io.cairn.node.request.ScanQuery;
-import io.cairn.node.request.Surroundings;
+import io.cairn.node.request.CallContext;
 import io.cairn.v1.ClearRequest;
 import io.cairn.v1.ClearResponse;
 import io.cairn.v1.DeleteRequest;
@@ -73,13 +73,13 @@ final class Calls implements PipelinePath.Table {
   final PipelinedCall<SetExpiryRequest, SetExpiryResponse> setExpiry;
   final PipelinedCall<TxnRequest, TxnResponse> txn;
   final PipelinedCall<ClearRequest, ClearResponse> clear;
-  final Call<ScanQuery, ScanSink<?>> scan;
-  final Call<ScanQuery, ScanSink<?>> keys;
+  final CallDefinition<ScanQuery, ScanSink<?>> scan;
+  final CallDefinition<ScanQuery, ScanSink<?>> keys;
 
   private final NodeConfig.Limits limits;
 
   Calls(
-      Surroundings around,
+      CallContext callContext,
       ReadPool pool,
       NodeMetrics metrics,
       NodeConfig config,
@@ -87,26 +87,26 @@ final class Calls implements PipelinePath.Table {
       Forwarder forwarder,
       LongPredicate holdsLease) {
     limits = config.limits();
-    Checks checks = new Checks(limits);
+    RequestValidator checks = new RequestValidator(limits);
     DiskReads diskReads = pool.diskReads();
-    CommandCalls commands = new CommandCalls(around, diskReads, commits, holdsLease, config);
+    CommandCalls commands = new CommandCalls(callContext, diskReads, commits, holdsLease, config);
     Scans scans = new Scans(forwarder, pool, metrics, limits.maxScans());
     long scanBytes = Admission.CALL_BYTES + 2L * limits.scanChunkBytes();
 
     get =
         new PipelinedCall<>(
-            new Call<>(
+            new CallDefinition<>(
                 metrics.call(NodeMetrics.Call.GET),
                 Access.READ,
                 checks::get,
                 request -> bytes(request.getKey()) + items(request.getSeenCount()),
                 (request, bytes, caller) ->
-                    new ReadCall.Get(around, diskReads, request, bytes, caller).begin()),
+                    new ReadCall.Get(callContext, diskReads, request, bytes, caller).begin()),
             PipelineOperation::getGet,
             PipelineAnswer.Builder::setGet);
     multiGet =
         new PipelinedCall<>(
-            new Call<>(
+            new CallDefinition<>(
                 metrics.call(NodeMetrics.Call.MULTI_GET),
                 Access.READ,
                 checks::multiGet,
@@ -117,24 +117,24 @@ final class Calls implements PipelinePath.Table {
                         + (long) KEY_BYTES * request.getKeysCount()
                         + items(request.getSeenCount()),
                 (request, bytes, caller) ->
-                    new MultiGetCall(around, request, bytes, caller, limits.maxMessageBytes())
+                    new MultiGetCall(callContext, request, bytes, caller, limits.maxMessageBytes())
                         .begin(pool.multiReaders())),
             PipelineOperation::getMultiGet,
             PipelineAnswer.Builder::setMultiGet);
     exists =
         new PipelinedCall<>(
-            new Call<>(
+            new CallDefinition<>(
                 metrics.call(NodeMetrics.Call.EXISTS),
                 Access.READ,
                 checks::exists,
                 request -> bytes(request.getKey()) + items(request.getSeenCount()),
                 (request, bytes, caller) ->
-                    new ReadCall.Exists(around, diskReads, request, bytes, caller).begin()),
+                    new ReadCall.Exists(callContext, diskReads, request, bytes, caller).begin()),
             PipelineOperation::getExists,
             PipelineAnswer.Builder::setExists);
     put =
         new PipelinedCall<>(
-            new Call<>(
+            new CallDefinition<>(
                 metrics.call(NodeMetrics.Call.PUT),
                 Access.WRITE,
                 checks::put,
@@ -148,14 +148,14 @@ final class Calls implements PipelinePath.Table {
                       || request.getKeepExpiry()) {
                     commands.put(request, bytes, caller);
                   } else {
-                    WriteCall.put(around, diskReads, request, bytes, caller);
+                    WriteCall.put(callContext, diskReads, request, bytes, caller);
                   }
                 }),
             PipelineOperation::getPut,
             PipelineAnswer.Builder::setPut);
     delete =
         new PipelinedCall<>(
-            new Call<>(
+            new CallDefinition<>(
                 metrics.call(NodeMetrics.Call.DELETE),
                 Access.WRITE,
                 checks::delete,
@@ -164,14 +164,14 @@ final class Calls implements PipelinePath.Table {
                   if (request.hasCondition() || request.getReturnFound()) {
                     commands.delete(request, bytes, caller);
                   } else {
-                    WriteCall.delete(around, diskReads, request, bytes, caller);
+                    WriteCall.delete(callContext, diskReads, request, bytes, caller);
                   }
                 }),
             PipelineOperation::getDelete,
             PipelineAnswer.Builder::setDelete);
     increment =
         new PipelinedCall<>(
-            new Call<>(
+            new CallDefinition<>(
                 metrics.call(NodeMetrics.Call.INCREMENT),
                 Access.WRITE,
                 checks::increment,
@@ -181,7 +181,7 @@ final class Calls implements PipelinePath.Table {
             PipelineAnswer.Builder::setIncrement);
     setExpiry =
         new PipelinedCall<>(
-            new Call<>(
+            new CallDefinition<>(
                 metrics.call(NodeMetrics.Call.SET_EXPIRY),
                 Access.WRITE,
                 checks::setExpiry,
@@ -191,7 +191,7 @@ final class Calls implements PipelinePath.Table {
             PipelineAnswer.Builder::setSetExpiry);
     txn =
         new PipelinedCall<>(
-            new Call<>(
+            new CallDefinition<>(
                 metrics.call(NodeMetrics.Call.TXN),
                 Access.WRITE,
                 request -> checks.txn(request, config.maxTransactionBytes()),
@@ -208,26 +208,26 @@ final class Calls implements PipelinePath.Table {
             PipelineAnswer.Builder::setTxn);
     clear =
         new PipelinedCall<>(
-            new Call<>(
+            new CallDefinition<>(
                 metrics.call(NodeMetrics.Call.CLEAR),
                 Access.WRITE,
                 checks::clear,
                 request ->
                     (Admission.CALL_BYTES + (long) request.getSerializedSize())
-                        * around.shards().all().size(),
+                        * callContext.shards().all().size(),
                 (request, bytes, caller) ->
                     new ClearCall(forwarder, request, bytes, caller).begin()),
             PipelineOperation::getClear,
             PipelineAnswer.Builder::setClear);
     scan =
-        new Call<>(
+        new CallDefinition<>(
             metrics.call(NodeMetrics.Call.SCAN),
             Access.READ,
             checks::scan,
             query -> scanBytes,
             scans::begin);
     keys =
-        new Call<>(
+        new CallDefinition<>(
             metrics.call(NodeMetrics.Call.KEYS),
             Access.READ,
             checks::scan,

@@ -10,14 +10,14 @@ import io.cairn.node.kv.read.ForwardedScans;
 import io.cairn.node.kv.read.ReadPool;
 import io.cairn.node.kv.read.ScanSink;
 import io.cairn.node.metrics.NodeMetrics;
-import io.cairn.node.request.Call;
+import io.cairn.node.request.CallDefinition;
 import io.cairn.node.request.Caller;
 import io.cairn.node.request.Gate;
 import io.cairn.node.request.LocalCalls;
 import io.cairn.node.request.PipelinePath;
 import io.cairn.node.request.PipelinedCall;
 import io.cairn.node.request.ScanQuery;
-import io.cairn.node.request.Surroundings;
+import io.cairn.node.request.CallContext;
 import io.cairn.node.request.UnaryCaller;
 import io.cairn.v1.KeysRequest;
 import io.cairn.v1.KeysResponse;
@@ -51,7 +51,7 @@ public final class KvService implements BindableService {
   private final Set<Admission.Results> leaving = ConcurrentHashMap.newKeySet();
 
   public KvService(
-      Surroundings around,
+      CallContext callContext,
       ReadPool pool,
       NodeMetrics metrics,
       NodeConfig config,
@@ -59,14 +59,14 @@ public final class KvService implements BindableService {
       Forwarder forwarder,
       LongPredicate holdsLease) {
     NodeConfig.Limits limits = config.limits();
-    own = new Calls(around, pool, metrics, config, commits, forwarder, holdsLease);
-    gate = new Gate(around.admission(), around.answers());
+    own = new Calls(callContext, pool, metrics, config, commits, forwarder, holdsLease);
+    gate = new Gate(callContext.admission(), callContext.answers());
     pipelines = new PipelinePath(gate, metrics, limits);
     scanChunkBytes = limits.scanChunkBytes();
-    around.admission().watch(leaving);
-    around.shards().onTick(pipelines::tick);
-    around.shards().onTick(() -> around.admission().onTick(System.nanoTime()));
-    around.shards().onTick(metrics::tick);
+    callContext.admission().watch(leaving);
+    callContext.shards().onTick(pipelines::tick);
+    callContext.shards().onTick(() -> callContext.admission().onTick(System.nanoTime()));
+    callContext.shards().onTick(metrics::tick);
   }
 
   /** Binds the service as it is called within the process, where it forwards nothing. */
@@ -130,7 +130,7 @@ public final class KvService implements BindableService {
   @SuppressWarnings("unchecked") // the table has each method's own call
   private <Q, R> ServerMethodDefinition<Q, R> bindUnary(
       MethodDescriptor<?, ?> method, PipelinedCall<Q, R> declared) {
-    Call<Q, Caller<R>> call = declared.call();
+    CallDefinition<Q, Caller<R>> call = declared.call();
     return ServerMethodDefinition.create(
         (MethodDescriptor<Q, R>) method,
         ServerCalls.asyncUnaryCall((request, observer) ->

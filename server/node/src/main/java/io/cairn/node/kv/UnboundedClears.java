@@ -3,7 +3,7 @@ package io.cairn.node.kv;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.node.forward.Routing;
-import io.cairn.node.request.Call;
+import io.cairn.node.request.CallDefinition;
 import io.cairn.node.request.PipelinePath;
 import io.cairn.node.request.PipelinedCall;
 import io.cairn.v1.ClearRequest;
@@ -54,7 +54,7 @@ final class UnboundedClears implements PipelinePath.Table {
 
   private static <Q, R> PipelinedCall<Q, R> refusing(
       PipelinedCall<Q, R> pipelined, Predicate<Q> clearsAll) {
-    Call.Check<Q> usual = pipelined.call().check();
+    CallDefinition.Check<Q> usual = pipelined.call().check();
     return pipelined.with(
         pipelined
             .call()

@@ -81,7 +81,7 @@ final class PeerAddresses {
   synchronized void onError(Throwable failed) {
     nobodyThere = isNobodyThere(failed);
     stranger =
-        StrangerCheck.isRefusal(failed) ? Status.fromThrowable(failed).getDescription() : null;
+        ClusterIdCheck.isRefusal(failed) ? Status.fromThrowable(failed).getDescription() : null;
   }
 
   /** Notes why an address has failed. Returns true if it failed for another reason before. */

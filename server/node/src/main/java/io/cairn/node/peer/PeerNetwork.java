@@ -68,7 +68,7 @@ public final class PeerNetwork implements LinkHost, AutoCloseable {
   static final int MAX_MESSAGE_BYTES = 256 << 20;
 
   private final @Nullable TlsFiles tls;
-  private final StrangerCheck strangers;
+  private final ClusterIdCheck strangers;
   private final PeerChannels channels;
   private final ClientPorts clientPorts;
   private final Scheduler timer;
@@ -88,7 +88,7 @@ public final class PeerNetwork implements LinkHost, AutoCloseable {
 
   public PeerNetwork(
       Hello hello,
-      StrangerCheck strangers,
+      ClusterIdCheck strangers,
       @Nullable TlsFiles tls,
       Scheduler timer,
       FailStop failStop,

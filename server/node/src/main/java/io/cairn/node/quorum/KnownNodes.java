@@ -16,12 +16,12 @@ import java.util.Set;
  */
 final class KnownNodes {
 
-  private final KeptText file;
+  private final CachedTextFile file;
   private final AddressBook book;
   private volatile List<String> addresses;
 
   KnownNodes(Path file, AddressBook book) {
-    this.file = new KeptText(file);
+    this.file = new CachedTextFile(file);
     this.book = book;
     Set<String> known = new LinkedHashSet<>(ofAll(ClusterMetadata.empty()));
     this.file.read().lines().filter(KnownNodes::isAddress).forEach(known::add);

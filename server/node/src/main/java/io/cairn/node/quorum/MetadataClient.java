@@ -5,7 +5,7 @@ import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.peer.AddressBook;
 import io.cairn.node.peer.PeerCalls;
-import io.cairn.node.peer.StrangerCheck;
+import io.cairn.node.peer.ClusterIdCheck;
 import io.cairn.node.thread.FailStop;
 import io.cairn.peer.v1.MetadataVersion;
 import io.cairn.peer.v1.PeerGrpc;
@@ -175,7 +175,7 @@ public final class MetadataClient implements AutoCloseable {
       if (!LevelCheck.passes(version.getLevel(), failStop)) {
         return;
       }
-      StrangerCheck.note(directory, version.getRandomId());
+      ClusterIdCheck.note(directory, version.getRandomId());
       try {
         metadata.learnQuorum(version.getController(), version.getMembersList());
         metadata.learn(MetadataCodec.decodeMetadata(version.getMetadata().toByteArray()));

@@ -31,13 +31,13 @@ public final class QuorumAnswers {
       Status.UNAVAILABLE.withDescription("this member of the metadata quorum stands aside");
 
   private final RatisMetadata metadata;
-  private final QuorumFounding founding;
-  private final QuorumSeats seats;
+  private final QuorumBootstrap founding;
+  private final QuorumReconfiguration seats;
   private final RandomId randomId;
   private final Set<MetadataWatch> watches = ConcurrentHashMap.newKeySet();
 
   QuorumAnswers(
-      RatisMetadata metadata, QuorumFounding founding, QuorumSeats seats, RandomId randomId) {
+      RatisMetadata metadata, QuorumBootstrap founding, QuorumReconfiguration seats, RandomId randomId) {
     this.randomId = randomId;
     this.metadata = metadata;
     this.founding = founding;

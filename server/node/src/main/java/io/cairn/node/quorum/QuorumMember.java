@@ -38,9 +38,9 @@ public final class QuorumMember {
   private final RatisMetadata metadata;
   private final NodeThread timer;
   private final FailStop failStop;
-  private final QuorumFounding founding;
+  private final QuorumBootstrap founding;
   private final RandomId randomId;
-  private final QuorumSeats seats;
+  private final QuorumReconfiguration seats;
   private final QuorumAnswers answers;
   private final QuorumPeers peers;
   private final ClosedPorts closedPorts;
@@ -76,14 +76,14 @@ public final class QuorumMember {
             options(cluster, directory, tls),
             () -> Inodes.areFewerThan(Inodes.FOR_A_SHARD, directory.path()));
     stopWith(metadata, failStop);
-    NewestStarts starts = new NewestStarts(directory.newestStarts(), directory.clusterMetadata());
+    KnownIncarnations starts = new KnownIncarnations(directory.newestStarts(), directory.clusterMetadata());
     metadata.listen(starts::onMetadata);
     randomId = new RandomId(directory, metadata);
     long timeoutMillis = config.replication().failureTimeoutMillis();
     peers = new QuorumPeers(hello, randomId, cluster.members(), newChannel, timer, timeoutMillis);
     try {
       founding =
-          new QuorumFounding(
+          new QuorumBootstrap(
               directory.clusterMetadata(),
               directory.earlierStarts(),
               starts,
@@ -104,7 +104,7 @@ public final class QuorumMember {
     }
     forkCheck = new ForkCheck(peers.others().size() + 1);
     closedPorts = new ClosedPorts(peers.others());
-    seats = new QuorumSeats(metadata);
+    seats = new QuorumReconfiguration(metadata);
     answers = new QuorumAnswers(metadata, founding, seats, randomId);
   }
 

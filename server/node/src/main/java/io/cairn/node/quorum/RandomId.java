@@ -3,7 +3,7 @@ package io.cairn.node.quorum;
 import io.cairn.node.config.CairnVersion;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.peer.PeerCodec;
-import io.cairn.node.peer.StrangerCheck;
+import io.cairn.node.peer.ClusterIdCheck;
 import io.cairn.replication.core.metadata.AssignId;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.FeatureLevel;
@@ -80,7 +80,7 @@ final class RandomId {
   void tick() {
     ClusterMetadata agreed = metadata.current();
     String assigned = agreed.settings().randomId();
-    StrangerCheck.note(directory, assigned);
+    ClusterIdCheck.note(directory, assigned);
     metadata.useId(get());
     if (get().isEmpty()
         && assigned.isEmpty()

@@ -8,7 +8,7 @@ import io.cairn.node.data.NodeIdentity;
 import io.cairn.node.flow.Admission;
 import io.cairn.node.flow.Limit;
 import io.cairn.node.metrics.NodeMetrics;
-import io.cairn.node.shard.Damage;
+import io.cairn.node.shard.DamagedShards;
 import io.cairn.node.shard.Shard;
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.log.ReplicaLog;
@@ -56,7 +56,7 @@ public final class Answers {
 
   /**
    * @param clientAddresses returns the address at which clients call a node, or null
-   * @param othersServe see {@link Damage#othersServe}
+   * @param othersServe see {@link DamagedShards#othersServe}
    */
   public Answers(
       NodeIdentity identity,
@@ -114,7 +114,7 @@ public final class Answers {
     return ResponseHeader.newBuilder().setClusterIdBytes(clusterId).setNodeIdBytes(nodeId);
   }
 
-  void refuse(Call.Access access, Refusable caller, FailureStatus status) {
+  void refuse(CallDefinition.Access access, Refusable caller, FailureStatus status) {
     switch (access) {
       case READ -> refuseRead(caller, status);
       case WRITE -> refuseWrite(caller, status);
@@ -293,7 +293,7 @@ public final class Answers {
    * has met damage in the last copy: another node may answer, or this one after its restart.
    */
   public FailureStatus ofUnread(Throwable failed) {
-    if (Damage.isCauseOf(failed)) {
+    if (DamagedShards.isCauseOf(failed)) {
       return othersServe.getAsBoolean()
           ? FailureStatus.ofRead(
               Failure.NOT_SERVING,
@@ -315,7 +315,7 @@ public final class Answers {
       return FailureStatus.ofRead(
           Failure.NOT_SERVING, "The shard is being closed or replaced on this node: try again.");
     }
-    if (Damage.isCauseOf(failed)) {
+    if (DamagedShards.isCauseOf(failed)) {
       return FailureStatus.ofRead(
           Failure.DATA_CORRUPT, "This node cannot read its data: " + failed.getMessage());
     }

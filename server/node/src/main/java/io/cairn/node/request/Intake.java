@@ -20,7 +20,7 @@ import java.util.List;
 
 /**
  * Intercepts every service of the client port, so that no request can exhaust the node's memory.
- * Each call has an {@link Arrival}, and each request passes the {@link RequestParser}. The server
+ * Each call has a {@link RequestMemory}, and each request passes the {@link RequestParser}. The server
  * must run its calls on the event loops, and have this as a tracer.
  */
 public final class Intake extends ServerStreamTracer.Factory {
@@ -45,7 +45,7 @@ public final class Intake extends ServerStreamTracer.Factory {
 
   @Override
   public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
-    return new Arrival(partial, open, counts);
+    return new RequestMemory(partial, open, counts);
   }
 
   public ServerServiceDefinition guard(ServerServiceDefinition service) {
@@ -72,40 +72,40 @@ public final class Intake extends ServerStreamTracer.Factory {
 
   private static <Q, R> ServerCall.Listener<Q> begin(
       ServerCall<Q, R> plain, Metadata headers, ServerCallHandler<Q, R> service) {
-    Arrival arrival = Arrival.current();
+    RequestMemory requestMemory = RequestMemory.current();
     boolean isUnary = plain.getMethodDescriptor().getType() == MethodDescriptor.MethodType.UNARY;
-    ServerCall<Q, R> call = isUnary ? plain : new Stream<>(plain, arrival);
-    return arrival.begin(call)
-        ? new Requests<>(service.startCall(call, headers), arrival)
+    ServerCall<Q, R> call = isUnary ? plain : new Stream<>(plain, requestMemory);
+    return requestMemory.begin(call)
+        ? new Requests<>(service.startCall(call, headers), requestMemory)
         : new ServerCall.Listener<>() {};
   }
 
   /** To its service, a refused call looks as if the client had cancelled it. */
   private static final class Requests<Q> extends SimpleForwardingServerCallListener<Q> {
-    private final Arrival arrival;
+    private final RequestMemory requestMemory;
 
-    Requests(ServerCall.Listener<Q> service, Arrival arrival) {
+    Requests(ServerCall.Listener<Q> service, RequestMemory requestMemory) {
       super(service);
-      this.arrival = arrival;
+      this.requestMemory = requestMemory;
     }
 
     @Override
     public void onMessage(Q request) {
-      if (!arrival.isRefused()) {
+      if (!requestMemory.isRefused()) {
         super.onMessage(request);
       }
     }
 
     @Override
     public void onHalfClose() {
-      if (!arrival.isRefused()) {
+      if (!requestMemory.isRefused()) {
         super.onHalfClose();
       }
     }
 
     @Override
     public void onComplete() {
-      if (arrival.isRefused()) {
+      if (requestMemory.isRefused()) {
         super.onCancel();
       } else {
         super.onComplete();
@@ -115,17 +115,17 @@ public final class Intake extends ServerStreamTracer.Factory {
 
   /** The lock keeps a refusal apart from the answers, which any thread may send. */
   private static final class Stream<Q, R> extends SimpleForwardingServerCall<Q, R> {
-    private final Arrival arrival;
+    private final RequestMemory requestMemory;
     private boolean isClosed; // guarded by this
 
-    Stream(ServerCall<Q, R> call, Arrival arrival) {
+    Stream(ServerCall<Q, R> call, RequestMemory requestMemory) {
       super(call);
-      this.arrival = arrival;
+      this.requestMemory = requestMemory;
     }
 
     @Override
     public void request(int count) {
-      arrival.onRequestDone();
+      requestMemory.onRequestDone();
       super.request(count);
     }
 

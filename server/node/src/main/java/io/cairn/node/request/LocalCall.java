@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LocalCall<Q, R> extends ClientCall<Q, R> implements Caller<R> {
   private final Gate gate;
-  private final Call<Q, Caller<R>> call;
+  private final CallDefinition<Q, Caller<R>> call;
   private final CallOptions options;
   private final long arrivedNanos = System.nanoTime();
   private final AtomicBoolean answered = new AtomicBoolean();
@@ -37,7 +37,7 @@ final class LocalCall<Q, R> extends ClientCall<Q, R> implements Caller<R> {
   private @Nullable Listener<R> listener;
   private String principal = Principals.NONE;
 
-  LocalCall(Gate gate, Call<Q, Caller<R>> call, CallOptions options) {
+  LocalCall(Gate gate, CallDefinition<Q, Caller<R>> call, CallOptions options) {
     this.gate = gate;
     this.call = call;
     this.options = options;

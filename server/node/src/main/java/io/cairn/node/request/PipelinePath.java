@@ -79,7 +79,7 @@ public final class PipelinePath {
 
   private <Q, R> void begin(
       PipelinedCall<Q, R> pipelined, PipelineOperation operation, PipelineStream stream) {
-    Call<Q, Caller<R>> call = pipelined.call();
+    CallDefinition<Q, Caller<R>> call = pipelined.call();
     Q request = pipelined.request().apply(operation);
     Caller<R> caller = stream.caller(operation, call.timer(), pipelined.answer());
     gate.enter(call, request, operation.getSerializedSize(), caller);
@@ -90,7 +90,7 @@ public final class PipelinePath {
    */
   void refuse(PipelineOperation operation, PipelineStream stream, FailureStatus status) {
     PipelinedCall<?, ?> known = stream.table().callOrNull(operation);
-    Call.Access access = known == null ? Call.Access.WRITE : known.call().access();
+    CallDefinition.Access access = known == null ? CallDefinition.Access.WRITE : known.call().access();
     gate.answers().refuse(access, stream.refused(operation), status);
   }
 

@@ -4,7 +4,7 @@ import io.cairn.api.CombiningQueue;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.api.Pipelining;
-import io.cairn.node.access.Origin;
+import io.cairn.node.access.CallOrigin;
 import io.cairn.node.access.Principals;
 import io.cairn.node.flow.Admission;
 import io.cairn.node.flow.Limit;
@@ -51,7 +51,7 @@ final class PipelineStream implements StreamObserver<PipelineRequest>, Admission
   private final ServerCallStreamObserver<PipelineResponse> network;
   private final long limitBytes;
   private final Context.@Nullable CancellableContext resets = StreamResets.currentOrNull();
-  private final @Nullable Origin origin = Origin.currentOrNull();
+  private final @Nullable CallOrigin origin = CallOrigin.currentOrNull();
   private final CombiningQueue<PipelinedCaller<?>> outgoing = new CombiningQueue<>(this::write);
 
   // Used only by gRPC's callbacks

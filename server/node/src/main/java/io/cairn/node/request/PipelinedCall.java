@@ -12,11 +12,11 @@ import java.util.function.Function;
  * @param answer sets the response in that operation's answer message
  */
 public record PipelinedCall<Q, R>(
-    Call<Q, Caller<R>> call,
+    CallDefinition<Q, Caller<R>> call,
     Function<PipelineOperation, Q> request,
     BiConsumer<PipelineAnswer.Builder, R> answer) {
 
-  public PipelinedCall<Q, R> with(Call<Q, Caller<R>> newCall) {
+  public PipelinedCall<Q, R> with(CallDefinition<Q, Caller<R>> newCall) {
     return new PipelinedCall<>(newCall, request, answer);
   }
 }

@@ -1,7 +1,7 @@
 package io.cairn.node.request;
 
 import io.cairn.api.FailureStatus;
-import io.cairn.node.access.Origin;
+import io.cairn.node.access.CallOrigin;
 import io.cairn.node.trace.Trace;
 import io.cairn.v1.PipelineAnswer;
 import io.cairn.v1.PipelineOperation;
@@ -126,7 +126,7 @@ final class PipelinedCaller<R> extends Trace implements Caller<R> {
   }
 
   /** Records the operation's latency, unless it failed. Called when its answer is sent. */
-  void count(long nowNanos, @Nullable Origin origin) {
+  void count(long nowNanos, @Nullable CallOrigin origin) {
     if (timer == null) {
       return;
     }

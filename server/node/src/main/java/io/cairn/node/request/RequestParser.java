@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Parses the requests of one method. It first counts a request's items, and reserves their heap. A
- * marshaller cannot fail with a status, so it refuses the call through its {@link Arrival}, and
+ * marshaller cannot fail with a status, so it refuses the call through its {@link RequestMemory}, and
  * returns an empty request that no service sees.
  */
 final class RequestParser<Q> implements MethodDescriptor.Marshaller<Q> {
@@ -107,15 +107,15 @@ final class RequestParser<Q> implements MethodDescriptor.Marshaller<Q> {
 
   @Override
   public Q parse(InputStream bytes) {
-    Arrival arrival = Arrival.current();
-    arrival.onLeftBuffers();
+    RequestMemory requestMemory = RequestMemory.current();
+    requestMemory.onLeftBuffers();
     Message request = null;
     try {
-      request = arrival.isRefused() ? null : parseOrRefuse(bytes, arrival);
+      request = requestMemory.isRefused() ? null : parseOrRefuse(bytes, requestMemory);
     } catch (IOException malformed) { // also a damaged gzip stream
-      arrival.refuse(MALFORMED);
+      requestMemory.refuse(MALFORMED);
     } catch (StatusRuntimeException tooLarge) { // gRPC's limit for what it decompresses
-      arrival.refuse(
+      requestMemory.refuse(
           Status.RESOURCE_EXHAUSTED
               .withDescription(
                   "The decompressed request has more than "
@@ -126,23 +126,23 @@ final class RequestParser<Q> implements MethodDescriptor.Marshaller<Q> {
     return standard.getMessageClass().cast(request == null ? empty : request);
   }
 
-  private @Nullable Message parseOrRefuse(InputStream in, Arrival arrival) throws IOException {
+  private @Nullable Message parseOrRefuse(InputStream in, RequestMemory requestMemory) throws IOException {
     Scratch scratch = SCRATCH.get();
     int length = in instanceof KnownLength ? in.available() : -1;
-    if (length > SMALL_BYTES && !arrival.holdOrRefuse(length)) {
+    if (length > SMALL_BYTES && !requestMemory.holdOrRefuse(length)) {
       return null;
     }
-    byte[] buffer = length < 0 ? decompressOrRefuse(in, arrival) : scratch.buffer(length);
+    byte[] buffer = length < 0 ? decompressOrRefuse(in, requestMemory) : scratch.buffer(length);
     if (buffer == null) {
       return null;
     }
     length = length < 0 ? buffer.length : in.readNBytes(buffer, 0, length);
     int items = scratch.counter.count(schema, buffer, length, maxItems);
     if (items == ItemCounter.MALFORMED || items > maxItems) {
-      arrival.refuse(items > maxItems ? tooMany : MALFORMED);
+      requestMemory.refuse(items > maxItems ? tooMany : MALFORMED);
       return null;
     }
-    if (!arrival.holdOrRefuse(length + (long) ItemCounter.ITEM_BYTES * items)) {
+    if (!requestMemory.holdOrRefuse(length + (long) ItemCounter.ITEM_BYTES * items)) {
       return null;
     }
     Message request = empty.getParserForType().parseFrom(buffer, 0, length);
@@ -152,11 +152,11 @@ final class RequestParser<Q> implements MethodDescriptor.Marshaller<Q> {
   }
 
   /** Reserves for the largest request before it reads a large one, whose size is unknown. */
-  private byte @Nullable [] decompressOrRefuse(InputStream in, Arrival arrival) throws IOException {
+  private byte @Nullable [] decompressOrRefuse(InputStream in, RequestMemory requestMemory) throws IOException {
     byte[] start = in.readNBytes(SMALL_BYTES);
     if (start.length < SMALL_BYTES) {
       return start;
     }
-    return arrival.holdOrRefuse(2L * maxBytes) ? Bytes.concat(start, in.readAllBytes()) : null;
+    return requestMemory.holdOrRefuse(2L * maxBytes) ? Bytes.concat(start, in.readAllBytes()) : null;
   }
 }

@@ -6,7 +6,7 @@ import io.cairn.node.access.Access;
 import io.cairn.node.access.Principals;
 import io.cairn.node.flow.Admission;
 import io.cairn.node.flow.InputWait;
-import io.cairn.node.flow.Outflow;
+import io.cairn.node.flow.ResponseFlow;
 import io.cairn.node.trace.Trace;
 import io.grpc.Context;
 import io.grpc.Deadline;
@@ -31,7 +31,7 @@ public final class UnaryCaller<R> implements Caller<R>, Admission.Results {
   private final boolean isLate;
   private final boolean isBacklogged;
   private final Context.@Nullable CancellableContext resets = StreamResets.currentOrNull();
-  private final Outflow outflow = Outflow.ofCurrentCall();
+  private final ResponseFlow responseFlow = ResponseFlow.ofCurrentCall();
   private final Set<Admission.Results> leaving;
 
   // Guarded by this
@@ -76,8 +76,8 @@ public final class UnaryCaller<R> implements Caller<R>, Admission.Results {
    * only work that costs more than a refusal. So a read may still be answered from memory, but has
    * no time left for the disk.
    */
-  boolean isShed(Call.Access access) {
-    return isLate || (isBacklogged && access == Call.Access.WRITE);
+  boolean isShed(CallDefinition.Access access) {
+    return isLate || (isBacklogged && access == CallDefinition.Access.WRITE);
   }
 
   @Override
@@ -108,7 +108,7 @@ public final class UnaryCaller<R> implements Caller<R>, Admission.Results {
   @Override
   public synchronized long idleNanos(long nowNanos) {
     int before = window;
-    window = outflow.window().getAsInt();
+    window = responseFlow.window().getAsInt();
     if (window != before) {
       movedNanos = nowNanos;
     }

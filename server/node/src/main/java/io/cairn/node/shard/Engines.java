@@ -1,7 +1,7 @@
 package io.cairn.node.shard;
 
 import io.cairn.node.data.NodeStartException;
-import io.cairn.replication.core.host.History;
+import io.cairn.replication.core.host.ReplicaHistory;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.FormerShards;
 import io.cairn.replication.core.placement.Placement;
@@ -54,7 +54,7 @@ public interface Engines extends AutoCloseable {
   void saveMarks(Collection<Shard> shards);
 
   /** Returns the history of a shard's open log, with the epochs that {@link #saveHistory} saved. */
-  History history(int shard, ReplicaLog log);
+  ReplicaHistory history(int shard, ReplicaLog log);
 
   /** Saves the {@link #history} before the log is trimmed. Returns true if it is on disk. */
   boolean saveHistory(int shard, ReplicaLog log);
@@ -62,14 +62,14 @@ public interface Engines extends AutoCloseable {
   /** Keeps the {@link #history} of a shard that was merged, before its log is deleted. */
   void saveMergedHistory(int shard, ReplicaLog log, FormerShards former);
 
-  /** Returns what {@link #saveMergedHistory} has kept, or {@link History#NONE}. */
-  History mergedHistory(int shard);
+  /** Returns what {@link #saveMergedHistory} has kept, or {@link ReplicaHistory#NONE}. */
+  ReplicaHistory mergedHistory(int shard);
 
   /** See {@link io.cairn.node.data.DamagedReplica#maybeSetAside}. */
-  void maybeSetAside(int shard, History successor) throws IOException;
+  void maybeSetAside(int shard, ReplicaHistory successor) throws IOException;
 
   /** True if {@link #maybeSetAside} would not set the files aside. */
-  boolean isPartOf(int shard, History successor);
+  boolean isPartOf(int shard, ReplicaHistory successor);
 
   /** Deletes the store of a closed shard. Its log stays, and so prevents an empty replica. */
   void deleteStore(int shard) throws IOException;
@@ -87,7 +87,7 @@ public interface Engines extends AutoCloseable {
    * @param history of the other shard, with which the new one shares its earlier epochs
    * @param copy makes the copy of that store, in a directory that does not exist
    */
-  void prepareSnapshot(int shard, History history, Function<Path, Shard.Copy> copy)
+  void prepareSnapshot(int shard, ReplicaHistory history, Function<Path, Shard.Copy> copy)
       throws IOException;
 
   /**
@@ -125,10 +125,10 @@ public interface Engines extends AutoCloseable {
   /** Returns the size and the free space of the disk that has the logs and the stores. */
   Placement.Disk disk() throws IOException;
 
-  /** See {@link io.cairn.node.data.DiskRoom#isWantOfSpace}. */
-  boolean isWantOfSpace(int shard, Throwable failed);
+  /** See {@link io.cairn.node.data.DiskFullPolicy#isOutOfSpace}. */
+  boolean isOutOfSpace(int shard, Throwable failed);
 
-  /** See {@link io.cairn.node.data.DiskRoom#lacksInodes}. */
+  /** See {@link io.cairn.node.data.DiskFullPolicy#lacksInodes}. */
   boolean lacksInodes(boolean isSuspected);
 
   /**

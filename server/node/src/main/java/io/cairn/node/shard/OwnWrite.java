@@ -1,11 +1,11 @@
 package io.cairn.node.shard;
 
 import io.cairn.replication.core.command.WriteId;
-import io.cairn.replication.core.replica.Guard;
+import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.core.replica.WriteResult;
 import java.util.function.Consumer;
 
-/** A write with a {@link Guard}. Every result is handed to a callback, on its {@link ReplyLane}. */
+/** A write with a {@link WriteGuard}. Every result is handed to a callback, on its {@link ReplyLane}. */
 public final class OwnWrite extends PendingWrite {
   private final Consumer<WriteResult> answer;
   private final Runnable flush;
@@ -25,7 +25,7 @@ public final class OwnWrite extends PendingWrite {
 
   /** Proposes a write that the node makes itself. */
   public static void propose(
-      Shard shard, ReplyLane lane, Guard guard, Consumer<WriteResult> answer) {
+      Shard shard, ReplyLane lane, WriteGuard guard, Consumer<WriteResult> answer) {
     OwnWrite write = new OwnWrite(lane, System.nanoTime(), Long.MAX_VALUE, answer, () -> {});
     shard.propose(WriteId.NONE.proposal(guard, write), lane);
   }

@@ -4,7 +4,7 @@ import io.cairn.node.flow.Limit;
 import io.cairn.node.flow.Throttle;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.replica.Effect;
-import io.cairn.replication.core.replica.Guard;
+import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.core.replica.Input;
 import io.cairn.replication.core.replica.Proposal;
 import io.cairn.replication.core.replica.WriteResult;
@@ -67,7 +67,7 @@ final class Pacing {
     } else if (confirmations.isOpen() || !isConfirmed) {
       answers.accept(write);
     } else {
-      confirmations.add(write, Guard.bytes(complete.proposal().operations()), System.nanoTime());
+      confirmations.add(write, WriteGuard.bytes(complete.proposal().operations()), System.nanoTime());
     }
   }
 
@@ -81,7 +81,7 @@ final class Pacing {
 
   /** A write that reads its key, as a lock's renewal does, is no faster than the sweep anyway. */
   private static long unreadExpiringKeys(Proposal proposal) {
-    Guard guard = proposal.guard();
+    WriteGuard guard = proposal.guard();
     return proposal.operations().stream().filter(Operation::isExpiring).count()
         - (guard == null ? 0 : guard.look().count());
   }

@@ -14,7 +14,7 @@ public abstract sealed class PendingCall extends Wait permits PendingWrite, Pend
   private final ReplyLane lane;
   private final long beganNanos;
 
-  /** The era in which a {@link HoldRule} released it; 0 if none did. */
+  /** The era in which a {@link LingerPolicy} released it; 0 if none did. */
   long era;
 
   // The call's progress through the replica, recorded by the thread that runs the replica

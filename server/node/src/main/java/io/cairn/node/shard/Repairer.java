@@ -3,10 +3,10 @@ package io.cairn.node.shard;
 import io.cairn.node.data.NodeStartException;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.replication.core.commit.Outcome;
-import io.cairn.replication.core.host.Adoption;
-import io.cairn.replication.core.host.History;
+import io.cairn.replication.core.host.ReplicaReconciler;
+import io.cairn.replication.core.host.ReplicaHistory;
 import io.cairn.replication.core.host.RepairHost;
-import io.cairn.replication.core.host.Repairs;
+import io.cairn.replication.core.host.ReplicaRepairs;
 import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ShardMetadata;
@@ -21,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the node's {@link Repairs} on the cluster's thread, and their jobs on other threads. Only
+ * Runs the node's {@link ReplicaRepairs} on the cluster's thread, and their jobs on other threads. Only
  * the cluster's thread calls it.
  */
 public final class Repairer implements RepairHost {
@@ -32,7 +32,7 @@ public final class Repairer implements RepairHost {
     void copy(ShardMetadata shard, Consumer<Outcome> then);
 
     /** Reports from any thread what other nodes have of a shard; null if none tells now. */
-    void askHistory(int shard, Consumer<@Nullable History> then);
+    void askHistory(int shard, Consumer<@Nullable ReplicaHistory> then);
 
     void proposeForRepair(IsrChange change);
 
@@ -43,10 +43,10 @@ public final class Repairer implements RepairHost {
   private static final Logger LOG = LoggerFactory.getLogger(Repairer.class);
 
   private final Shards shards;
-  private final Damage damage;
+  private final DamagedShards damage;
   private final NodeThread thread;
   private final Links links;
-  private final Repairs repairs;
+  private final ReplicaRepairs repairs;
   private final Runnable advanceAll;
 
   /** The shards that have a copy which is not installed yet. */
@@ -58,7 +58,7 @@ public final class Repairer implements RepairHost {
   Repairer(
       Shards shards,
       ProcessId self,
-      Adoption adoption,
+      ReplicaReconciler reconciler,
       NodeThread thread,
       Links links,
       Runnable advanceAll) {
@@ -67,7 +67,7 @@ public final class Repairer implements RepairHost {
     this.links = links;
     this.advanceAll = advanceAll;
     damage = shards.damage();
-    repairs = new Repairs(self, adoption, this);
+    repairs = new ReplicaRepairs(self, reconciler, this);
   }
 
   void advance() {
@@ -145,7 +145,7 @@ public final class Repairer implements RepairHost {
     links.askHistory(shard, successor -> thread.execute(() -> discard(shard, successor)));
   }
 
-  private void discard(int shard, @Nullable History successor) {
+  private void discard(int shard, @Nullable ReplicaHistory successor) {
     begin(
         shard,
         () -> {

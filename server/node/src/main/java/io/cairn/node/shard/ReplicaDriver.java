@@ -57,7 +57,7 @@ final class ReplicaDriver extends Worker<ReplicaEvent> implements WriteDelay.Lis
   private final ApplyRule applyRule;
   private final Pacing pacing;
   private final WriteQueue queue = new WriteQueue();
-  private final Rest rest;
+  private final IdleTimers rest;
   private final FailStop failStop;
   private final ShardMetrics metrics;
   private final ReplicaLinks links;
@@ -95,37 +95,37 @@ final class ReplicaDriver extends Worker<ReplicaEvent> implements WriteDelay.Lis
    * @param keyReads reads the store for a merge
    */
   ReplicaDriver(
-      RunningReplica.Surroundings around,
+      RunningReplica.Dependencies dependencies,
       Replica replica,
       ShardLog log,
       Applier applier,
       ApplyRule applyRule,
       Consumer<Effect.ReadLog> logReads,
       Consumer<Effect.ReadKeys> keyReads) {
-    super("cairn-replica-" + around.shard(), around.node().failStop, around.node().helpers);
+    super("cairn-replica-" + dependencies.shard(), dependencies.node().failStop, dependencies.node().helpers);
     this.replica = replica;
     this.log = log;
     this.applier = applier;
     this.applyRule = applyRule;
     this.logReads = logReads;
     this.keyReads = keyReads;
-    shard = around.shard();
-    failStop = around.node().failStop;
-    metrics = around.metrics();
-    links = around.node().links;
-    rest = around.node().rest;
-    onCommitted = around.onCommitted();
-    onServing = around.onServing();
+    shard = dependencies.shard();
+    failStop = dependencies.node().failStop;
+    metrics = dependencies.metrics();
+    links = dependencies.node().links;
+    rest = dependencies.node().rest;
+    onCommitted = dependencies.onCommitted();
+    onServing = dependencies.onServing();
     ReplicaStatus status = replica.status();
     status.observeDelays(this);
     stalls = new ReplicaStalls(status, metrics);
     pacing =
         new Pacing(
-            around.node().config.replication().lagTimeoutMillis(),
+            dependencies.node().config.replication().lagTimeoutMillis(),
             metrics.limits()::onDelay,
             () ->
                 status.role() == Role.FOLLOWER
-                    && status.isr().contains(around.node().self.nodeId()),
+                    && status.isr().contains(dependencies.node().self.nodeId()),
             write -> {
               queue.leave(write, turnNanos);
               answerLater(write);

@@ -21,7 +21,7 @@ final class ReplicaRuntime {
   final ReplicaLinks links;
   final ProcessId self;
   final NodeBudget budget;
-  final Rest rest;
+  final IdleTimers rest;
   final Appliers appliers;
   private final NodeMetrics metrics;
 
@@ -60,7 +60,7 @@ final class ReplicaRuntime {
             writes.used(),
             writes::limit,
             heap.budget().replicationBytes());
-    rest = new Rest(config.replication());
+    rest = new IdleTimers(config.replication());
     appliers = new Appliers(failStop, heap, engines::onApplied);
     helpers =
         NodeThread.pool(
@@ -73,7 +73,7 @@ final class ReplicaRuntime {
   /** See {@link ShardOpener#open}. */
   RunningReplica open(Shard shard) {
     return ShardOpener.open(
-        new RunningReplica.Surroundings(
+        new RunningReplica.Dependencies(
             this,
             shard.number(),
             budget.open(),

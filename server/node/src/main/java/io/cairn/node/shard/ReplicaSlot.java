@@ -10,7 +10,7 @@ import io.cairn.replication.core.replica.Input;
 import io.cairn.replication.core.replica.Replica;
 import io.cairn.replication.core.replica.ReplicaOptions;
 import io.cairn.replication.core.replica.ReplicaStatus;
-import io.cairn.replication.core.replica.Start;
+import io.cairn.replication.core.replica.RecoveredState;
 import io.cairn.storage.StoreClosedException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -60,7 +60,7 @@ final class ReplicaSlot {
   }
 
   private Replica withoutLog() {
-    return new Replica(self, number, ReplicaOptions.withoutWindow(), Start.empty());
+    return new Replica(self, number, ReplicaOptions.withoutWindow(), RecoveredState.empty());
   }
 
   @Nullable RunningReplica runningOrNull() {

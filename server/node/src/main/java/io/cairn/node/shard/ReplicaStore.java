@@ -35,7 +35,7 @@ final class ReplicaStore {
   private final int shard;
   private final ReplicaLog log;
   private final Engines engines;
-  private final ReopenPause pause = new ReopenPause(System.nanoTime());
+  private final ReopenBackoff pause = new ReopenBackoff(System.nanoTime());
   private volatile KeyValueStore store;
   private final AtomicReference<@Nullable RuntimeException> repeated = new AtomicReference<>();
   private volatile @Nullable RuntimeException failure;

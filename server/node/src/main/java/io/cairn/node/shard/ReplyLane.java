@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Handing over to another thread is expensive, so calls are handed over in batches. One task
  * gives the answers of all shards, and then steps the replicas with the calls that have arrived,
- * unless the {@link HoldRule} lets more proposals gather.
+ * unless the {@link LingerPolicy} lets more proposals gather.
  */
 public final class ReplyLane {
 
@@ -47,7 +47,7 @@ public final class ReplyLane {
   private final Runnable stepReplicas = this::stepReplicas;
 
   // Used only by the lane's own thread
-  private final HoldRule rule = new HoldRule();
+  private final LingerPolicy rule = new LingerPolicy();
   private final List<Proposal> held = new ArrayList<>();
   private final List<Shard> heldFor = new ArrayList<>();
   private final List<ReplicaDriver> toStep = new ArrayList<>();

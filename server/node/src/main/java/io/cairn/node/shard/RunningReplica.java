@@ -6,7 +6,7 @@ import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.node.thread.Worker;
 import io.cairn.replication.core.feed.FeedSource;
-import io.cairn.replication.core.host.History;
+import io.cairn.replication.core.host.ReplicaHistory;
 import io.cairn.replication.core.log.EpochHistory;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.record.LogRecord;
@@ -45,7 +45,7 @@ final class RunningReplica {
    * @param onCommitted called when the high watermark has risen
    * @param onServing called when the replica leads and serves
    */
-  record Surroundings(
+  record Dependencies(
       ReplicaRuntime node,
       int shard,
       NodeBudget.Account account,
@@ -72,12 +72,12 @@ final class RunningReplica {
   volatile long expiryLateMillis;
   final FeedSource feedSource;
 
-  private final Surroundings around;
+  private final Dependencies dependencies;
   private final ReplicaRuntime node;
   private final ReplicaStore store;
   private final ShardLog shardLog;
   final Applier applier;
-  private final HandOver handOver = new HandOver();
+  private final DiskFullHandover diskFullHandover = new DiskFullHandover();
   private volatile boolean started;
   private volatile @Nullable RuntimeException damage;
   private volatile boolean closed; // set under the lock, so that no flush meets a closed store
@@ -88,23 +88,23 @@ final class RunningReplica {
   /**
    * @param replica a replica that has recovered the log
    */
-  RunningReplica(Surroundings around, Replica replica, ReplicaLog log, KeyValueStore opened) {
-    this.around = around;
-    node = around.node();
+  RunningReplica(Dependencies dependencies, Replica replica, ReplicaLog log, KeyValueStore opened) {
+    this.dependencies = dependencies;
+    node = dependencies.node();
     this.replica = replica;
     this.log = log;
-    store = new ReplicaStore(around.shard(), opened, log, node.engines);
+    store = new ReplicaStore(dependencies.shard(), opened, log, node.engines);
     feedSource = new ReplicaFeedSource(replica.status(), log, store);
     applyRule = new ApplyRule(node.appliers, replica.clock()::atTick);
-    int shard = around.shard();
-    ShardMetrics metrics = around.metrics();
+    int shard = dependencies.shard();
+    ShardMetrics metrics = dependencies.metrics();
     shardLog =
         new ShardLog(shard, log, node.logs, node.engines, node.failStop, metrics, this::reportNow);
     shardLog.outlive(this::outlives);
     applier = new Applier(shard, store, node.appliers, node.failStop, metrics, this::reportNow);
     driver =
         new ReplicaDriver(
-            around,
+            dependencies,
             replica,
             shardLog,
             applier,
@@ -184,7 +184,7 @@ final class RunningReplica {
         operations.add(operation);
       }
     } catch (StoreClosedException | StoreException failed) {
-      LOG.info("Shard {}: its keys cannot be copied now: {}", around.shard(), failed.getMessage());
+      LOG.info("Shard {}: its keys cannot be copied now: {}", dependencies.shard(), failed.getMessage());
       return;
     }
     report(new Input.KeysRead(read, operations));
@@ -195,7 +195,7 @@ final class RunningReplica {
     try (StoreCursor keys = store().scan(ScanRange.all().withKeysOnly())) {
       return !keys.next();
     } catch (StoreClosedException | StoreException failed) {
-      LOG.debug("Shard {}: its store is not read: {}", around.shard(), failed.getMessage());
+      LOG.debug("Shard {}: its store is not read: {}", dependencies.shard(), failed.getMessage());
       return false;
     }
   }
@@ -229,10 +229,10 @@ final class RunningReplica {
         record = bytes < read.maxBytes() ? reader.nextOrNull() : null;
       }
     } catch (ReplicaLog.OffsetOutOfRangeException trimmed) {
-      LOG.debug("Shard {}: {}", around.shard(), trimmed.getMessage());
+      LOG.debug("Shard {}: {}", dependencies.shard(), trimmed.getMessage());
     } catch (ReplicaLog.LogFailedException failed) {
       if (!outlives(failed)) {
-        node.failStop.fail("Reading the log of shard " + around.shard() + " failed", failed);
+        node.failStop.fail("Reading the log of shard " + dependencies.shard() + " failed", failed);
         return;
       }
     } catch (ReplicaLog.LogClosedException closed) {
@@ -243,7 +243,7 @@ final class RunningReplica {
 
   /** Notes the failure if it is damage. Returns true if the node goes on despite it. */
   private boolean outlives(RuntimeException failed) {
-    boolean isReparable = node.config.cluster() != null && Damage.isCauseOf(failed);
+    boolean isReparable = node.config.cluster() != null && DamagedShards.isCauseOf(failed);
     if (isReparable) {
       onDamage(failed);
     }
@@ -270,7 +270,7 @@ final class RunningReplica {
     }
     RuntimeException repeated = store.takeRepeatedFailureOrNull();
     // A cluster member yields to a healthy replica, whatever keeps its store from working.
-    if (repeated != null && (node.config.cluster() != null || Damage.isCauseOf(repeated))) {
+    if (repeated != null && (node.config.cluster() != null || DamagedShards.isCauseOf(repeated))) {
       return repeated.getMessage();
     }
     try {
@@ -283,8 +283,8 @@ final class RunningReplica {
     }
   }
 
-  History history() {
-    return node.engines.history(around.shard(), log);
+  ReplicaHistory history() {
+    return node.engines.history(dependencies.shard(), log);
   }
 
   LogPins.Pin pinLog() {
@@ -296,7 +296,7 @@ final class RunningReplica {
     long applied = store().checkpoint(directory);
     long epoch = EpochHistory.epochBefore(log.epochHistory(), applied);
     Shard.Copy copy = new Shard.Copy(applied, previousCrc(applied), epoch);
-    around.metrics().snapshotSent();
+    dependencies.metrics().snapshotSent();
     return copy;
   }
 
@@ -321,7 +321,7 @@ final class RunningReplica {
 
   /** The current problems, one sentence each, without those of the disk. */
   List<String> problems() {
-    int number = around.shard();
+    int number = dependencies.shard();
     List<String> problems = new ArrayList<>();
     ReplicaStatus.Missing missing = replica.status().missingOrNull();
     if (missing != null
@@ -345,7 +345,7 @@ final class RunningReplica {
   boolean mayHandOver(long nowNanos) {
     ReplicaStatus status = replica.status();
     return status.isr().size() > 1
-        && handOver.isAwaited(status.epoch(), shardLog.spaceSinceNanos(), nowNanos);
+        && diskFullHandover.isAwaited(status.epoch(), shardLog.spaceSinceNanos(), nowNanos);
   }
 
   /** True if a sync of the log takes longer than {@code log.slow-sync}. */
@@ -358,16 +358,16 @@ final class RunningReplica {
   }
 
   @Nullable String storeProblemOrNull() {
-    String stopped = stoppedBecauseOrNull();
+    String stopped = stopReasonOrNull();
     return stopped == null ? applier.problemOrNull() : stopped;
   }
 
   /** Returns why the log or the store has stopped, without a full stop; null if both work. */
-  @Nullable String stoppedBecauseOrNull() {
+  @Nullable String stopReasonOrNull() {
     RuntimeException failure = logFailureOrNull();
     return failure == null
         ? store.problemOrNull()
-        : "The log of shard " + around.shard() + " has stopped: " + failure.getMessage();
+        : "The log of shard " + dependencies.shard() + " has stopped: " + failure.getMessage();
   }
 
   /** See {@link ShardLog#outlivedOrNull}. */
@@ -418,13 +418,13 @@ final class RunningReplica {
   /** Ends the threads, which closes the log. Nothing is written to the store afterwards. */
   void stop() {
     if (!started) {
-      around.account().close();
+      dependencies.account().close();
       log.close();
       return;
     }
     driver.stop();
     driver.join();
-    around.account().close();
+    dependencies.account().close();
     shardLog.stop();
     applier.stop();
   }
@@ -447,11 +447,11 @@ final class RunningReplica {
   private void noteCommitted() {
     notedAtNanos = System.nanoTime();
     try {
-      node.engines.noteCommitted(around.shard(), replica.status().appliedOffset());
+      node.engines.noteCommitted(dependencies.shard(), replica.status().appliedOffset());
     } catch (IOException failed) {
       // The offset that was saved earlier stays. It is lower, but still committed.
       LOG.warn(
-          "Shard {}: its committed offset cannot be noted: {}", around.shard(), failed.toString());
+          "Shard {}: its committed offset cannot be noted: {}", dependencies.shard(), failed.toString());
     }
   }
 }

@@ -2,7 +2,7 @@ package io.cairn.node.shard;
 
 import io.cairn.node.trace.Breakdown;
 import io.cairn.replication.core.feed.FeedSource;
-import io.cairn.replication.core.host.History;
+import io.cairn.replication.core.host.ReplicaHistory;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ShardMetadata;
@@ -207,7 +207,7 @@ public final class Shard {
   }
 
   /** See {@link Engines#history}. Waits for the disk. */
-  public History history() {
+  public ReplicaHistory history() {
     return slot.held().history();
   }
 
@@ -373,9 +373,9 @@ public final class Shard {
   }
 
   /** Returns why the replica's log or store has stopped, without a full stop; else null. */
-  public @Nullable String stoppedBecauseOrNull() {
+  public @Nullable String stopReasonOrNull() {
     RunningReplica own = slot.runningOrNull();
-    return own == null ? null : own.stoppedBecauseOrNull();
+    return own == null ? null : own.stopReasonOrNull();
   }
 
   /** Flushes the store if that is due. One thread at a time; may take long. */

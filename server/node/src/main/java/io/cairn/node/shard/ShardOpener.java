@@ -12,7 +12,7 @@ import io.cairn.replication.core.replica.Input;
 import io.cairn.replication.core.replica.Replica;
 import io.cairn.replication.core.replica.ReplicaOptions;
 import io.cairn.replication.core.replica.ShardClock;
-import io.cairn.replication.core.replica.Start;
+import io.cairn.replication.core.replica.RecoveredState;
 import io.cairn.replication.core.transaction.OpenTransactions;
 import io.cairn.storage.ClockMark;
 import io.cairn.storage.KeyValueStore;
@@ -40,9 +40,9 @@ final class ShardOpener {
    *
    * @throws NodeStartException if log or store cannot be opened, or do not belong together
    */
-  static RunningReplica open(RunningReplica.Surroundings around) {
-    int number = around.shard();
-    Engines engines = around.node().engines;
+  static RunningReplica open(RunningReplica.Dependencies dependencies) {
+    int number = dependencies.shard();
+    Engines engines = dependencies.node().engines;
     KeyValueStore store = null;
     ReplicaLog log = null;
     try {
@@ -51,11 +51,11 @@ final class ShardOpener {
       store = engines.openStore(number);
       log = engines.openLog(number);
       engines.checkLog(number, log.endOffset());
-      Replica replica = recover(around, store, log);
-      return new RunningReplica(around, replica, log, store);
+      Replica replica = recover(dependencies, store, log);
+      return new RunningReplica(dependencies, replica, log, store);
     } catch (RuntimeException failed) {
       closeQuietly(log, failed);
-      around.account().close();
+      dependencies.account().close();
       closeQuietly(store, failed);
       throw explained(number, failed);
     } catch (Error failed) {
@@ -77,7 +77,7 @@ final class ShardOpener {
         || failed instanceof CorruptRecordException
         || failed instanceof IllegalStateException) {
       String advice = Advice.after(failed);
-      if (advice.isEmpty() && Damage.isCauseOf(failed)) {
+      if (advice.isEmpty() && DamagedShards.isCauseOf(failed)) {
         String part = failed instanceof StoreException ? "store" : "log";
         advice = " The " + part + " is damaged. " + Advice.KEEP;
       }
@@ -94,8 +94,8 @@ final class ShardOpener {
   }
 
   private static Replica recover(
-      RunningReplica.Surroundings around, KeyValueStore store, ReplicaLog log) {
-    int number = around.shard();
+      RunningReplica.Dependencies dependencies, KeyValueStore store, ReplicaLog log) {
+    int number = dependencies.shard();
     long applied = store.appliedOffset();
     if (log.endOffset() < applied) {
       throw mismatch(
@@ -118,13 +118,13 @@ final class ShardOpener {
               + " where its store ends: what lies between is missing");
     }
     // Everything in the log is committed if no other node can ever have led the shard.
-    boolean isAlone = around.node().config.cluster() == null;
+    boolean isAlone = dependencies.node().config.cluster() == null;
     Replica replica =
         new Replica(
-            around.node().self,
+            dependencies.node().self,
             number,
-            options(around.node().config),
-            new Start(
+            options(dependencies.node().config),
+            new RecoveredState(
                 log.startOffset(),
                 log.endOffset(),
                 log.lastRecordCrc(),
@@ -133,17 +133,17 @@ final class ShardOpener {
                 store.flushedOffset(),
                 isAlone
                     ? log.endOffset()
-                    : around.node().engines.commitMark(number).highWatermark(log, applied),
-                around.reopened(),
+                    : dependencies.node().engines.commitMark(number).highWatermark(log, applied),
+                dependencies.reopened(),
                 clockOf(store),
                 store.systemEntries().stream()
                     .map(entry ->
                         new OpenTransactions.Entry(Key.of(entry.key()), Key.of(entry.value())))
                     .toList()),
-            around.account());
+            dependencies.account());
     long from = replica.recoverFromOffset();
     if (from < log.endOffset()) {
-      replay(around, replica, store, log, from);
+      replay(dependencies, replica, store, log, from);
       LOG.info(
           "Shard {} recovered its log from offset {} to {}, of which {} were not in the store",
           number,
@@ -162,19 +162,19 @@ final class ShardOpener {
   }
 
   private static void replay(
-      RunningReplica.Surroundings around,
+      RunningReplica.Dependencies dependencies,
       Replica replica,
       KeyValueStore store,
       ReplicaLog log,
       long from) {
     long heapBytes = Runtime.getRuntime().maxMemory();
     try (ReplicaLog.Reader reader = log.read(from);
-        StoreWriter writer = new StoreWriter(around.shard(), store)) {
+        StoreWriter writer = new StoreWriter(dependencies.shard(), store)) {
       // Recovery has no other effects.
       Consumer<Effect> addToStore = effect -> writer.add(((Effect.Apply) effect).record());
       for (LogRecord record = reader.nextOrNull(); record != null; record = reader.nextOrNull()) {
         replica.step(new Input.Recovered(record), addToStore);
-        checkHeap(around.account().usedByNodeBytes(), heapBytes);
+        checkHeap(dependencies.account().usedByNodeBytes(), heapBytes);
         if (writer.isFull()) {
           apply(replica, writer);
         }

@@ -9,8 +9,8 @@ import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.node.thread.Round;
 import io.cairn.replication.core.Invariant;
-import io.cairn.replication.core.host.Heirs;
-import io.cairn.replication.core.host.History;
+import io.cairn.replication.core.host.MergeSuccessors;
+import io.cairn.replication.core.host.ReplicaHistory;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.FormerShards;
@@ -67,7 +67,7 @@ public final class Shards {
   private final HeapAccount heap;
   private final ReplicaRuntime runtime;
   private final ThreadPoolExecutor openers;
-  private final Damage damage;
+  private final DamagedShards damage;
   private final List<Runnable> onTick = new CopyOnWriteArrayList<>();
   private final List<Consumer<Shard>> onHeld = new CopyOnWriteArrayList<>();
 
@@ -85,7 +85,7 @@ public final class Shards {
     runtime = new ReplicaRuntime(heap, engines, failStop, metrics, links, self);
     // Each shard has one job in this pool at most.
     openers = NodeThread.pool("cairn-open-%d", OPENERS, failStop);
-    damage = new Damage(this, heap.budget().config().cluster() == null);
+    damage = new DamagedShards(this, heap.budget().config().cluster() == null);
   }
 
   /**
@@ -216,7 +216,7 @@ public final class Shards {
 
   /** Closes and deletes a shard whose replica has withdrawn. */
   void delete(int number) throws IOException {
-    delete(number, History.of(table().metadata(), number), false);
+    delete(number, ReplicaHistory.of(table().metadata(), number), false);
   }
 
   /**
@@ -225,22 +225,22 @@ public final class Shards {
    *
    * @param successor what the other nodes are known to have of it
    */
-  void delete(int number, History successor) throws IOException {
+  void delete(int number, ReplicaHistory successor) throws IOException {
     delete(number, successor, successor.mayLackWritesOf(engines.commitMark(number)));
   }
 
-  private void delete(int number, History successor, boolean isInDoubt) throws IOException {
+  private void delete(int number, ReplicaHistory successor, boolean isInDoubt) throws IOException {
     FormerShards former = table().metadata().former();
     MergedShard merged = former.mergedOrNull(number);
     if (merged != null && isHeld(number) && shard(number).log().lastEpoch() == merged.lastEpoch()) {
       engines.saveMergedHistory(number, shard(number).log(), former);
     }
     boolean isLastCopy =
-        Heirs.of(table().metadata(), number).mayLackKeys()
+        MergeSuccessors.of(table().metadata(), number).mayLackKeys()
             && !(isHeld(number) && isEmpty(shard(number).slot().held()));
     shard(number).slot().leave();
     if (isLastCopy || isInDoubt || damage.ofOrNull(number) != null) {
-      engines.maybeSetAside(number, isLastCopy ? History.NONE : successor);
+      engines.maybeSetAside(number, isLastCopy ? ReplicaHistory.NONE : successor);
     }
     engines.delete(number);
     damage.onDeleted(number);
@@ -311,7 +311,7 @@ public final class Shards {
     return new ScanRange(keys.start().toByteArray(), keys.end().toByteArray(), false, false);
   }
 
-  /** Runs the task every 50 ms, or every 200 ms at {@link Rest}. The task must not block. */
+  /** Runs the task every 50 ms, or every 200 ms at {@link IdleTimers}. The task must not block. */
   public void onTick(Runnable task) {
     onTick.add(task);
   }
@@ -344,7 +344,7 @@ public final class Shards {
     return heap;
   }
 
-  public Rest rest() {
+  public IdleTimers rest() {
     return runtime.rest;
   }
 
@@ -354,7 +354,7 @@ public final class Shards {
     return shard != null && shard.isHeld() ? shard.log() : null;
   }
 
-  public Damage damage() {
+  public DamagedShards damage() {
     return damage;
   }
 
@@ -394,7 +394,7 @@ public final class Shards {
    * Deletes the store of a replica that has stopped to be copied, to make room for the copy.
    * Returns false instead if the replica may have acknowledged a write that the successor lacks.
    */
-  public boolean deleteStore(int number, History successor) throws IOException {
+  public boolean deleteStore(int number, ReplicaHistory successor) throws IOException {
     changing.readLock().lock();
     try {
       if (stopping || failStop.hasFailed()) {
@@ -485,13 +485,13 @@ public final class Shards {
    * Waits until the stores have applied their logs, at most for the timeout. Then ends all threads,
    * and closes logs and stores. After a failure, it does not wait.
    *
-   * @param endChores runs when no more ticks are needed, before any replica stops
-   * @param awaitChores runs when all stores are closed, before the resources that they share
+   * @param endTasks runs when no more ticks are needed, before any replica stops
+   * @param awaitTasks runs when all stores are closed, before the resources that they share
    */
-  public void stop(long timeoutMillis, Runnable endChores, Runnable awaitChores) {
+  public void stop(long timeoutMillis, Runnable endTasks, Runnable awaitTasks) {
     ShardWaits.awaitApplied(this, timeoutMillis);
     stopping = true;
-    endChores.run();
+    endTasks.run();
     runtime.stopCatchUp();
     openers.shutdown();
     changing.writeLock().lock();
@@ -500,7 +500,7 @@ public final class Shards {
       runtime.close();
       open.values().forEach(shard -> shard.slot().close());
       if (!failStop.hasFailed()) { // else a store may have stayed open
-        awaitChores.run();
+        awaitTasks.run();
       }
       engines.close();
     } finally {

@@ -8,7 +8,7 @@ import io.cairn.peer.v1.ReceivedFile;
 import io.cairn.peer.v1.SnapshotChunk;
 import io.cairn.peer.v1.SnapshotHeader;
 import io.cairn.peer.v1.SnapshotPart;
-import io.cairn.replication.core.host.History;
+import io.cairn.replication.core.host.ReplicaHistory;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.replica.CommitMark;
@@ -233,7 +233,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
   }
 
   /** Notes what {@link #successorOrNull} needs. */
-  void describe(History history, boolean isRepair) {
+  void describe(ReplicaHistory history, boolean isRepair) {
     description =
         "history="
             + history.toText()
@@ -382,7 +382,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
    * @param copy copies the store to a directory that does not exist, and returns its position
    */
   public static void prepare(
-      DataDirectory directory, int shard, History history, Function<Path, Copy> copy)
+      DataDirectory directory, int shard, ReplicaHistory history, Function<Path, Copy> copy)
       throws IOException {
     directory
         .shards()
@@ -392,7 +392,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
               Path snapshot = folder.resolve(directory.snapshot(shard).getFileName());
               DurableFiles.createUnforcedDirectory(snapshot);
               Copy at = copy.apply(snapshot.resolve("store"));
-              History shared = history.upTo(at.previousEpoch(), at.appliedOffset());
+              ReplicaHistory shared = history.upTo(at.previousEpoch(), at.appliedOffset());
               complete(snapshot, at, "history=" + shared.toText() + "\n");
             });
   }
@@ -401,7 +401,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
    * Returns the history of a complete copy that is about to replace a damaged replica. Null if
    * there is none, or if {@link #install} has already replaced the store.
    */
-  public static @Nullable History successorOrNull(
+  public static @Nullable ReplicaHistory successorOrNull(
       DataDirectory directory, int shard, CommitMark mark) throws IOException {
     Path snapshot = directory.snapshot(shard);
     Copy at = completeOrNull(snapshot);
@@ -409,19 +409,19 @@ public final class ReceivedSnapshot implements AutoCloseable {
       return null;
     }
     Properties properties = read(snapshot.resolve(COMPLETE));
-    History successor = historyOf(properties, at);
+    ReplicaHistory successor = historyOf(properties, at);
     boolean isDamaged =
         Boolean.parseBoolean(properties.getProperty("repair"))
             || directory.shards().damageOrNull(shard) != null;
     return isDamaged || successor.mayLackWritesOf(mark) ? successor : null;
   }
 
-  private static History historyOf(Properties properties, Copy at) {
+  private static ReplicaHistory historyOf(Properties properties, Copy at) {
     String text = properties.getProperty("history");
-    History history =
+    ReplicaHistory history =
         text == null
-            ? History.of(List.of(), at.previousEpoch(), at.appliedOffset())
-            : History.parse(text);
+            ? ReplicaHistory.of(List.of(), at.previousEpoch(), at.appliedOffset())
+            : ReplicaHistory.parse(text);
     return history.with(
         history.startCrcs(), Long.parseLong(properties.getProperty("forced-epoch", "0")));
   }
@@ -453,7 +453,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
     } catch (ReplicaLog.LogFullException full) {
       throw new IOException(full.getMessage(), full);
     }
-    History history = historyOf(read(snapshot.resolve(COMPLETE)), position);
+    ReplicaHistory history = historyOf(read(snapshot.resolve(COMPLETE)), position);
     directory.histories().forget(shard);
     if (history.epochEnds().size() > 1) { // the log itself knows the last epoch
       directory.histories().save(shard, history);

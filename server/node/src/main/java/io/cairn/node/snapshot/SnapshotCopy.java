@@ -6,7 +6,7 @@ import io.cairn.node.shard.Shard;
 import io.cairn.peer.v1.FetchSnapshotRequest;
 import io.cairn.peer.v1.ReceivedFile;
 import io.cairn.peer.v1.SnapshotHeader;
-import io.cairn.replication.core.host.History;
+import io.cairn.replication.core.host.ReplicaHistory;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.storage.engine.StoreVerifier;
@@ -40,7 +40,7 @@ final class SnapshotCopy implements AutoCloseable {
   private final List<String> files;
   private Map<String, Long> reusedBytes = Map.of();
   private final long totalBytes;
-  private final History history;
+  private final ReplicaHistory history;
 
   private SnapshotCopy(
       String id,
@@ -126,7 +126,7 @@ final class SnapshotCopy implements AutoCloseable {
     return file.endsWith(".sst") && links(directory.resolve(file)) == 1;
   }
 
-  boolean predatesSplit(SplitRemains remains) {
+  boolean predatesSplit(SplitLeftovers remains) {
     return remains.isSplitBetween(shard.number(), begunOffset, shard.status().appliedOffset());
   }
 
@@ -146,7 +146,7 @@ final class SnapshotCopy implements AutoCloseable {
   }
 
   /** Begins a header. {@link #historyOf} reads its history. */
-  static SnapshotHeader.Builder headerWith(History history) {
+  static SnapshotHeader.Builder headerWith(ReplicaHistory history) {
     SnapshotHeader.Builder header = SnapshotHeader.newBuilder();
     for (ReplicaLog.EpochStart start : history.starts()) {
       header.addHistoryBuilder().setEpoch(start.epoch()).setStartOffset(start.startOffset());
@@ -154,8 +154,8 @@ final class SnapshotCopy implements AutoCloseable {
     return header.putAllEpochStartCrcs(history.startCrcs());
   }
 
-  static History historyOf(SnapshotHeader header, @Nullable ShardMetadata agreed) {
-    return History.of(
+  static ReplicaHistory historyOf(SnapshotHeader header, @Nullable ShardMetadata agreed) {
+    return ReplicaHistory.of(
             header.getHistoryList().stream()
                 .map(start -> new ReplicaLog.EpochStart(start.getEpoch(), start.getStartOffset()))
                 .toList(),

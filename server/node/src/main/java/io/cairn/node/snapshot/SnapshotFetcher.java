@@ -1,7 +1,7 @@
 package io.cairn.node.snapshot;
 
 import io.cairn.node.data.DataDirectory;
-import io.cairn.node.data.DiskRoom;
+import io.cairn.node.data.DiskFullPolicy;
 import io.cairn.node.snapshot.SnapshotTransfer.Least;
 import io.cairn.node.snapshot.SnapshotTransfer.Outcome;
 import io.cairn.node.thread.FailStop;
@@ -10,7 +10,7 @@ import io.cairn.peer.v1.FetchSnapshotRequest;
 import io.cairn.peer.v1.Hello;
 import io.cairn.peer.v1.SnapshotHeader;
 import io.cairn.peer.v1.SnapshotPart;
-import io.cairn.replication.core.host.History;
+import io.cairn.replication.core.host.ReplicaHistory;
 import io.cairn.replication.core.host.RepairHost;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.MetadataQuorum;
@@ -53,7 +53,7 @@ public final class SnapshotFetcher implements AutoCloseable {
     void reopen(int shard, boolean received);
 
     /** See {@link io.cairn.node.shard.Shards#deleteStore}. */
-    boolean deleteStore(int shard, History successor) throws IOException;
+    boolean deleteStore(int shard, ReplicaHistory successor) throws IOException;
 
     /**
      * Returns the newest epoch that the replica was told of. A copy of a later one may lack keys
@@ -83,7 +83,7 @@ public final class SnapshotFetcher implements AutoCloseable {
   private static final long APPLY_MILLIS = 2_000;
 
   private final DataDirectory directory;
-  private final DiskRoom room;
+  private final DiskFullPolicy room;
   private final SourceChannels channels;
   private final MetadataQuorum quorum;
   private final Replicas replicas;
@@ -106,7 +106,7 @@ public final class SnapshotFetcher implements AutoCloseable {
       Hello hello,
       Limits limits) {
     this.directory = directory;
-    room = new DiskRoom(directory.path());
+    room = new DiskFullPolicy(directory.path());
     var _ = BlockingClientCall.class; // a gRPC before 1.70 fails now, not at the first copy
     this.quorum = quorum;
     this.replicas = replicas;
@@ -229,7 +229,7 @@ public final class SnapshotFetcher implements AutoCloseable {
     try {
       replicas.reopen(shard, received);
     } catch (RuntimeException failed) {
-      if (!room.isWantOfSpace(shard, failed)) {
+      if (!room.isOutOfSpace(shard, failed)) {
         throw failed;
       }
       if (warns) {
@@ -299,18 +299,18 @@ public final class SnapshotFetcher implements AutoCloseable {
    * Asks the leader what it has of a shard, and reports null if it does not tell now. If the shard
    * was merged, the nodes that held it may know more than the metadata.
    */
-  public void fetchHistory(int shard, Consumer<@Nullable History> then) {
+  public void fetchHistory(int shard, Consumer<@Nullable ReplicaHistory> then) {
     later(shard, 0, () -> then.accept(historyOrNull(shard, quorum.current())));
   }
 
-  private @Nullable History historyOrNull(int shard, ClusterMetadata metadata)
+  private @Nullable ReplicaHistory historyOrNull(int shard, ClusterMetadata metadata)
       throws InterruptedException {
     ShardMetadata agreed = metadata.shards().get(shard);
     if (agreed != null) {
       SnapshotHeader header = headerOrNull(shard, agreed.leader());
       return header == null ? null : SnapshotCopy.historyOf(header, agreed);
     }
-    History last = History.of(metadata, shard);
+    ReplicaHistory last = ReplicaHistory.of(metadata, shard);
     for (NodeMetadata node : metadata.nodes().values()) {
       boolean mayKnow = last.lastEpoch() > 0 && node.alive() && node.nodeId() != hello.getNodeId();
       SnapshotHeader header = mayKnow ? headerOrNull(shard, node.nodeId()) : null;

@@ -3,20 +3,20 @@ package io.cairn.node.snapshot;
 import com.google.common.base.Throwables;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.cairn.files.DurableFiles;
-import io.cairn.node.shard.Damage;
+import io.cairn.node.shard.DamagedShards;
 import io.cairn.node.shard.PendingRead;
 import io.cairn.node.shard.ReplyLane;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
-import io.cairn.node.thread.Pace;
+import io.cairn.node.thread.ByteRateLimiter;
 import io.cairn.peer.v1.FetchSnapshotRequest;
 import io.cairn.peer.v1.SnapshotChunk;
 import io.cairn.peer.v1.SnapshotEnd;
 import io.cairn.peer.v1.SnapshotHeader;
 import io.cairn.peer.v1.SnapshotPart;
-import io.cairn.replication.core.host.History;
+import io.cairn.replication.core.host.ReplicaHistory;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.StoreException;
@@ -48,7 +48,7 @@ import org.slf4j.LoggerFactory;
  * <p>Keeps the log records that follow a copy until its receiver has had time to continue from
  * there. When the disk is short of space, a copy gives way instead. Its receiver then asks for a
  * new copy, and gets only the files that have changed. The same happens when the shard is split
- * ({@link SplitRemains}).
+ * ({@link SplitLeftovers}).
  */
 public final class SnapshotSource implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotSource.class);
@@ -65,7 +65,7 @@ public final class SnapshotSource implements AutoCloseable {
   private static final long KEEP_SECONDS = 60;
 
   private final IntFunction<@Nullable Shard> shards;
-  private final IntFunction<History> merged;
+  private final IntFunction<ReplicaHistory> merged;
   private final Path directory;
   private final long bytesPerSecond;
   private final NodeThread sender;
@@ -74,7 +74,7 @@ public final class SnapshotSource implements AutoCloseable {
   /** Copies whose call ended early, and when it did. Used only by the sender's thread. */
   private final Map<SnapshotCopy, Long> kept = new HashMap<>();
 
-  private final SplitRemains remains;
+  private final SplitLeftovers remains;
   private final FileMatcher matcher = new FileMatcher();
   private long headerNanos;
   private long checkedNanos = System.nanoTime();
@@ -104,7 +104,7 @@ public final class SnapshotSource implements AutoCloseable {
    */
   public SnapshotSource(
       IntFunction<@Nullable Shard> shards,
-      IntFunction<History> merged,
+      IntFunction<ReplicaHistory> merged,
       Supplier<ClusterMetadata> metadata,
       Path directory,
       long bytesPerSecond,
@@ -113,7 +113,7 @@ public final class SnapshotSource implements AutoCloseable {
     this.merged = merged;
     this.directory = directory;
     this.bytesPerSecond = bytesPerSecond;
-    remains = new SplitRemains(metadata, directory.resolveSibling("").toFile()::getUsableSpace);
+    remains = new SplitLeftovers(metadata, directory.resolveSibling("").toFile()::getUsableSpace);
     sender = new NodeThread("cairn-snapshot-send", failStop);
     compactor = new NodeThread("cairn-snapshot-compact", failStop);
     delete(directory);
@@ -135,7 +135,7 @@ public final class SnapshotSource implements AutoCloseable {
     if (receiver.isCancelled()) {
       return;
     }
-    History former = request.getHeaderOnly() ? merged.apply(request.getShard()) : History.NONE;
+    ReplicaHistory former = request.getHeaderOnly() ? merged.apply(request.getShard()) : ReplicaHistory.NONE;
     if (former.lastEpoch() > 0) {
       SnapshotHeader.Builder header =
           SnapshotCopy.headerWith(former)
@@ -203,7 +203,7 @@ public final class SnapshotSource implements AutoCloseable {
     } catch (IOException | RuntimeException failed) {
       LOG.warn("The copy of shard {} could not be sent: {}", request.getShard(), failed.toString());
       Status status = Status.UNAVAILABLE;
-      if (failed instanceof RuntimeException damage && Damage.isCauseOf(damage)) {
+      if (failed instanceof RuntimeException damage && DamagedShards.isCauseOf(damage)) {
         shard.onDamage(store, damage);
         status = Status.DATA_LOSS;
         if (copy != null) {
@@ -317,7 +317,7 @@ public final class SnapshotSource implements AutoCloseable {
   private void send(
       SnapshotCopy copy, SnapshotChunks chunks, ServerCallStreamObserver<SnapshotPart> receiver)
       throws IOException {
-    Pace pace = new Pace(bytesPerSecond, () -> closed);
+    ByteRateLimiter pace = new ByteRateLimiter(bytesPerSecond, () -> closed);
     SnapshotChunk chunk = chunks.nextOrNull();
     while (chunk != null) {
       if (chunk.getFileOffset() == 0) {

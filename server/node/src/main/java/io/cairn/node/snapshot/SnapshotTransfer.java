@@ -1,12 +1,12 @@
 package io.cairn.node.snapshot;
 
 import io.cairn.node.data.DataDirectory;
-import io.cairn.node.shard.Damage;
+import io.cairn.node.shard.DamagedShards;
 import io.cairn.peer.v1.FetchSnapshotRequest;
 import io.cairn.peer.v1.Hello;
 import io.cairn.peer.v1.SnapshotHeader;
 import io.cairn.peer.v1.SnapshotPart;
-import io.cairn.replication.core.host.History;
+import io.cairn.replication.core.host.ReplicaHistory;
 import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.storage.StoreException;
@@ -53,7 +53,7 @@ final class SnapshotTransfer {
   private final long waitMillis;
   private final ReceivedSnapshot snapshot;
   private final SourceChoice choice;
-  private final CopyRoom room;
+  private final CopyDiskSpace room;
 
   SnapshotTransfer(
       DataDirectory directory,
@@ -72,7 +72,7 @@ final class SnapshotTransfer {
     snapshot = new ReceivedSnapshot(files, StoreVerifier::verifyOpens);
     choice = new SourceChoice(snapshot.source(), limits.bytesPerSecond());
     Path store = files.resolveSibling("store");
-    room = new CopyRoom(shard, hello.getNodeId(), store, limits.reserveBytes(), replicas);
+    room = new CopyDiskSpace(shard, hello.getNodeId(), store, limits.reserveBytes(), replicas);
   }
 
   int shard() {
@@ -88,7 +88,7 @@ final class SnapshotTransfer {
     return snapshot.receivedBytes();
   }
 
-  /** See {@link CopyRoom#problemOrNull}. Any thread. */
+  /** See {@link CopyDiskSpace#problemOrNull}. Any thread. */
   @Nullable String problemOrNull() {
     return room.problemOrNull();
   }
@@ -113,7 +113,7 @@ final class SnapshotTransfer {
       return Outcome.WHOLE;
     } catch (StatusException | IOException | StoreException failed) {
       boolean isOwnDisk = failed instanceof StoreException unread && unread.isReadError();
-      if ((Damage.isCauseOf(failed) && !isOwnDisk)
+      if ((DamagedShards.isCauseOf(failed) && !isOwnDisk)
           || Status.fromThrowable(failed).getCode() == Status.Code.DATA_LOSS) {
         LOG.warn(
             "The copy of shard {} from node {} is damaged, and is not used: {}",
@@ -145,7 +145,7 @@ final class SnapshotTransfer {
     try (SnapshotCall call = new SnapshotCall(channel, request(source, least), waitMillis)) {
       for (SnapshotPart part = call.nextOrNull(); part != null; part = call.nextOrNull()) {
         if (part.hasHeader()) {
-          History history =
+          ReplicaHistory history =
               SnapshotCopy.historyOf(part.getHeader(), quorum.current().shards().get(shard));
           admit(part.getHeader(), history, source, least);
           snapshot.describe(history, least.epoch > 0);
@@ -178,7 +178,7 @@ final class SnapshotTransfer {
   }
 
   /** Throws unless the offered copy is to be received. */
-  private void admit(SnapshotHeader header, History history, int source, Least least)
+  private void admit(SnapshotHeader header, ReplicaHistory history, int source, Least least)
       throws IOException {
     if (header.getPreviousEpoch() < least.epoch
         || header.getAppliedOffset() < least.appliedOffset) {

@@ -2,7 +2,7 @@ package io.cairn.node.status;
 
 import io.cairn.replication.core.cluster.LinkStatus;
 import io.cairn.replication.core.link.LinkReport;
-import io.cairn.replication.core.metadata.StandAside;
+import io.cairn.replication.core.metadata.StandAsidePolicy;
 import io.cairn.v1.AsideReason;
 import io.cairn.v1.LinkState;
 import io.cairn.v1.NetworkStatus;
@@ -42,7 +42,7 @@ final class NetworkDescription {
     return network.build();
   }
 
-  private static AsideReason reason(StandAside.Reason reason) {
+  private static AsideReason reason(StandAsidePolicy.Reason reason) {
     return switch (reason) {
       case BROKEN_LINK -> AsideReason.ASIDE_REASON_BROKEN_LINK;
       case SLOW_LINK -> AsideReason.ASIDE_REASON_SLOW_LINK;

@@ -3,7 +3,7 @@ package io.cairn.node.status;
 import io.cairn.node.flow.Admission;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.shard.Engines;
-import io.cairn.node.upkeep.Upkeep;
+import io.cairn.node.upkeep.PeriodicTasks;
 import io.cairn.v1.AsideReason;
 import io.cairn.v1.BackupStatus;
 import io.cairn.v1.LinkState;
@@ -29,7 +29,7 @@ public record NodeGauges(NodeMetrics metrics, NodeView node) {
     gauge(
         "cairn.serving",
         "1 while the node can serve calls, as /servez reports",
-        () -> node.healthBoard().cannotServeBecause().isEmpty() ? 1 : 0);
+        () -> node.healthReporter().servingProblems().isEmpty() ? 1 : 0);
     gauge(
         "cairn.problems",
         "Number of problems that cairn status reports for the node",
@@ -45,7 +45,7 @@ public record NodeGauges(NodeMetrics metrics, NodeView node) {
     node.shards().whenHeld(shard -> new ShardGauges(metrics, node.upkeep(), shard).register());
   }
 
-  private void disk(Upkeep upkeep) {
+  private void disk(PeriodicTasks upkeep) {
     bytes(
         "cairn.disk.free",
         "Free space on the disk of the data directory",

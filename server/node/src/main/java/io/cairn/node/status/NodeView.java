@@ -6,7 +6,7 @@ import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.DataDirectory;
 import io.cairn.node.data.NodeIdentity;
 import io.cairn.node.shard.Shards;
-import io.cairn.node.upkeep.Upkeep;
+import io.cairn.node.upkeep.PeriodicTasks;
 import io.cairn.v1.BackupStatus;
 import io.cairn.v1.NetworkStatus;
 import java.util.ArrayList;
@@ -24,8 +24,8 @@ public record NodeView(
     Security security,
     ClusterNode cluster,
     Shards shards,
-    Upkeep upkeep,
-    HealthBoard healthBoard,
+    PeriodicTasks upkeep,
+    HealthReporter healthReporter,
     List<String> warnings,
     long startedNanos) {
 
@@ -35,7 +35,7 @@ public record NodeView(
 
   /** Computes the problems from the present state. Does not wait for the disk. */
   public NodeProblems findProblems() {
-    List<String> problems = new ArrayList<>(healthBoard.deadBecause());
+    List<String> problems = new ArrayList<>(healthReporter.livenessProblems());
     problems.addAll(shards.damage().problems());
     problems.addAll(upkeep.problems());
     problems.addAll(directory.setAside().problems());

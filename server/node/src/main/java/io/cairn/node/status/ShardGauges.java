@@ -3,7 +3,7 @@ package io.cairn.node.status;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
-import io.cairn.node.upkeep.Upkeep;
+import io.cairn.node.upkeep.PeriodicTasks;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import java.util.Map;
 import java.util.TreeMap;
@@ -11,7 +11,7 @@ import java.util.function.DoubleSupplier;
 import java.util.function.ToDoubleBiFunction;
 
 /** Registers the gauges of one shard. */
-record ShardGauges(NodeMetrics metrics, Upkeep upkeep, Shard shard) {
+record ShardGauges(NodeMetrics metrics, PeriodicTasks upkeep, Shard shard) {
 
   void register() {
     offsets();

@@ -40,9 +40,9 @@ final class Certificates {
 
   final List<X509Certificate> chain;
   final PrivateKey key;
-  final @Nullable Authorities clients;
-  final @Nullable Authorities peers;
-  final NodeRule rule;
+  final @Nullable CertificateAuthorities clients;
+  final @Nullable CertificateAuthorities peers;
+  final NodeCertificatePolicy rule;
   final SslContext clientPort;
   final SslContext peerPort;
 
@@ -61,7 +61,7 @@ final class Certificates {
       Map<Setting, byte[]> contents,
       boolean hasUsers,
       boolean isClientOptional,
-      NodeRule rule,
+      NodeCertificatePolicy rule,
       @Nullable Certificates former) {
     this.files = files;
     this.rule = rule;
@@ -106,14 +106,14 @@ final class Certificates {
     return all;
   }
 
-  private @Nullable Authorities authoritiesOrNull(Setting setting, Map<Setting, byte[]> contents) {
+  private @Nullable CertificateAuthorities authoritiesOrNull(Setting setting, Map<Setting, byte[]> contents) {
     return files.containsKey(setting)
-        ? read(setting, contents, file -> Authorities.of(certificates(file, MAX_AUTHORITIES)))
+        ? read(setting, contents, file -> CertificateAuthorities.of(certificates(file, MAX_AUTHORITIES)))
         : null;
   }
 
   private void checkClientsAreNoNodes() {
-    Authorities ofNodes = peers;
+    CertificateAuthorities ofNodes = peers;
     if (clients != null
         && ofNodes != null
         && (!Collections.disjoint(clients.certificates(), ofNodes.certificates())
@@ -123,7 +123,7 @@ final class Certificates {
           "has authorities of tls.peer-ca, so their clients could pass as nodes and have all"
               + " rights; with access.file, clients need an authority of their own, or set tls.peer-names");
     }
-    if (NodeRule.isBelowClientAuthority(chain, this)) {
+    if (NodeCertificatePolicy.isBelowClientAuthority(chain, this)) {
       throw refusal(
           Settings.TLS_CLIENT_CA,
           "has the authority of this node's certificate, so its clients would be nodes; with"
@@ -139,7 +139,7 @@ final class Certificates {
       } else if (asked != ClientAuth.NONE) {
         builder.trustManager(
             CurrentTrust.in(
-                Authorities.of(all(clients, peers)), caller -> objectionOrNull(caller, asked)));
+                CertificateAuthorities.of(all(clients, peers)), caller -> objectionOrNull(caller, asked)));
       }
       return GrpcSslContexts.configure(builder).clientAuth(asked).build();
     } catch (GeneralSecurityException | SSLException | IllegalArgumentException unusable) {
@@ -174,7 +174,7 @@ final class Certificates {
         : null;
   }
 
-  static List<X509Certificate> all(@Nullable Authorities... files) {
+  static List<X509Certificate> all(@Nullable CertificateAuthorities... files) {
     return Stream.of(files)
         .filter(Objects::nonNull)
         .flatMap(file -> file.certificates().stream())

@@ -14,13 +14,13 @@ import org.jspecify.annotations.Nullable;
 
 /** Checks the signatures of a handshake's certificate, and then whether that certificate may use the port. */
 final class CurrentTrust extends X509ExtendedTrustManager {
-  private final Supplier<Authorities> authorities;
+  private final Supplier<CertificateAuthorities> authorities;
   private final Function<List<X509Certificate>, @Nullable String> objection;
   private final List<X509Certificate> announced;
   private final Consumer<CertificateException> onRefusedCaller;
 
   private CurrentTrust(
-      Supplier<Authorities> authorities,
+      Supplier<CertificateAuthorities> authorities,
       Function<List<X509Certificate>, @Nullable String> objection,
       List<X509Certificate> announced,
       Consumer<CertificateException> onRefusedCaller) {
@@ -31,7 +31,7 @@ final class CurrentTrust extends X509ExtendedTrustManager {
   }
 
   /**
-   * Admits only nodes, by the newest files and the {@link NodeRule}. Announces no authority: a
+   * Admits only nodes, by the newest files and the {@link NodeCertificatePolicy}. Announces no authority: a
    * server asks once, and would announce the list after it has changed.
    */
   static CurrentTrust inNodes(
@@ -49,7 +49,7 @@ final class CurrentTrust extends X509ExtendedTrustManager {
 
   /** Admits the chains that these authorities have signed, and to which there is no objection. */
   static CurrentTrust in(
-      Authorities fixed, Function<List<X509Certificate>, @Nullable String> objection) {
+      CertificateAuthorities fixed, Function<List<X509Certificate>, @Nullable String> objection) {
     return new CurrentTrust(() -> fixed, objection, fixed.certificates(), portReportsIt -> {});
   }
 

@@ -34,7 +34,7 @@ final class NodeHosts {
   boolean isNamedBy(X509Certificate shown, Certificates own) {
     X509Certificate mine = own.chain.getFirst();
     boolean hasMySubject =
-        NodeRule.commonNameOrNull(mine) != null
+        NodeCertificatePolicy.commonNameOrNull(mine) != null
             && shown.getSubjectX500Principal().equals(mine.getSubjectX500Principal());
     if (hasMySubject && shown.getIssuerX500Principal().equals(mine.getIssuerX500Principal())) {
       return true;
@@ -46,7 +46,7 @@ final class NodeHosts {
     return Stream.concat(
             configured.stream(),
             joined.get().stream().filter(address -> !address.isEmpty()).map(Address::parse))
-        .filter(node -> names.stream().anyMatch(name -> NodeRule.covers(name, normal(node.host()))))
+        .filter(node -> names.stream().anyMatch(name -> NodeCertificatePolicy.covers(name, normal(node.host()))))
         .anyMatch(node -> !node.isLoopback() || hasMySubject || hasIssuerOfNodes(shown, own));
   }
 
@@ -54,11 +54,11 @@ final class NodeHosts {
   private static boolean hasIssuerOfNodes(X509Certificate shown, Certificates own) {
     List<X509Certificate> issuers = new ArrayList<>(Certificates.all(own.peers));
     own.chain.stream().skip(1).limit(1).forEach(issuers::add);
-    return !Authorities.above(issuers, shown).isEmpty();
+    return !CertificateAuthorities.above(issuers, shown).isEmpty();
   }
 
   private static List<String> names(X509Certificate certificate) {
-    return Flaws.hostsIn(certificate).stream().map(NodeHosts::normal).toList();
+    return CertificateProblems.hostsIn(certificate).stream().map(NodeHosts::normal).toList();
   }
 
   private static String normal(String host) {

@@ -44,7 +44,7 @@ public final class TlsFiles {
   private static final Duration WARNING = Duration.ofDays(14);
 
   private final WatchedFiles<Certificates> files;
-  private final Flaws flaws;
+  private final CertificateProblems certificateProblems;
   private final ClientConnections clients = new ClientConnections();
   private final FailedHandshakes failures = new FailedHandshakes();
 
@@ -60,7 +60,7 @@ public final class TlsFiles {
   public TlsFiles(NodeConfig config) {
     NodeConfig.Tls tls = Objects.requireNonNull(config.network().tls());
     boolean hasUsers = config.network().accessFile() != null;
-    flaws = new Flaws(config);
+    certificateProblems = new CertificateProblems(config);
     Map<Setting, Path> paths = new LinkedHashMap<>();
     paths.put(Settings.TLS_CERTIFICATE, tls.certificate());
     paths.put(Settings.TLS_KEY, tls.key());
@@ -70,7 +70,7 @@ public final class TlsFiles {
     if (tls.peerCa() != null) {
       paths.put(Settings.TLS_PEER_CA, tls.peerCa());
     }
-    NodeRule rule = new NodeRule(config);
+    NodeCertificatePolicy rule = new NodeCertificatePolicy(config);
     files =
         new WatchedFiles<>(
             "The TLS files",
@@ -84,7 +84,7 @@ public final class TlsFiles {
   }
 
   private Certificates checked(Certificates next, @Nullable Certificates former) {
-    String added = former == null ? null : flaws.addedOrNull(former, next);
+    String added = former == null ? null : certificateProblems.addedOrNull(former, next);
     if (added != null) {
       throw next.refusal(Settings.TLS_CERTIFICATE, added);
     }
@@ -93,7 +93,7 @@ public final class TlsFiles {
 
   private void findFlaw() {
     String before = flaw;
-    List<String> found = flaws.of(files.value());
+    List<String> found = certificateProblems.of(files.value());
     flaw =
         found.isEmpty()
             ? null
@@ -104,9 +104,9 @@ public final class TlsFiles {
   }
 
   /** Reloads the files if they have changed, and logs once a day if a certificate expires soon. */
-  public synchronized void look() {
+  public synchronized void maybeReload() {
     Certificates former = files.value();
-    boolean isNew = files.look();
+    boolean isNew = files.maybeReload();
     if (isNew) {
       if (!files.value().hasAuthoritiesOf(former)) {
         clients.closeUnless(chain -> isOfClient(chain) || isOfNode(chain));
@@ -195,7 +195,7 @@ public final class TlsFiles {
     return now.peers != null && now.rule.namesUser(now.chain.get(0));
   }
 
-  /** True if the chain meets the {@link NodeRule}. */
+  /** True if the chain meets the {@link NodeCertificatePolicy}. */
   public boolean isOfNode(List<X509Certificate> chain) {
     Certificates now = files.value();
     return now.rule.objectionOrNull(chain, now) == null;
@@ -241,7 +241,7 @@ public final class TlsFiles {
     X509Certificate own = now.chain.get(0);
     List<X509Certificate> trusted = Certificates.all(now.peers, now.clients);
     List<X509Certificate> issuers =
-        now.chain.size() > 1 ? now.chain.subList(1, 2) : Authorities.above(trusted, own);
+        now.chain.size() > 1 ? now.chain.subList(1, 2) : CertificateAuthorities.above(trusted, own);
     return TlsStatus.newBuilder()
         .setFingerprint(Certificates.fingerprint(own))
         .setIssuerFingerprint(issuers.isEmpty() ? "" : Certificates.fingerprint(issuers.getFirst()))

@@ -1,6 +1,6 @@
 package io.cairn.node.upkeep;
 
-import io.cairn.node.shard.Damage;
+import io.cairn.node.shard.DamagedShards;
 import io.cairn.node.shard.Shard;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.record.LogRecord;
@@ -60,7 +60,7 @@ public final class FileCheck {
 
   /**
    * Reads one table or a part of the log, and returns the number of bytes. Damage is thrown, and
-   * also reaches {@link Damage}.
+   * also reaches {@link DamagedShards}.
    */
   public long step() {
     String table = tables.poll();

@@ -1,6 +1,6 @@
 package io.cairn.node.upkeep;
 
-import io.cairn.node.flow.TimeShare;
+import io.cairn.node.flow.DutyCycle;
 import io.cairn.node.shard.Shard;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.StoreClosedException;
@@ -36,11 +36,11 @@ final class KeyCounts {
 
   private final Map<Integer, Count> counts = new ConcurrentHashMap<>();
   private final LongSupplier nanos;
-  private final TimeShare share;
+  private final DutyCycle share;
 
   KeyCounts(LongSupplier nanos) {
     this.nanos = nanos;
-    share = new TimeShare(TIME_PARTS, SAVED_NANOS, MOST_OWED_NANOS, nanos.getAsLong());
+    share = new DutyCycle(TIME_PARTS, SAVED_NANOS, MOST_OWED_NANOS, nanos.getAsLong());
   }
 
   /** Returns 0 until the first estimate. Any thread. */

@@ -1,7 +1,7 @@
 package io.cairn.node.upkeep;
 
 import io.cairn.node.flow.SlowCursors;
-import io.cairn.node.flow.TimeShare;
+import io.cairn.node.flow.DutyCycle;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.KeyValueStore.GarbageState;
 import io.cairn.storage.StoreClosedException;
@@ -66,11 +66,11 @@ final class Reclaimer {
 
   private final Set<KeyValueStore> waitedForReaders = new HashSet<>();
   private final LongSupplier nanos;
-  private final TimeShare searches;
+  private final DutyCycle searches;
 
   Reclaimer(LongSupplier nanos) {
     this.nanos = nanos;
-    searches = new TimeShare(SEARCH_PARTS, PAUSE_NANOS, MOST_OWED_NANOS, nanos.getAsLong());
+    searches = new DutyCycle(SEARCH_PARTS, PAUSE_NANOS, MOST_OWED_NANOS, nanos.getAsLong());
   }
 
   /**

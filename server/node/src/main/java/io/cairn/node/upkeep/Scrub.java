@@ -3,10 +3,10 @@ package io.cairn.node.upkeep;
 import io.cairn.files.DurableFiles;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.data.ShardFolders;
-import io.cairn.node.shard.Damage;
+import io.cairn.node.shard.DamagedShards;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
-import io.cairn.node.thread.Pace;
+import io.cairn.node.thread.ByteRateLimiter;
 import io.cairn.node.upkeep.FileCheck.Place;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.storage.KeyValueStore;
@@ -47,7 +47,7 @@ final class Scrub {
   private final Shards shards;
   private final ShardFolders folders;
   private final long periodMillis;
-  private final Pace pace;
+  private final ByteRateLimiter pace;
   private volatile boolean closed;
 
   /** By the open store, so that a replica that is replaced is looked at anew. */
@@ -63,7 +63,7 @@ final class Scrub {
     this.shards = shards;
     this.folders = folders;
     periodMillis = config.scrubEveryMillis();
-    pace = new Pace(config.scrubBytesPerSecond(), () -> closed);
+    pace = new ByteRateLimiter(config.scrubBytesPerSecond(), () -> closed);
   }
 
   /** Takes the longest overdue first, so that a node that often restarts gets to all of them. */
@@ -120,7 +120,7 @@ final class Scrub {
     } catch (StoreClosedException | ReplicaLog.LogClosedException replaced) {
       return from;
     } catch (StoreException | ReplicaLog.LogFailedException failed) {
-      if (!Damage.isCauseOf(failed)) {
+      if (!DamagedShards.isCauseOf(failed)) {
         LOG.warn("Shard {}: its files cannot be checked now: {}", number, failed.getMessage());
         return new Progress(
             System.currentTimeMillis() - periodMillis + Math.min(RETRY_MILLIS, periodMillis),

@@ -4,7 +4,7 @@ import com.sun.management.OperatingSystemMXBean;
 import io.cairn.node.shard.Engines;
 import io.cairn.node.shard.ReplicaFeedSource;
 import io.cairn.node.shard.Shard;
-import io.cairn.replication.core.cluster.Usage;
+import io.cairn.replication.core.cluster.NodeUsage;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.placement.Placement.ShardUsage;
@@ -60,12 +60,12 @@ final class UsageMeter {
   private volatile LongSupplier readerNanos = () -> 0;
   private final DoubleSupplier machineLoad;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
-  private volatile Usage usage = Usage.UNKNOWN;
+  private volatile NodeUsage usage = NodeUsage.UNKNOWN;
 
   // Only for the thread that measures
 
   private Map<Integer, Load> loads = Map.of();
-  private Map<Integer, Look> looks = Map.of();
+  private Map<Integer, Reading> looks = Map.of();
 
   /** The time for which reads occupy the reader threads, in nanoseconds. */
   private Rate readers = Rate.NONE;
@@ -131,8 +131,8 @@ final class UsageMeter {
    * @param appliedOffset the store's applied offset at that time
    * @param isEmpty true if it had no key
    */
-  private record Look(long appliedOffset, boolean isEmpty) {
-    static final Look NONE = new Look(-1, false);
+  private record Reading(long appliedOffset, boolean isEmpty) {
+    static final Reading NONE = new Reading(-1, false);
   }
 
   /** Measures the disk at once, because the first heartbeat reports its size. */
@@ -151,7 +151,7 @@ final class UsageMeter {
   }
 
   /** Returns what was measured last. */
-  Usage usage() {
+  NodeUsage usage() {
     return usage;
   }
 
@@ -179,7 +179,7 @@ final class UsageMeter {
     boolean waitsForDisk = readers.perSecond() / 1e9 > BUSY * readThreads;
     boolean isSaturated = ownShare > BUSY || waitsForDisk;
     Map<Integer, ShardUsage> shards = new HashMap<>();
-    Map<Integer, Look> newerLooks = new HashMap<>();
+    Map<Integer, Reading> newerLooks = new HashMap<>();
     Set<Integer> copied = new HashSet<>();
     Map<Integer, ScanRange> ranges = ranges(metadata);
     for (Shard shard : held) {
@@ -187,8 +187,8 @@ final class UsageMeter {
         copied.add(shard.number());
       }
       Load load = loads.getOrDefault(shard.number(), Load.NONE);
-      Look look = look(shard, load);
-      newerLooks.put(shard.number(), look);
+      Reading reading = look(shard, load);
+      newerLooks.put(shard.number(), reading);
       long operations = Math.round(load.operations.perSecond());
       long readMillis = Math.round(load.read.perSecond() / 1e6);
       boolean isHeavy = ShardUsage.weight(operations, readMillis) >= LEAST_LOAD;
@@ -199,7 +199,7 @@ final class UsageMeter {
               operations,
               middleOrNull(shard, isHeavy && (isSaturated || load.isAtLimit())),
               shard.status().highWatermark(),
-              look.isEmpty,
+              reading.isEmpty,
               readMillis));
     }
     looks = newerLooks;
@@ -262,14 +262,14 @@ final class UsageMeter {
    * Checks whether the shard's store is empty, if this node leads the shard and it is idle. Reuses
    * the last result until the store changes.
    */
-  private Look look(Shard shard, Load load) {
+  private Reading look(Shard shard, Load load) {
     ReplicaStatus status = shard.status();
     if (status.role() != ReplicaStatus.Role.LEADER || load.operations.perSecond() >= 1) {
-      return Look.NONE;
+      return Reading.NONE;
     }
-    Look before = looks.getOrDefault(shard.number(), Look.NONE);
+    Reading before = looks.getOrDefault(shard.number(), Reading.NONE);
     long applied = status.appliedOffset();
-    return before.appliedOffset == applied ? before : new Look(applied, shard.isEmpty());
+    return before.appliedOffset == applied ? before : new Reading(applied, shard.isEmpty());
   }
 
   /** Looks for the key that halves the shard's requests, but only if a division may be of use. */
@@ -285,7 +285,7 @@ final class UsageMeter {
   private void measure(
       boolean busy, boolean saturated, Map<Integer, ShardUsage> shards, Set<Integer> copied) {
     try {
-      usage = new Usage(engines.disk(), busy, saturated, shards, copied);
+      usage = new NodeUsage(engines.disk(), busy, saturated, shards, copied);
     } catch (IOException failed) {
       LOG.warn("The free space of the disk cannot be measured: {}", failed.toString());
     }

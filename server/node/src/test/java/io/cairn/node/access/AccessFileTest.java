@@ -49,9 +49,9 @@ class AccessFileTest {
           .containsExactly("prices/1", "orders/1", "010", "no");
       assertThat(billing.read().has(ByteString.fromHex("ff01"))).isTrue();
       assertThat(billing.write().has(ByteString.copyFromUtf8("prices/1"))).isFalse();
-      assertThat(billing.duties()).containsExactly(Duty.USE, Duty.MONITOR);
+      assertThat(billing.privileges()).containsExactly(Privilege.USE, Privilege.MONITOR);
       assertThat(users.byCertificate()).containsOnlyKeys("Alice Smith");
-      assertThat(users.anonymous().duties()).isEmpty();
+      assertThat(users.anonymous().privileges()).isEmpty();
     }
   }
 

@@ -56,7 +56,7 @@ class AccessRulesTest {
   /** Returns the places that name keys in all calls that an ordinary user can make. */
   static List<Probe> probes() {
     return methods()
-        .filter(method -> Rules.of(method).duty() == Duty.USE)
+        .filter(method -> AccessRules.of(method).privilege() == Privilege.USE)
         .flatMap(method -> Probe.of(method).stream())
         .toList();
   }
@@ -81,24 +81,24 @@ class AccessRulesTest {
   void everyCallHasARule() {
     assertThat(
             methods()
-                .filter(method -> Rules.of(method).duty() != Duty.USE)
+                .filter(method -> AccessRules.of(method).privilege() != Privilege.USE)
                 .collect(
                     Collectors.toMap(
-                        MethodDescriptor::getFullMethodName, method -> Rules.of(method).duty())))
+                        MethodDescriptor::getFullMethodName, method -> AccessRules.of(method).privilege())))
         .isEqualTo(
             Map.of(
                 "cairn.v1.Cluster/Status",
-                Duty.MONITOR,
+                Privilege.MONITOR,
                 "cairn.v1.Cluster/Change",
-                Duty.OPERATE,
+                Privilege.OPERATE,
                 "cairn.v1.Cluster/Cut",
-                Duty.BACK_UP,
+                Privilege.BACK_UP,
                 "cairn.v1.Moments/Hold",
-                Duty.BACK_UP,
+                Privilege.BACK_UP,
                 "cairn.v1.Cluster/Sample",
-                Duty.ADMINISTER,
+                Privilege.ADMINISTER,
                 "cairn.v1.Cluster/Digest",
-                Duty.OPERATE));
+                Privilege.OPERATE));
   }
 
   @Test
@@ -140,8 +140,8 @@ class AccessRulesTest {
   @SuppressWarnings("unchecked") // the request was made for the method
   private static <Q> boolean isAllowed(User user, MethodDescriptor<Q, ?> method, Object request) {
     return request instanceof PipelineRequest many
-        ? many.getOperationsList().stream().allMatch(one -> KeyRights.operation(user, one) == null)
-        : Rules.of(method).keys().apply(user, (Q) request) == null;
+        ? many.getOperationsList().stream().allMatch(one -> KeyPermissions.operation(user, one) == null)
+        : AccessRules.of(method).keys().apply(user, (Q) request) == null;
   }
 
   @AutoClose private final NodeMetrics metrics = new NodeMetrics(Integer.MAX_VALUE);
@@ -160,7 +160,7 @@ class AccessRulesTest {
             null,
             new SlowCalls(TestNodes.load(Map.of()), key -> 0, metrics),
             () -> {});
-    Origin origin = new Origin(access, new Connection("here", false, null), "Bearer secret");
+    CallOrigin origin = new CallOrigin(access, new Connection("here", false, null), "Bearer secret");
     ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     for (Probe probe : probes()) {
       Object request = probe.request("orders/1", "orders/0");
@@ -180,7 +180,7 @@ class AccessRulesTest {
 
   @SuppressWarnings("unchecked") // the request was made for the method
   private static <Q> Supplier<@Nullable Object> check(
-      Origin origin, MethodDescriptor<Q, ?> method, Object request) {
+      CallOrigin origin, MethodDescriptor<Q, ?> method, Object request) {
     if (request instanceof PipelineRequest many) {
       PipelineOperation operation = many.getOperations(0);
       return () -> {
@@ -188,7 +188,7 @@ class AccessRulesTest {
         return origin.admitOrRefuse(operation);
       };
     }
-    Rules.Rule<Q> rule = Rules.of(method);
+    AccessRules.Rule<Q> rule = AccessRules.of(method);
     return () -> origin.refusalOrNull("call", rule, (Q) request);
   }
 }

@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 class SampleTest {
   private final NodeConfig config = TestNodes.load(Map.of());
   @AutoClose private final NodeMetrics metrics = new NodeMetrics(Integer.MAX_VALUE);
-  private final Origin origin =
-      new Origin(
+  private final CallOrigin origin =
+      new CallOrigin(
           new Access(config.network(), null, new SlowCalls(config, key -> 0, metrics), () -> {}),
           new Connection("here:1", false, null),
           null);

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.cairn.replication.core.cluster.Heartbeat;
-import io.cairn.replication.core.cluster.Usage;
+import io.cairn.replication.core.cluster.NodeUsage;
 import io.cairn.replication.core.metadata.DiskHealth;
 import io.cairn.replication.core.metadata.LogEnd;
 import io.cairn.replication.core.metadata.ProcessId;
@@ -30,7 +30,7 @@ class HeartbeatTest {
             12,
             List.of(Key.EMPTY, Key.of(new byte[] {'m'})),
             List.of(new ProcessId(2, new UUID(5, 6), 4)),
-            new Usage(
+            new NodeUsage(
                 new Placement.Disk(100, 40),
                 true,
                 false,

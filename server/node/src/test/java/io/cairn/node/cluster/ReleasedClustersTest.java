@@ -43,7 +43,7 @@ class ReleasedClustersTest {
           .failFast(() -> nodes.forEach(node -> assertThat(node.failureOrNull()).isNull()))
           .untilAsserted(() -> {
             for (CairnNode node : nodes) {
-              assertThat(node.cluster().waitedForBecause(false)).isEmpty();
+              assertThat(node.cluster().readinessProblems(false)).isEmpty();
               assertThat(node.cluster().quorum().current()).isEqualTo(cluster.metadata());
             }
           });

@@ -88,17 +88,17 @@ class RestartTest {
       cluster.start(2);
       cluster.start(3);
       cluster.awaitInSync(3);
-      await().until(() -> cluster.node(1).cluster().waitedForBecause(true).isEmpty());
+      await().until(() -> cluster.node(1).cluster().readinessProblems(true).isEmpty());
       await().until(() -> http(first, "/servez").statusCode() == 200);
 
       cluster.stop(3);
       cluster.stop(2);
       await().until(() -> http(first, "/servez").statusCode() == 503);
-      assertThat(cluster.node(1).cluster().waitedForBecause(true)).isNotEmpty();
+      assertThat(cluster.node(1).cluster().readinessProblems(true)).isNotEmpty();
       cluster.wipe(2);
       ClusterNode empty = cluster.start(2).cluster();
       await().until(() -> empty.unreachable().containsValue(3));
-      await().until(() -> !empty.waitedForBecause(false).isEmpty());
+      await().until(() -> !empty.readinessProblems(false).isEmpty());
     }
   }
 

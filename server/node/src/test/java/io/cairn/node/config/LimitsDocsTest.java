@@ -3,7 +3,7 @@ package io.cairn.node.config;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.cairn.node.request.Checks;
+import io.cairn.node.request.RequestValidator;
 import io.cairn.replication.core.metadata.ClusterSetting;
 import io.cairn.replication.core.metadata.SplitChange;
 import io.cairn.replication.core.replica.ReplicaOptions;
@@ -57,7 +57,7 @@ class LimitsDocsTest {
 
   @Test
   void aTransactionMayScanSoManyRangesAndNoMore() {
-    Checks checks = new Checks(defaults.limits());
+    RequestValidator checks = new RequestValidator(defaults.limits());
     TxnRequest.Builder txn = TxnRequest.newBuilder();
     for (int i = 0; i < limit("ranges that a transaction scans", ""); i++) {
       txn.addUnchanged(KeyRange.newBuilder().setPrefix(ByteString.copyFromUtf8(i + "/")));
@@ -70,7 +70,7 @@ class LimitsDocsTest {
 
   @Test
   void aKeyMayLiveSoManyYearsAndNoMore() {
-    Checks checks = new Checks(defaults.limits());
+    RequestValidator checks = new RequestValidator(defaults.limits());
     long years = limit("a time to live", "years");
     long yearMillis = Duration.ofDays(365).plusHours(6).toMillis();
     PutRequest.Builder put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k"));

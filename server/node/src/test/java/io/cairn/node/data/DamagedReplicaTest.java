@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.cairn.files.DurableFiles;
 import io.cairn.node.TestNodes;
 import io.cairn.replication.core.TestFolders;
-import io.cairn.replication.core.host.History;
+import io.cairn.replication.core.host.ReplicaHistory;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.log.ReplicaLog.EpochStart;
 import io.cairn.replication.core.record.LogRecord;
@@ -36,8 +36,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class DamagedReplicaTest {
   private static final JournalOptions OPTIONS =
       new JournalOptions(4 << 20, 1 << 20, 0, 8 << 20, 1 << 20, 0);
-  private static final History WHOLE = endingEpoch2At(10);
-  private static final History OLDER = endingEpoch2At(7);
+  private static final ReplicaHistory WHOLE = endingEpoch2At(10);
+  private static final ReplicaHistory OLDER = endingEpoch2At(7);
 
   @TempDir Path temporary;
   @AutoClose private DataDirectory directory;
@@ -47,8 +47,8 @@ class DamagedReplicaTest {
   private boolean isEventual = true;
 
   /** The successor's offsets are far higher in any case. */
-  private static History endingEpoch2At(long offset) {
-    return History.of(
+  private static ReplicaHistory endingEpoch2At(long offset) {
+    return ReplicaHistory.of(
         List.of(new EpochStart(1, 0), new EpochStart(2, 5), new EpochStart(4, offset)), 4, 1000);
   }
 
@@ -113,8 +113,8 @@ class DamagedReplicaTest {
 
   @Test
   void withoutAHistoryOnlyTheSameEpochIsProof() throws IOException {
-    assertThat(problemsAfter(History.of(List.of(), 2, 10))).isEmpty();
-    assertThat(problemsAfter(History.of(List.of(), 3, 1000))).hasSize(1);
+    assertThat(problemsAfter(ReplicaHistory.of(List.of(), 2, 10))).isEmpty();
+    assertThat(problemsAfter(ReplicaHistory.of(List.of(), 3, 1000))).hasSize(1);
   }
 
   @Test
@@ -171,7 +171,7 @@ class DamagedReplicaTest {
   void aStoreThatHasMadeRoomIsNotComparedWithAShorterHistory() throws IOException {
     DurableFiles.delete(folder.resolve("store"));
 
-    assertThat(problemsAfter(History.of(List.of(), 5, 1000))).isEmpty();
+    assertThat(problemsAfter(ReplicaHistory.of(List.of(), 5, 1000))).isEmpty();
   }
 
   @Test
@@ -198,10 +198,10 @@ class DamagedReplicaTest {
     assertThat(folder.resolveSibling("0.set-aside-1/shards/0/store/CURRENT")).exists();
   }
 
-  private List<String> problemsAfter(History successor) throws IOException {
+  private List<String> problemsAfter(ReplicaHistory successor) throws IOException {
     leftovers =
         new DamagedReplica(directory, 0, new CommitMark(2, 6), saved).maybeSetAside(successor);
-    directory.setAside().look();
+    directory.setAside().refresh();
     return directory.setAside().problems();
   }
 }

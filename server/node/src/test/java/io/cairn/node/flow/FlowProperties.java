@@ -212,7 +212,7 @@ class FlowProperties {
       Scan(OpenScans.Place place, Share share) {
         this.place = place;
         this.share = share;
-        claim = messages.open(new Outflow(random.nextInt(3), () -> 0), this::onReset);
+        claim = messages.open(new ResponseFlow(random.nextInt(3), () -> 0), this::onReset);
         place.holds(share);
         place.onLost(this::onEvicted);
         scans.add(this);

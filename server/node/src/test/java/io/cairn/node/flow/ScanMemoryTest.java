@@ -26,7 +26,7 @@ class ScanMemoryTest {
     boolean isUnread;
 
     Scan(Object connection) {
-      claim = memory.open(new Outflow(connection, () -> window), () -> reset.add(this));
+      claim = memory.open(new ResponseFlow(connection, () -> window), () -> reset.add(this));
       turns.add(this);
     }
 

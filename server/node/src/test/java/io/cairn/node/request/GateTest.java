@@ -34,9 +34,9 @@ class GateTest {
   private final List<FailureStatus> failures = new ArrayList<>();
   private final List<String> begun = new ArrayList<>();
 
-  private void enter(Call.Access access, String request) {
-    Call<String, Refusable> call =
-        new Call<>(
+  private void enter(CallDefinition.Access access, String request) {
+    CallDefinition<String, Refusable> call =
+        new CallDefinition<>(
             metrics.call(NodeMetrics.Call.GET),
             access,
             text -> text.equals("bad") ? BAD : null,
@@ -47,7 +47,7 @@ class GateTest {
 
   @Test
   void aGoodRequestBeginsWithItsShareOfTheBudget() {
-    enter(Call.Access.READ, "good");
+    enter(CallDefinition.Access.READ, "good");
     assertThat(begun).containsExactly("good 4");
     assertThat(admission.inFlightBytes()).isEqualTo(4);
     assertThat(failures).isEmpty();
@@ -55,7 +55,7 @@ class GateTest {
 
   @Test
   void aBadRequestTakesNothing() {
-    enter(Call.Access.READ, "bad");
+    enter(CallDefinition.Access.READ, "bad");
     assertThat(failures).containsExactly(BAD);
     assertThat(begun).isEmpty();
     assertThat(admission.inFlightBytes()).isZero();
@@ -63,8 +63,8 @@ class GateTest {
 
   @Test
   void aRequestWithoutRoomTakesNothing() {
-    enter(Call.Access.READ, "good");
-    enter(Call.Access.READ, "too long");
+    enter(CallDefinition.Access.READ, "good");
+    enter(CallDefinition.Access.READ, "too long");
     assertThat(failures).extracting(FailureStatus::failure).containsExactly(Failure.OVERLOADED);
     assertThat(begun).containsExactly("good 4");
     assertThat(admission.inFlightBytes()).isEqualTo(4);
@@ -72,8 +72,8 @@ class GateTest {
 
   @Test
   void aRefusedWriteSaysThatItWasNotApplied() {
-    enter(Call.Access.WRITE, "bad");
-    enter(Call.Access.WRITE, "much too long");
+    enter(CallDefinition.Access.WRITE, "bad");
+    enter(CallDefinition.Access.WRITE, "much too long");
     assertThat(failures)
         .extracting(FailureStatus::writeOutcome)
         .containsOnly(WriteOutcome.WRITE_OUTCOME_NOT_APPLIED);

@@ -44,19 +44,19 @@ class UnaryCallerTest {
   void aWaitCountsTowardsTheDeadline() throws Exception {
     UnaryCaller<String> caller = after(90, 10);
     assertThat(caller.deadlineNanos() - caller.arrivedNanos()).isEqualTo(10 * HOUR);
-    assertThat(Call.Access.values()).noneMatch(caller::isShed);
+    assertThat(CallDefinition.Access.values()).noneMatch(caller::isShed);
   }
 
   @Test
   void aStandingBacklogShedsWritesAndLeavesReadsNoTimeForTheDisk() throws Exception {
     UnaryCaller<String> caller = after(60, 60);
-    assertThat(caller.isShed(Call.Access.WRITE)).isTrue();
-    assertThat(caller.isShed(Call.Access.READ)).isFalse();
+    assertThat(caller.isShed(CallDefinition.Access.WRITE)).isTrue();
+    assertThat(caller.isShed(CallDefinition.Access.READ)).isFalse();
     assertThat(caller.deadlineNanos()).isEqualTo(caller.arrivedNanos());
   }
 
   @Test
   void aLateCallIsShed() throws Exception {
-    assertThat(Call.Access.values()).allMatch(after(101, 0)::isShed);
+    assertThat(CallDefinition.Access.values()).allMatch(after(101, 0)::isShed);
   }
 }

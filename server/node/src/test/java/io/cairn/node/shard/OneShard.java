@@ -6,7 +6,7 @@ import io.cairn.node.data.DataDirectory;
 import io.cairn.node.flow.HeapAccount;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.thread.FailStop;
-import io.cairn.node.upkeep.Upkeep;
+import io.cairn.node.upkeep.PeriodicTasks;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.replica.TestMetadata;
 import java.nio.file.Path;
@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.function.BooleanSupplier;
 
 /** One shard with its periodic tasks, led by this process alone. */
-record OneShard(Shards shards, Upkeep upkeep, DataDirectory directory) {
+record OneShard(Shards shards, PeriodicTasks upkeep, DataDirectory directory) {
   /**
    * Returns once the shard serves.
    *
@@ -47,7 +47,7 @@ record OneShard(Shards shards, Upkeep upkeep, DataDirectory directory) {
             new NoLinks(),
             self);
     DataDirectory directory = DataDirectory.open(config);
-    Upkeep upkeep = new Upkeep(shards, directory, config, 256 << 20);
+    PeriodicTasks upkeep = new PeriodicTasks(shards, directory, config, 256 << 20);
     upkeep.start(hasJoined);
     shards.all().get(0).slot().onMetadata(TestMetadata.alone(self, 1));
     ShardWaits.awaitServing(shards, () -> {}, upkeep::problems);

@@ -1,7 +1,7 @@
 package io.cairn.node.shard;
 
 import io.cairn.node.data.NodeStartException;
-import io.cairn.replication.core.host.History;
+import io.cairn.replication.core.host.ReplicaHistory;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.FormerShards;
 import io.cairn.replication.core.placement.Placement;
@@ -42,8 +42,8 @@ public interface PlainEngines extends Engines {
   default void saveMarks(Collection<Shard> shards) {}
 
   @Override
-  default History history(int shard, ReplicaLog log) {
-    return History.of(log);
+  default ReplicaHistory history(int shard, ReplicaLog log) {
+    return ReplicaHistory.of(log);
   }
 
   @Override
@@ -55,15 +55,15 @@ public interface PlainEngines extends Engines {
   default void saveMergedHistory(int shard, ReplicaLog log, FormerShards former) {}
 
   @Override
-  default History mergedHistory(int shard) {
-    return History.NONE;
+  default ReplicaHistory mergedHistory(int shard) {
+    return ReplicaHistory.NONE;
   }
 
   @Override
-  default void maybeSetAside(int shard, History successor) throws IOException {}
+  default void maybeSetAside(int shard, ReplicaHistory successor) throws IOException {}
 
   @Override
-  default boolean isPartOf(int shard, History successor) {
+  default boolean isPartOf(int shard, ReplicaHistory successor) {
     return false;
   }
 
@@ -74,7 +74,7 @@ public interface PlainEngines extends Engines {
   default void installSnapshot(int shard) {}
 
   @Override
-  default void prepareSnapshot(int shard, History history, Function<Path, Shard.Copy> copy)
+  default void prepareSnapshot(int shard, ReplicaHistory history, Function<Path, Shard.Copy> copy)
       throws IOException {
     throw new IOException("these engines keep no snapshots");
   }
@@ -112,7 +112,7 @@ public interface PlainEngines extends Engines {
   }
 
   @Override
-  default boolean isWantOfSpace(int shard, Throwable failed) {
+  default boolean isOutOfSpace(int shard, Throwable failed) {
     return false;
   }
 

@@ -11,10 +11,10 @@ import ch.qos.logback.core.read.ListAppender;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
-import io.cairn.node.upkeep.Upkeep;
+import io.cairn.node.upkeep.PeriodicTasks;
 import io.cairn.replication.core.Invariant;
-import io.cairn.replication.core.cluster.Usage;
-import io.cairn.replication.core.host.History;
+import io.cairn.replication.core.cluster.NodeUsage;
+import io.cairn.replication.core.host.ReplicaHistory;
 import io.cairn.replication.core.host.RepairHost;
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.log.ReplicaLog;
@@ -61,7 +61,7 @@ class ShardsTest {
         }
 
         @Override
-        public void askHistory(int shard, Consumer<@Nullable History> then) {
+        public void askHistory(int shard, Consumer<@Nullable ReplicaHistory> then) {
           throw new AssertionError("nothing is damaged");
         }
 
@@ -82,7 +82,7 @@ class ShardsTest {
 
   private final FailStop failStop = new FailStop(failure -> {});
   private final NodeThread cluster = new NodeThread("cairn-cluster", failStop);
-  private @Nullable Adopter adopter;
+  private @Nullable ReconcilerDriver reconcilerDriver;
   private @Nullable OneShard opened;
 
   @AfterEach
@@ -116,7 +116,7 @@ class ShardsTest {
   @Test
   void aStoreThatCannotBeFlushedIsToldOnce() {
     ListAppender<ILoggingEvent> events = new ListAppender<>();
-    Logger logger = (Logger) LoggerFactory.getLogger(Upkeep.class.getPackageName());
+    Logger logger = (Logger) LoggerFactory.getLogger(PeriodicTasks.class.getPackageName());
     events.list = new CopyOnWriteArrayList<>();
     events.start();
     logger.setLevel(Level.INFO);
@@ -179,7 +179,7 @@ class ShardsTest {
             return disk;
           }
         });
-    Usage first = opened().upkeep().usage();
+    NodeUsage first = opened().upkeep().usage();
     opened().stop(60_000);
     assertThat(first.disk()).isEqualTo(disk);
   }
@@ -269,18 +269,18 @@ class ShardsTest {
     }
   }
 
-  private Adopter tell(Shards shards, ClusterMetadata metadata) {
-    Adopter own =
-        adopter == null
-            ? new Adopter(shards, TestMetadata.process(1), cluster, NO_REPAIRS)
-            : adopter;
-    adopter = own;
+  private ReconcilerDriver tell(Shards shards, ClusterMetadata metadata) {
+    ReconcilerDriver own =
+        reconcilerDriver == null
+            ? new ReconcilerDriver(shards, TestMetadata.process(1), cluster, NO_REPAIRS)
+            : reconcilerDriver;
+    reconcilerDriver = own;
     cluster.execute(() -> own.onMetadata(metadata));
     return own;
   }
 
   private void adopt(Shards shards, ClusterMetadata metadata) {
-    Adopter own = tell(shards, metadata);
+    ReconcilerDriver own = tell(shards, metadata);
     await().until(() -> cluster.submit(own::isDone).get());
   }
 

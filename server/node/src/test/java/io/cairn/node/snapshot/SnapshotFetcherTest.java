@@ -13,7 +13,7 @@ import io.cairn.peer.v1.PeerGrpc;
 import io.cairn.peer.v1.SnapshotChunk;
 import io.cairn.peer.v1.SnapshotHeader;
 import io.cairn.peer.v1.SnapshotPart;
-import io.cairn.replication.core.host.History;
+import io.cairn.replication.core.host.ReplicaHistory;
 import io.cairn.replication.core.host.RepairHost;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ChangeResult;
@@ -27,7 +27,7 @@ import io.cairn.replication.core.metadata.NodeChange.Register;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.Release;
 import io.cairn.replication.core.metadata.ReplicaChange.CreateShard;
-import io.cairn.replication.metadata.SoleMetadata;
+import io.cairn.replication.metadata.StandaloneMetadata;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.inprocess.InProcessChannelBuilder;
@@ -63,7 +63,7 @@ class SnapshotFetcherTest {
 
   @Test
   void aShardIsOpenedWhenItsDiskHasSpaceAgain() throws IOException {
-    try (SoleMetadata quorum = ledByTheOther();
+    try (StandaloneMetadata quorum = ledByTheOther();
         DataDirectory directory = TestNodes.openDirectory(temporary.resolve("data"));
         SnapshotFetcher fetcher = fetcher(directory, nodeId -> null, quorum, 1_000)) {
       opensOnAFullDisk.set(1);
@@ -77,7 +77,7 @@ class SnapshotFetcherTest {
   /** Found by the simulator: a replica forced to lead would have waited for a copy from itself. */
   @Test
   void whoIsForcedToLeadKeepsWhatItHas() throws IOException {
-    try (SoleMetadata quorum = ledByTheOther();
+    try (StandaloneMetadata quorum = ledByTheOther();
         DataDirectory directory = TestNodes.openDirectory(temporary.resolve("data"));
         SnapshotFetcher fetcher = fetcher(directory, nodeId -> null, quorum, 1_000)) {
       fetcher.fetch(0);
@@ -93,7 +93,7 @@ class SnapshotFetcherTest {
   @Test
   void whatTheMetadataSaysOfTheOldDiskEndsNoCopy() throws IOException {
     incarnation = 2;
-    try (SoleMetadata quorum = ledByTheOther();
+    try (StandaloneMetadata quorum = ledByTheOther();
         DataDirectory directory = TestNodes.openDirectory(temporary.resolve("data"));
         SnapshotFetcher fetcher = fetcher(directory, nodeId -> null, quorum, 1_000)) {
       agree(quorum, new AlterIsr(0, 2, 1, 2, List.of(OTHER, new ProcessId(1, STORE, 1))));
@@ -137,7 +137,7 @@ class SnapshotFetcherTest {
         InProcessServerBuilder.forName(name).addService(givingWay(requests)).build().start();
     IntFunction<@Nullable ManagedChannel> channels =
         nodeId -> InProcessChannelBuilder.forName(name).build();
-    try (SoleMetadata quorum = ledByTheOther();
+    try (StandaloneMetadata quorum = ledByTheOther();
         DataDirectory directory = TestNodes.openDirectory(temporary.resolve("data"))) {
       directory.checkShard(0);
       for (int process = 0; process < 2; process++) {
@@ -161,7 +161,7 @@ class SnapshotFetcherTest {
     }
   }
 
-  private static void failRepair(SnapshotFetcher fetcher, SoleMetadata quorum) {
+  private static void failRepair(SnapshotFetcher fetcher, StandaloneMetadata quorum) {
     CompletableFuture<RepairHost.Outcome> outcome = new CompletableFuture<>();
     fetcher.fetchForRepair(MetadataFixture.shard(quorum.current(), 0), outcome::complete);
     assertThat(outcome.join()).isEqualTo(RepairHost.Outcome.FAILED);
@@ -195,7 +195,7 @@ class SnapshotFetcherTest {
   private void fetchFrom(Source source, long waitMillis) throws IOException {
     String name = InProcessServerBuilder.generateName();
     Server server = InProcessServerBuilder.forName(name).addService(source).build().start();
-    try (SoleMetadata quorum = ledByTheOther();
+    try (StandaloneMetadata quorum = ledByTheOther();
         DataDirectory directory = TestNodes.openDirectory(temporary.resolve("data"));
         SnapshotFetcher fetcher =
             fetcher(
@@ -233,7 +233,7 @@ class SnapshotFetcherTest {
   private SnapshotFetcher fetcher(
       DataDirectory directory,
       IntFunction<@Nullable ManagedChannel> channels,
-      SoleMetadata quorum,
+      StandaloneMetadata quorum,
       long waitMillis) {
     return new SnapshotFetcher(
         directory,
@@ -255,7 +255,7 @@ class SnapshotFetcherTest {
     }
 
     @Override
-    public boolean deleteStore(int shard, History successor) {
+    public boolean deleteStore(int shard, ReplicaHistory successor) {
       throw new AssertionError("the disk has room");
     }
 
@@ -271,8 +271,8 @@ class SnapshotFetcherTest {
   }
 
   /** Metadata in which only the other node is in sync. */
-  private SoleMetadata ledByTheOther() throws IOException {
-    SoleMetadata quorum = SoleMetadata.open(1, temporary.resolve("metadata"));
+  private StandaloneMetadata ledByTheOther() throws IOException {
+    StandaloneMetadata quorum = StandaloneMetadata.open(1, temporary.resolve("metadata"));
     agree(quorum, new Register(new ProcessId(1, STORE, 1), List.of("a"), 0, Release.UNKNOWN));
     agree(quorum, new Register(new ProcessId(2, OTHER_STORE, 1), List.of("b"), 0, Release.UNKNOWN));
     agree(quorum, new Ready(new ProcessId(1, STORE, 1), List.of()));
@@ -282,7 +282,7 @@ class SnapshotFetcherTest {
     return quorum;
   }
 
-  private static void agree(SoleMetadata quorum, MetadataChange change) {
+  private static void agree(StandaloneMetadata quorum, MetadataChange change) {
     assertThat(quorum.propose(change).join()).isInstanceOf(ChangeResult.Applied.class);
   }
 }

@@ -171,8 +171,8 @@ class CertificateKindsTest {
   private static void renew(TestCertificate certificate) throws IOException {
     certificate.writeTo(folder.resolve("chain"), folder.resolve("key"));
     TlsFiles tls = TestNodes.tls(running.node(1));
-    tls.look();
-    tls.look();
+    tls.maybeReload();
+    tls.maybeReload();
   }
 
   private static TestCluster start(Path own, TestCertificate certificate) throws IOException {

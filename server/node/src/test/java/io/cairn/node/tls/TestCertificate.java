@@ -134,7 +134,7 @@ public record TestCertificate(String name, KeyPair keys, String pem, String keyP
     KeyManagerFactory own = KeyManagerFactory.getInstance("SunX509");
     own.init(store, new char[0]);
     SSLContext context = SSLContext.getInstance("TLS");
-    TrustManager[] trust = {Authorities.of(trusted.chain().subList(0, 1)).trust()};
+    TrustManager[] trust = {CertificateAuthorities.of(trusted.chain().subList(0, 1)).trust()};
     context.init(own.getKeyManagers(), trust, null);
     try (SSLSocket socket =
         (SSLSocket) context.getSocketFactory().createSocket("127.0.0.1", port)) {

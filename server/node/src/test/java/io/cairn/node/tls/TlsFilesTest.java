@@ -52,8 +52,8 @@ class TlsFilesTest {
   }
 
   private void assertUses(String name) {
-    files.look();
-    files.look();
+    files.maybeReload();
+    files.maybeReload();
     assertThat(files.status().getSubject()).isEqualTo("CN=" + name);
   }
 
@@ -66,9 +66,9 @@ class TlsFilesTest {
   void filesCountOnceTheyAreAtRest() throws Exception {
     TestCertificate second = authority.sign("second");
     write("chain", second.pem());
-    files.look();
+    files.maybeReload();
     write("key", second.keyPem());
-    files.look();
+    files.maybeReload();
     assertThat(files.problemOrNull()).isNull();
     assertThat(files.status().getSubject()).isEqualTo("CN=first");
     assertUses("second");

@@ -24,7 +24,7 @@ public interface ClusterHost extends ControllerHost {
   /** True if less than twice the reserve is free. */
   boolean isShortOfSpace();
 
-  Usage usage();
+  NodeUsage usage();
 
   DiskHealth.Report diskHealth();
 
@@ -32,12 +32,12 @@ public interface ClusterHost extends ControllerHost {
   void sendHeartbeat(int nodeId, Heartbeat heartbeat);
 
   /**
-   * Sends a heartbeat that also tells the node's {@link Hearsay} that this one is the controller.
+   * Sends a heartbeat that also tells the node's {@link MetadataGossip} that this one is the controller.
    *
    * @param newer null if the node has the newest metadata
    */
-  void sendHearsay(int nodeId, Heartbeat heartbeat, @Nullable ClusterMetadata newer);
+  void sendGossip(int nodeId, Heartbeat heartbeat, @Nullable ClusterMetadata newer);
 
-  /** Sends agreed metadata to the {@link Hearsay} of a process. */
+  /** Sends agreed metadata to the {@link MetadataGossip} of a process. */
   void relay(ProcessId to, ClusterMetadata metadata);
 }

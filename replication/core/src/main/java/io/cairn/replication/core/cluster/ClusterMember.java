@@ -11,7 +11,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cluster logic of one node, without I/O. It exchanges {@link Heartbeats}, monitors the network with {@link Links}, and acts in the {@link ControllerRole} while it leads the metadata quorum. The node or the simulator passes it events and ticks, and does its I/O. Not thread-safe.
+ * The cluster logic of one node, without I/O. It exchanges {@link Heartbeats}, monitors the network with {@link LinkMonitor}, and acts in the {@link ControllerRole} while it leads the metadata quorum. The node or the simulator passes it events and ticks, and does its I/O. Not thread-safe.
  */
 public final class ClusterMember {
 
@@ -30,11 +30,11 @@ public final class ClusterMember {
       LinkReport.Distant distant,
       boolean gathersLeaders) {}
 
-  private final Hearsay hearsay;
+  private final MetadataGossip gossip;
   private final ClusterHost host;
   private final ControllerRole controller;
   private final Heartbeats heartbeats;
-  private final @Nullable Links links;
+  private final @Nullable LinkMonitor links;
   private final IsrProposals isrProposals;
   private ClusterMetadata metadata = ClusterMetadata.empty();
   private long lastTickNanos;
@@ -44,8 +44,8 @@ public final class ClusterMember {
    * @param peers null if the node measures no links
    */
   public ClusterMember(
-      Setup setup, Hearsay hearsay, Idleness idleness, ClusterHost host, @Nullable LinkHost peers) {
-    this.hearsay = hearsay;
+      Setup setup, MetadataGossip gossip, IdleDetector idleDetector, ClusterHost host, @Nullable LinkHost peers) {
+    this.gossip = gossip;
     this.host = host;
     controller =
         new ControllerRole(
@@ -53,13 +53,13 @@ public final class ClusterMember {
             setup.members,
             setup.timeouts,
             setup.gathersLeaders,
-            hearsay,
+            gossip,
             host);
-    heartbeats = new Heartbeats(setup, controller, hearsay, idleness, host);
+    heartbeats = new Heartbeats(setup, controller, gossip, idleDetector, host);
     links =
         peers == null
             ? null
-            : new Links(setup, controller.standAside(), hearsay, idleness, host, peers);
+            : new LinkMonitor(setup, controller.standAside(), gossip, idleDetector, host, peers);
     isrProposals = new IsrProposals((batch, then) -> host.propose(batch, result -> then.run()));
     lastTickNanos = host.nanos();
   }
@@ -134,7 +134,7 @@ public final class ClusterMember {
   public void onUnreachable(int nodeId) {
     NodeMetadata node = metadata.nodes().get(nodeId);
     // A controller that has announced its stop no longer counts as alive, but needs a successor.
-    if (node != null && (node.alive() || nodeId == hearsay.controllerOrNone())) {
+    if (node != null && (node.alive() || nodeId == gossip.controllerOrNone())) {
       heartbeats.suspect(node.process());
       heartbeats.send(leaving, metadata);
       controller.maybeCampaign();

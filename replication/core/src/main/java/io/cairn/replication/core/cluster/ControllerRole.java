@@ -5,13 +5,13 @@ import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.FailureDetector;
 import io.cairn.replication.core.metadata.FeatureLevel;
-import io.cairn.replication.core.metadata.LevelRise;
+import io.cairn.replication.core.metadata.FeatureLevelUpgrade;
 import io.cairn.replication.core.metadata.LogEnd;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ReplicaChange;
-import io.cairn.replication.core.metadata.StandAside;
+import io.cairn.replication.core.metadata.StandAsidePolicy;
 import io.cairn.replication.core.placement.Placement;
 import io.cairn.replication.core.record.Key;
 import java.util.List;
@@ -30,14 +30,14 @@ public final class ControllerRole {
   private final int self;
   private final List<Integer> members;
   private final boolean isAlone;
-  private final Hearsay hearsay;
+  private final MetadataGossip gossip;
   private final ControllerHost host;
   private final FailureDetector detector;
-  private final ControllerWatch watch;
+  private final ControllerMonitor watch;
   private final PlacementRole placement;
-  private final LevelRise levelRise =
-      new LevelRise(Timeouts.LEVEL_RISE_TICKS, Timeouts.LEVEL_AGAIN_TICKS);
-  private volatile long ticksUntilLevelRises = LevelRise.NEVER; // read by any thread
+  private final FeatureLevelUpgrade levelRise =
+      new FeatureLevelUpgrade(Timeouts.LEVEL_RISE_TICKS, Timeouts.LEVEL_AGAIN_TICKS);
+  private volatile long ticksUntilLevelRises = FeatureLevelUpgrade.NEVER; // read by any thread
   private final Map<Integer, Map<Integer, LogEnd>> logEnds = new TreeMap<>();
   private final Map<Integer, List<Key>> firstStarts = new TreeMap<>();
 
@@ -57,15 +57,15 @@ public final class ControllerRole {
       List<Integer> members,
       Timeouts timeouts,
       boolean gathersLeaders,
-      Hearsay hearsay,
+      MetadataGossip gossip,
       ControllerHost host) {
     this.self = self;
     isAlone = members.isEmpty();
     this.members = isAlone ? List.of(self) : members;
-    this.hearsay = hearsay;
+    this.gossip = gossip;
     this.host = host;
     detector = new FailureDetector(timeouts.failureTicks(), timeouts.hintTicks());
-    watch = new ControllerWatch(self, timeouts.failureTicks());
+    watch = new ControllerMonitor(self, timeouts.failureTicks());
     placement = new PlacementRole(timeouts, gathersLeaders, host::info);
   }
 
@@ -77,7 +77,7 @@ public final class ControllerRole {
   }
 
   /**
-   * Returns the ticks until the feature level rises automatically, or {@link LevelRise#NEVER}. Any
+   * Returns the ticks until the feature level rises automatically, or {@link FeatureLevelUpgrade#NEVER}. Any
    * thread.
    */
   public long ticksUntilLevelRises() {
@@ -89,7 +89,7 @@ public final class ControllerRole {
     return placement.plan();
   }
 
-  public StandAside standAside() {
+  public StandAsidePolicy standAside() {
     return detector.standAside();
   }
 
@@ -139,7 +139,7 @@ public final class ControllerRole {
       placement.avoidAsLeader(from.nodeId());
     }
     if (from.nodeId() == self) {
-      hearsay.quorum.standAside(standAside().yieldsControl(self));
+      gossip.quorum.standAside(standAside().yieldsControl(self));
     }
   }
 
@@ -157,7 +157,7 @@ public final class ControllerRole {
    * returns {@link NodeMetadata#NONE}.
    */
   int lostControllerOrNone(int elapsedTicks) {
-    int controller = hearsay.controllerOrNone();
+    int controller = gossip.controllerOrNone();
     return watch.isLost(controller, elapsedTicks) ? controller : NodeMetadata.NONE;
   }
 
@@ -166,15 +166,15 @@ public final class ControllerRole {
    * The metadata quorum's own election timeout is longer.
    */
   void maybeCampaign() {
-    int controller = hearsay.controllerOrNone();
-    boolean candidate = detector.candidateOrNone(controller, hearsay.quorum.memberIds()) == self;
+    int controller = gossip.controllerOrNone();
+    boolean candidate = detector.candidateOrNone(controller, gossip.quorum.memberIds()) == self;
     if (!candidate) {
       campaignTicks = 0;
     } else if (campaignTicks == 0) {
       host.info(
           "The others have lost the controller, node " + controller + ": this one takes over");
       campaignTicks = Timeouts.CAMPAIGN_AGAIN_TICKS;
-      hearsay.quorum.campaign();
+      gossip.quorum.campaign();
     }
   }
 
@@ -184,7 +184,7 @@ public final class ControllerRole {
    * @param elapsedTicks 0 when no time has passed but something else has changed
    */
   public void decide(int elapsedTicks) {
-    boolean controller = hearsay.isController();
+    boolean controller = gossip.isController();
     if (controller && !wasController) {
       if (!isAlone) {
         host.info("This node is the controller");
@@ -199,7 +199,7 @@ public final class ControllerRole {
     if (elapsedTicks > 0) {
       standAside().disks().tick();
       campaignTicks = Math.max(0, campaignTicks - 1);
-      if (standAside().isCutOff(hearsay.controllerOrNone())) {
+      if (standAside().isCutOff(gossip.controllerOrNone())) {
         maybeCampaign();
       }
     }
@@ -250,7 +250,7 @@ public final class ControllerRole {
     creating = true;
     ReplicaChange.CreateShards change;
     try {
-      change = FirstShards.create(members, self, logEnds, firstStarts);
+      change = InitialShards.create(members, self, logEnds, firstStarts);
     } catch (IllegalStateException impossible) {
       host.fail("The cluster cannot be made", impossible);
       return;

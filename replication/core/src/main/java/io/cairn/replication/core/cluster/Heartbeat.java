@@ -30,7 +30,7 @@ public record Heartbeat(
     long knownVersion,
     List<Key> firstStarts,
     List<ProcessId> suspects,
-    Usage usage,
+    NodeUsage usage,
     DiskHealth.Report disk) {
   public Heartbeat {
     logEnds = List.copyOf(logEnds);

@@ -4,7 +4,7 @@ import io.cairn.replication.core.Timeouts;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
-import io.cairn.replication.core.metadata.StandAside;
+import io.cairn.replication.core.metadata.StandAsidePolicy;
 import io.cairn.replication.core.record.Key;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,14 +26,14 @@ final class Heartbeats {
   private final List<Integer> members;
   private final List<Key> firstStarts;
   private final ControllerRole controllerRole;
-  private final Hearsay hearsay;
-  private final Idleness idleness;
+  private final MetadataGossip gossip;
+  private final IdleDetector idleDetector;
   private final ClusterHost host;
 
   /** Processes that could not be reached since the last heartbeat. */
   private final List<ProcessId> suspects = new ArrayList<>();
 
-  /** For each node that needs {@link Hearsay}, the version of the metadata that it knows. */
+  /** For each node that needs {@link MetadataGossip}, the version of the metadata that it knows. */
   private final Map<Integer, Long> knownToLaggards = new TreeMap<>();
 
   private final Map<Integer, Integer> heartbeatsBehind = new TreeMap<>();
@@ -48,15 +48,15 @@ final class Heartbeats {
   Heartbeats(
       ClusterMember.Setup setup,
       ControllerRole controllerRole,
-      Hearsay hearsay,
-      Idleness idleness,
+      MetadataGossip gossip,
+      IdleDetector idleDetector,
       ClusterHost host) {
     self = setup.self();
     members = setup.members();
     firstStarts = setup.firstStarts();
     this.controllerRole = controllerRole;
-    this.hearsay = hearsay;
-    this.idleness = idleness;
+    this.gossip = gossip;
+    this.idleDetector = idleDetector;
     this.host = host;
   }
 
@@ -105,9 +105,9 @@ final class Heartbeats {
             host.usage(),
             host.diskHealth());
     controllerRole.onReport(self, heartbeat);
-    int controller = hearsay.controllerOrNone();
+    int controller = gossip.controllerOrNone();
     if (heartbeat.hasNews() || controller == NodeMetadata.NONE) {
-      idleness.disturb();
+      idleDetector.disturb();
     }
     Set<Integer> listeners = new TreeSet<>();
     listeners.add(controller);
@@ -123,15 +123,15 @@ final class Heartbeats {
       ticksUntilDueToAll = Timeouts.HEARTBEAT_TO_ALL_TICKS;
       relayed.clear();
       listeners.addAll(members);
-      listeners.addAll(hearsay.quorum.memberIds()); // they may be newer than the configuration
+      listeners.addAll(gossip.quorum.memberIds()); // they may be newer than the configuration
     }
     suspects.clear();
     listeners.remove(self.nodeId());
     listeners.remove(NodeMetadata.NONE);
     for (int listener : listeners) {
       Long known = knownToLaggards.get(listener);
-      if (known != null && hearsay.isController()) {
-        host.sendHearsay(listener, heartbeat, metadata.version() > known ? metadata : null);
+      if (known != null && gossip.isController()) {
+        host.sendGossip(listener, heartbeat, metadata.version() > known ? metadata : null);
       } else {
         host.sendHeartbeat(listener, heartbeat);
       }
@@ -139,7 +139,7 @@ final class Heartbeats {
   }
 
   void onHeartbeat(ProcessId from, Heartbeat heartbeat) {
-    StandAside standAside = controllerRole.standAside();
+    StandAsidePolicy standAside = controllerRole.standAside();
     if (standAside.isCutOff(from.nodeId()) && standAside.view().hasReport(from.nodeId())) {
       maybeRelay(from, heartbeat.knownVersion());
     }
@@ -153,7 +153,7 @@ final class Heartbeats {
 
   /** Passes each new version on to a node that may hear neither Raft nor the controller. */
   private void maybeRelay(ProcessId to, long knownVersion) {
-    ClusterMetadata newest = hearsay.current();
+    ClusterMetadata newest = gossip.current();
     if (newest.version() > knownVersion && relayed.add(to.nodeId())) {
       host.relay(to, newest);
     }
@@ -163,12 +163,12 @@ final class Heartbeats {
   private boolean staysBehind(int nodeId, Heartbeat heartbeat) {
     if (!heartbeat.ready()
         || heartbeat.diskFull()
-        || heartbeat.knownVersion() >= hearsay.current().version()) {
+        || heartbeat.knownVersion() >= gossip.current().version()) {
       heartbeatsBehind.remove(nodeId);
       return false;
     }
     int behind = heartbeatsBehind.merge(nodeId, 1, Integer::sum);
-    if (behind == MOST_HEARTBEATS_BEHIND && hearsay.isController()) {
+    if (behind == MOST_HEARTBEATS_BEHIND && gossip.isController()) {
       host.info(
           "Node "
               + nodeId

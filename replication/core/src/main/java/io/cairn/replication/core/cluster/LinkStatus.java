@@ -3,7 +3,7 @@ package io.cairn.replication.core.cluster;
 import io.cairn.replication.core.link.LinkReport;
 import io.cairn.replication.core.link.LinkReport.Stalls;
 import io.cairn.replication.core.link.StallMeter;
-import io.cairn.replication.core.metadata.StandAside;
+import io.cairn.replication.core.metadata.StandAsidePolicy;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -21,7 +21,7 @@ import java.util.concurrent.TimeUnit;
  */
 public record LinkStatus(
     Map<Integer, LinkReport> reports,
-    Map<Integer, StandAside.Reason> aside,
+    Map<Integer, StandAsidePolicy.Reason> aside,
     Set<Integer> closed,
     boolean hearsController,
     boolean reachesMajority,

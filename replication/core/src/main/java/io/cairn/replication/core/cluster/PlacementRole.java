@@ -13,7 +13,7 @@ import io.cairn.replication.core.metadata.ReplicaChange;
 import io.cairn.replication.core.metadata.ShardBatch;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.metadata.SplitChange;
-import io.cairn.replication.core.placement.LeaderGathering;
+import io.cairn.replication.core.placement.LeaderColocation;
 import io.cairn.replication.core.placement.Placement;
 import java.util.List;
 import java.util.Locale;
@@ -50,7 +50,7 @@ final class PlacementRole {
   private final Set<Integer> busy = new TreeSet<>();
   private final Set<Integer> saturated = new TreeSet<>();
   private final Set<Integer> distant = new TreeSet<>();
-  private LeaderGathering gathering;
+  private LeaderColocation gathering;
   private final Set<Integer> full = new TreeSet<>();
   private final Map<Integer, Long> awaySince = new TreeMap<>();
 
@@ -93,7 +93,7 @@ final class PlacementRole {
     this.timeouts = timeouts;
     this.gathersLeaders = gathersLeaders;
     this.log = log;
-    gathering = new LeaderGathering(timeouts);
+    gathering = new LeaderColocation(timeouts);
   }
 
   /** Returns the last plan, for its obstacles; an empty one unless this node is the controller. */
@@ -107,7 +107,7 @@ final class PlacementRole {
     shards.clear();
     busy.clear();
     saturated.clear();
-    gathering = new LeaderGathering(timeouts);
+    gathering = new LeaderColocation(timeouts);
     planned.clear();
     lastPlan = now;
     full.clear();
@@ -157,7 +157,7 @@ final class PlacementRole {
   /** Gives the node no leaders and no replicas, until its next report. */
   void avoid(int nodeId) {
     avoidAsLeader(nodeId);
-    disks.put(nodeId, Usage.UNKNOWN.disk());
+    disks.put(nodeId, NodeUsage.UNKNOWN.disk());
   }
 
   /** Gives the node no leaders, until its next report. */
@@ -205,9 +205,9 @@ final class PlacementRole {
         || !disks.keySet().containsAll(living)) {
       return List.of();
     }
-    LeaderGathering.Aim aim =
+    LeaderColocation.Aim aim =
         !gathersLeaders || living.stream().anyMatch(distant::contains)
-            ? LeaderGathering.Aim.SPREAD
+            ? LeaderColocation.Aim.SPREAD
             : gathering.next(now - lastPlan, metadata, shards, saturated, busy);
     lastPlan = now;
     Placement.Plan plan =
@@ -229,7 +229,7 @@ final class PlacementRole {
                 left,
                 running));
     plan.changes().forEach(change -> tell(change, metadata));
-    if (aim == LeaderGathering.Aim.GATHER) {
+    if (aim == LeaderColocation.Aim.GATHER) {
       transferred.clear(); // they must be free to leave if the node turns out to be too small
     }
     List<MetadataChange> proposals = batched(plan.changes(), metadata);
@@ -427,7 +427,7 @@ final class PlacementRole {
     NodeMetadata node = metadata.nodes().get(nodeId);
     return node != null
         && !node.place().leaving()
-        && !disks.getOrDefault(nodeId, Usage.UNKNOWN.disk()).isTooFullForMoves();
+        && !disks.getOrDefault(nodeId, NodeUsage.UNKNOWN.disk()).isTooFullForMoves();
   }
 
   @SuppressWarnings("AnnotateFormatMethod") // this module has no annotations of Error Prone

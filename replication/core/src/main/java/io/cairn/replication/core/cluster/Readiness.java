@@ -5,7 +5,7 @@ import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ShardMetadata;
-import io.cairn.replication.core.metadata.StandAside;
+import io.cairn.replication.core.metadata.StandAsidePolicy;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -40,7 +40,7 @@ public final class Readiness {
    *     yet
    * @param members of the metadata quorum
    * @param absent nodes that certainly do not run
-   * @param outdated the reasons not to trust the metadata; see {@link Contact}
+   * @param outdated the reasons not to trust the metadata; see {@link ClusterConnectivity}
    * @param aside why this node should stand aside, or null
    * @param keepsUp tells whether this node's replica of a shard is close behind its leader
    */
@@ -51,7 +51,7 @@ public final class Readiness {
       Collection<Integer> members,
       Set<Integer> absent,
       List<String> outdated,
-      StandAside.@Nullable Reason aside,
+      StandAsidePolicy.@Nullable Reason aside,
       IntPredicate keepsUp) {
     NodeMetadata own = metadata.nodes().get(self.nodeId());
     boolean takenIn = own != null && own.process().equals(self) && own.alive();
@@ -67,7 +67,7 @@ public final class Readiness {
         // A node at another site stands aside permanently, and steps in as soon as another node
         // stops.
         boolean canStepIn =
-            aside == StandAside.Reason.SLOW_LINK
+            aside == StandAsidePolicy.Reason.SLOW_LINK
                 && metadata.shards().values().stream()
                     .filter(shard -> shard.involves(self.nodeId()))
                     .allMatch(shard -> keepsUp.test(shard.shard()));
@@ -94,7 +94,7 @@ public final class Readiness {
     return List.copyOf(problems);
   }
 
-  private static String words(StandAside.Reason reason) {
+  private static String words(StandAsidePolicy.Reason reason) {
     return switch (reason) {
       case BROKEN_LINK -> "a broken link";
       case SLOW_LINK -> "slow or lossy links";

@@ -3,7 +3,7 @@ package io.cairn.replication.core.command;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.record.Key;
-import io.cairn.replication.core.replica.Guard;
+import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.core.replica.PendingTail;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.ShardClock;
@@ -48,7 +48,7 @@ public interface CommandHost {
   boolean readLater(List<Key> keys, Runnable task);
 
   /** Proposes {@link WriteId#proposal}. */
-  void propose(Guard guard, WriteId id, Consumer<WriteResult> result);
+  void propose(WriteGuard guard, WriteId id, Consumer<WriteResult> result);
 
   /**
    * Waits for {@link io.cairn.replication.core.replica.ReadBarrier#committed}.

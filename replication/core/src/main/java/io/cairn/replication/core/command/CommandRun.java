@@ -11,8 +11,8 @@ import io.cairn.replication.core.position.Frontier;
 import io.cairn.replication.core.position.Frontier.Span;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.replica.Consistency;
-import io.cairn.replication.core.replica.Guard;
-import io.cairn.replication.core.replica.Look;
+import io.cairn.replication.core.replica.WriteGuard;
+import io.cairn.replication.core.replica.KeyLookup;
 import io.cairn.replication.core.replica.PendingTail.Entry;
 import io.cairn.replication.core.replica.ReadRule;
 import io.cairn.replication.core.replica.ReplicaStatus;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs a command, or one shard's part of it, on the shard's leader. It looks up the keys like a
- * read, and proposes the write. The replica brings the {@link Look} up to date and has the command evaluated against it.
+ * read, and proposes the write. The replica brings the {@link KeyLookup} up to date and has the command evaluated against it.
  *
  * <p>If nothing is written, the reply waits like that of a STRONG read. The values that were evaluated must be committed, and it must be certain that no other node led meanwhile.
  *
@@ -50,7 +50,7 @@ public final class CommandRun {
 
   private final CommandHost host;
   private final Command command;
-  private final Stage stage;
+  private final CommandPhase stage;
   private final Limits limits;
   private final Consumer<Reply> caller;
   private int looks;
@@ -64,7 +64,7 @@ public final class CommandRun {
    * @param caller gets the one reply, on any thread
    */
   public CommandRun(
-      CommandHost host, Command command, Stage stage, Limits limits, Consumer<Reply> caller) {
+      CommandHost host, Command command, CommandPhase stage, Limits limits, Consumer<Reply> caller) {
     this.host = host;
     this.command = command;
     this.stage = stage;
@@ -104,7 +104,7 @@ public final class CommandRun {
 
   private void refuse(Refusal reason) {
     reply(
-        stage instanceof Stage.Prepare
+        stage instanceof CommandPhase.Prepare
             ? Problem.ofPart(host.shard(), reason)
             : Unconfirmed.refused(reason));
   }
@@ -117,9 +117,9 @@ public final class CommandRun {
   }
 
   /** One lookup of the keys, and the proposal that rests on it. */
-  private final class Attempt implements Guard.Judge {
+  private final class Attempt implements WriteGuard.Evaluator {
     private final boolean ledAlone;
-    private final Look look;
+    private final KeyLookup look;
     private final long lookedMillis;
     private int lookedUp;
     private long storedBytes;
@@ -131,14 +131,14 @@ public final class CommandRun {
     private List<byte[]> operations = List.of();
 
     /** Null if the replica has not evaluated the command, because it knows the result of an earlier attempt. */
-    private @Nullable Judgement judgement;
+    private @Nullable Evaluation evaluation;
 
     private long judgedHighWatermark;
 
     Attempt(ReplicaStatus status) {
       ledAlone = status.leadsAlone();
       lookedMillis = command.keepsValue() ? host.clock().at(host.nowNanos()) : 0;
-      look = Look.at(status, host.pendingTail(), command.lookedUp().toArray(Key[]::new));
+      look = KeyLookup.at(status, host.pendingTail(), command.lookedUp().toArray(Key[]::new));
     }
 
     void lookUpLater() {
@@ -217,10 +217,10 @@ public final class CommandRun {
         refuse(Refusal.OVERLOADED);
         return;
       }
-      boolean isWhole = stage instanceof Stage.Whole;
-      planned = Judgement.plan(command, isWhole ? stage.writeId() : WriteId.NONE, keptValueBytes);
+      boolean isWhole = stage instanceof CommandPhase.Whole;
+      planned = Evaluation.plan(command, isWhole ? stage.writeId() : WriteId.NONE, keptValueBytes);
       operations = stage.operations(command, planned);
-      int bytes = Guard.bytes(operations);
+      int bytes = WriteGuard.bytes(operations);
       if (bytes > limits.loggedBytes) {
         reply(
             new Problem(
@@ -233,7 +233,7 @@ public final class CommandRun {
         return;
       }
       host.propose(
-          new Guard(look, operations, !isWhole, this),
+          new WriteGuard(look, operations, !isWhole, this),
           operations.isEmpty() ? WriteId.NONE : stage.writeId(),
           this::onProposed);
     }
@@ -241,17 +241,17 @@ public final class CommandRun {
     /** Leaves the value room to grow, but never so much that the room alone exceeds a record. */
     private int roomForValue() {
       int needed = valueBytes(look);
-      int most = limits.loggedBytes - Guard.bytes(Judgement.plan(command, stage.writeId(), 0));
+      int most = limits.loggedBytes - WriteGuard.bytes(Evaluation.plan(command, stage.writeId(), 0));
       return Math.max(needed, Math.min(most, Math.max(keptValueBytes, needed + SPARE_BYTES)));
     }
 
-    private static int valueBytes(Look ofOneKey) {
+    private static int valueBytes(KeyLookup ofOneKey) {
       Entry found = ofOneKey.found(0);
       return found == null ? 0 : found.value().length();
     }
 
     @Override
-    public boolean hasRoomFor(Look newest) {
+    public boolean hasRoomFor(KeyLookup newest) {
       if (!command.keepsValue() || valueBytes(newest) <= keptValueBytes) {
         return true;
       }
@@ -259,16 +259,16 @@ public final class CommandRun {
       return false;
     }
 
-    private Judgement judge(Look newest) {
+    private Evaluation judge(KeyLookup newest) {
       return command.keepsValue()
-          ? Judgement.ofExpiry(command, planned.getFirst(), newest.found(0), lookedMillis)
-          : Judgement.of(command, planned, newest, limits.answerBytes);
+          ? Evaluation.ofExpiry(command, planned.getFirst(), newest.found(0), lookedMillis)
+          : Evaluation.of(command, planned, newest, limits.answerBytes);
     }
 
     @Override
-    public @Nullable List<byte[]> operationsOrNull(Look newest) {
-      Judgement judged = lacksNeededValue ? Judgement.tooLarge() : judge(newest);
-      judgement = judged;
+    public @Nullable List<byte[]> operationsOrNull(KeyLookup newest) {
+      Evaluation judged = lacksNeededValue ? Evaluation.tooLarge() : judge(newest);
+      evaluation = judged;
       judgedHighWatermark = host.status().highWatermark();
       if (!judged.holds() || !stage.mayWrite() || operations.isEmpty()) {
         return null;
@@ -295,18 +295,18 @@ public final class CommandRun {
 
     private void onConfirmed(WriteResult.Confirmed confirmed) {
       long offset = confirmed.offset();
-      Written written = new Written(host.shard(), look.epoch(), offset, operations);
+      CommittedOperations written = new CommittedOperations(host.shard(), look.epoch(), offset, operations);
       if (!confirmed.duplicate()) {
         Span seen = seen(look.epoch(), offset + operations.size());
-        reply(answer(true, 0, stage instanceof Stage.Prepare ? List.of() : List.of(written), seen));
+        reply(answer(true, 0, stage instanceof CommandPhase.Prepare ? List.of() : List.of(written), seen));
       } else {
-        readLater(List.of(), () -> reply(recall(offset, isPlain() ? written : Written.UNKNOWN)));
+        readLater(List.of(), () -> reply(recall(offset, isPlain() ? written : CommittedOperations.UNKNOWN)));
       }
     }
 
     /** True if every attempt logs the same one operation, however the shards are split. */
     private boolean isPlain() {
-      return stage instanceof Stage.Whole
+      return stage instanceof CommandPhase.Whole
           && operations.size() == 1
           && command.hull().isSingleKey()
           && !command.hasIncrements();
@@ -315,10 +315,10 @@ public final class CommandRun {
     /**
      * @param assumed stands for the earlier attempt if the log no longer has it
      */
-    private Reply recall(long offset, Written assumed) {
-      Written earlier;
+    private Reply recall(long offset, CommittedOperations assumed) {
+      CommittedOperations earlier;
       try {
-        earlier = Written.recall(host, offset);
+        earlier = CommittedOperations.recall(host, offset);
       } catch (RuntimeException failed) {
         return new Reply.Broken(failed);
       }
@@ -330,7 +330,7 @@ public final class CommandRun {
           : Problem.ID_IS_TAKEN;
     }
 
-    private Answer repeated(long offset, Written earlier) {
+    private Answer repeated(long offset, CommittedOperations earlier) {
       long highWatermark = host.status().highWatermark();
       boolean hasKeys = host.status().epoch() == look.epoch(); // else it may have been split
       long end = offset + Math.max(1, earlier.operations().size());
@@ -358,12 +358,12 @@ public final class CommandRun {
 
     private Reply unwritten(WriteResult.NotMet notMet) {
       Span seen = seen(notMet.epoch(), notMet.offset() + 1);
-      Judgement judged = judgement;
+      Evaluation judged = evaluation;
       if (judged == null) {
         boolean onlyAdds =
             command.checks().isEmpty() && command.scanned().isEmpty() && command.hasIncrements();
-        return onlyAdds && stage instanceof Stage.Whole
-            ? Judgement.noSum("The value to increment")
+        return onlyAdds && stage instanceof CommandPhase.Whole
+            ? Evaluation.noSum("The value to increment")
             : new Answer(false, 0, true, List.of(), List.of(), List.of(), List.of(seen));
       }
       Problem problem = judged.problem();
@@ -377,8 +377,8 @@ public final class CommandRun {
           command.hull(), new Bound(host.shard(), epoch, Math.max(endOffset, judgedHighWatermark)));
     }
 
-    private Answer answer(boolean done, int failedCheck, List<Written> written, Span seen) {
-      Invariant.check(judgement != null, "a command that is not repeated was judged");
+    private Answer answer(boolean done, int failedCheck, List<CommittedOperations> written, Span seen) {
+      Invariant.check(evaluation != null, "a command that is not repeated was judged");
       int checks = command.checks().size();
       return new Answer(
           done,
@@ -408,7 +408,7 @@ public final class CommandRun {
 
     /** A part that is not confirmed is aborted, so it does not matter if the log has it. */
     private void replyUnconfirmed(WriteResult result, Refusal ofPart) {
-      if (stage instanceof Stage.Prepare) {
+      if (stage instanceof CommandPhase.Prepare) {
         refuse(ofPart);
       } else {
         reply(new Unconfirmed(result));

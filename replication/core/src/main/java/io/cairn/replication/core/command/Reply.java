@@ -34,13 +34,13 @@ public sealed interface Reply {
       boolean repeated,
       List<@Nullable Value> found,
       List<@Nullable Value> checked,
-      List<Written> written,
+      List<CommittedOperations> written,
       List<Span> seen)
       implements Reply {
 
-    /** Returns the version of each write, or {@link Written#UNKNOWN_VERSION}; none if not done. */
+    /** Returns the version of each write, or {@link CommittedOperations#UNKNOWN_VERSION}; none if not done. */
     public List<Long> versions(Command command) {
-      return done ? Written.versions(command.writes(), written) : List.of();
+      return done ? CommittedOperations.versions(command.writes(), written) : List.of();
     }
 
     /** Returns the size of the values that the gets found. */

@@ -1,8 +1,8 @@
 package io.cairn.replication.core.commit;
 
 import io.cairn.replication.core.command.WriteId;
-import io.cairn.replication.core.command.Written;
-import io.cairn.replication.core.replica.Guard;
+import io.cairn.replication.core.command.CommittedOperations;
+import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.WriteResult;
 import io.cairn.replication.core.transaction.OpenTransactions;
@@ -19,16 +19,16 @@ public interface CommitNode {
   OpenTransactions transactions();
 
   /** Proposes {@link WriteId#proposal}. */
-  void propose(Guard guard, WriteId id, Consumer<WriteResult> answer);
+  void propose(WriteGuard guard, WriteId id, Consumer<WriteResult> answer);
 
-  /** Calls {@link Written#recall} where it may wait for the disk. The answer may get lost. */
-  void recall(long offset, Consumer<Written> answer);
+  /** Calls {@link CommittedOperations#recall} where it may wait for the disk. The answer may get lost. */
+  void recall(long offset, Consumer<CommittedOperations> answer);
 
   /**
    * Asks the leader of another shard to call {@link Participant#end}. The message or its answer may
    * get lost.
    */
-  void end(int shard, TransactionId id, boolean commit, Consumer<Written> done);
+  void end(int shard, TransactionId id, boolean commit, Consumer<CommittedOperations> done);
 
   /**
    * Asks the leader of the shard that coordinates the transaction for its {@link

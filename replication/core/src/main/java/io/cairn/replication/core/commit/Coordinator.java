@@ -1,9 +1,9 @@
 package io.cairn.replication.core.commit;
 
 import io.cairn.replication.core.command.WriteId;
-import io.cairn.replication.core.command.Written;
-import io.cairn.replication.core.replica.Guard;
-import io.cairn.replication.core.replica.Look;
+import io.cairn.replication.core.command.CommittedOperations;
+import io.cairn.replication.core.replica.WriteGuard;
+import io.cairn.replication.core.replica.KeyLookup;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.ReplicaStatus.Role;
 import io.cairn.replication.core.replica.WriteResult;
@@ -99,12 +99,12 @@ public final class Coordinator {
   }
 
   /** A caller of {@link #whenEnded}. */
-  private record Listener(int untilTick, Consumer<List<Written>> then) {}
+  private record Listener(int untilTick, Consumer<List<CommittedOperations>> then) {}
 
   /** A commit decision on its way to the other shards. */
   private static final class Ending {
     final Set<Integer> open;
-    final List<Written> written = new ArrayList<>();
+    final List<CommittedOperations> written = new ArrayList<>();
     final List<Listener> listeners = new ArrayList<>();
     int ticks;
 
@@ -112,7 +112,7 @@ public final class Coordinator {
       open = new TreeSet<>(shards);
     }
 
-    void onEnded(int shard, Written part) {
+    void onEnded(int shard, CommittedOperations part) {
       if (open.remove(shard)) {
         written.add(part);
         maybeTellListeners();
@@ -300,7 +300,7 @@ public final class Coordinator {
    * @param patienceTicks after this time, the callback gets what is known by then
    */
   public void whenEnded(
-      OpenTransactions.Decision decision, int patienceTicks, Consumer<List<Written>> then) {
+      OpenTransactions.Decision decision, int patienceTicks, Consumer<List<CommittedOperations>> then) {
     Ending ending = end(decision.id(), decision.shards());
     ending.listeners.add(new Listener(ending.ticks + patienceTicks, then));
     ending.maybeTellListeners();
@@ -308,9 +308,9 @@ public final class Coordinator {
 
   private void forget(TransactionId id) {
     List<byte[]> operation = List.of(OpenTransactions.forget(id));
-    Look inThisEpoch = Look.atNothing(node.status().epoch());
+    KeyLookup inThisEpoch = KeyLookup.atNothing(node.status().epoch());
     node.propose(
-        new Guard(inThisEpoch, operation, newest -> operation), WriteId.NONE, result -> {});
+        new WriteGuard(inThisEpoch, operation, newest -> operation), WriteId.NONE, result -> {});
   }
 
   /** True if no client waits for a transaction. */

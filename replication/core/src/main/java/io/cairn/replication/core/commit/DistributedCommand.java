@@ -4,14 +4,14 @@ import io.cairn.replication.core.command.Command;
 import io.cairn.replication.core.command.CommandHost;
 import io.cairn.replication.core.command.CommandRun;
 import io.cairn.replication.core.command.CommandRun.Limits;
-import io.cairn.replication.core.command.Layout;
-import io.cairn.replication.core.command.Parts;
+import io.cairn.replication.core.command.ShardLayout;
+import io.cairn.replication.core.command.CommandParts;
 import io.cairn.replication.core.command.Reply;
 import io.cairn.replication.core.command.Reply.Answer;
 import io.cairn.replication.core.command.Reply.Problem;
-import io.cairn.replication.core.command.Stage;
+import io.cairn.replication.core.command.CommandPhase;
 import io.cairn.replication.core.command.WriteId;
-import io.cairn.replication.core.command.Written;
+import io.cairn.replication.core.command.CommittedOperations;
 import io.cairn.replication.core.commit.Coordinator.Vote;
 import io.cairn.replication.core.replica.Consistency;
 import io.cairn.replication.core.replica.WriteResult.Refusal;
@@ -46,7 +46,7 @@ public final class DistributedCommand implements Coordinator.Transaction {
   public interface Host extends CommandHost {
 
     /**
-     * Has the leader of a shard run its part with {@link Stage.Prepare}. The reply comes on the
+     * Has the leader of a shard run its part with {@link CommandPhase.Prepare}. The reply comes on the
      * coordinator's thread. It may get lost, but the request must not arrive twice.
      */
     void prepare(int shard, TransactionId id, Command part, Consumer<Reply> reply);
@@ -57,7 +57,7 @@ public final class DistributedCommand implements Coordinator.Transaction {
 
   private final Host host;
   private final Coordinator coordinator;
-  private final Parts parts;
+  private final CommandParts parts;
   private final WriteId writeId;
   private final Limits limits;
   private final int versionTicks;
@@ -73,7 +73,7 @@ public final class DistributedCommand implements Coordinator.Transaction {
       Host host,
       Coordinator coordinator,
       Command command,
-      Layout layout,
+      ShardLayout layout,
       WriteId writeId,
       Limits limits,
       Consumer<Reply> caller) {
@@ -82,7 +82,7 @@ public final class DistributedCommand implements Coordinator.Transaction {
     this.writeId = writeId;
     this.limits = limits;
     this.caller = caller;
-    parts = new Parts(command, layout);
+    parts = new CommandParts(command, layout);
     versionTicks = command.gets().isEmpty() ? VERSION_TICKS : VERSION_TICKS_WITH_GETS;
   }
 
@@ -141,8 +141,8 @@ public final class DistributedCommand implements Coordinator.Transaction {
     Limits left = new Limits(parts.answerBytesLeft(limits.answerBytes()), limits.loggedBytes());
     List<Integer> writing =
         others().entrySet().stream().filter(Map.Entry::getValue).map(Map.Entry::getKey).toList();
-    Stage stage =
-        new Stage.Decide(
+    CommandPhase stage =
+        new CommandPhase.Decide(
             id,
             writeId,
             writing,
@@ -168,7 +168,7 @@ public final class DistributedCommand implements Coordinator.Transaction {
    * Waits for the writes of the shards that the logged decision names. An earlier attempt may have
    * had other shards than this one, or may have needed no decision.
    */
-  private void awaitWrites(Answer own, Consumer<List<Written>> then) {
+  private void awaitWrites(Answer own, Consumer<List<CommittedOperations>> then) {
     List<byte[]> logged = own.written().isEmpty() ? List.of() : own.written().get(0).operations();
     OpenTransactions.Decision decision =
         logged.isEmpty() ? null : OpenTransactions.decisionOrNull(logged.getFirst());
@@ -180,7 +180,7 @@ public final class DistributedCommand implements Coordinator.Transaction {
         decision,
         versionTicks,
         others -> {
-          List<Written> all = new ArrayList<>(own.written());
+          List<CommittedOperations> all = new ArrayList<>(own.written());
           all.addAll(others);
           then.accept(all);
         });

@@ -1,9 +1,9 @@
 package io.cairn.replication.core.commit;
 
 import io.cairn.replication.core.command.WriteId;
-import io.cairn.replication.core.command.Written;
-import io.cairn.replication.core.replica.Guard;
-import io.cairn.replication.core.replica.Look;
+import io.cairn.replication.core.command.CommittedOperations;
+import io.cairn.replication.core.replica.WriteGuard;
+import io.cairn.replication.core.replica.KeyLookup;
 import io.cairn.replication.core.replica.ReplicaStatus.Role;
 import io.cairn.replication.core.replica.WriteResult;
 import io.cairn.replication.core.transaction.OpenTransactions;
@@ -39,7 +39,7 @@ public final class Participant {
    * @param done gets what the part has written, once its end is committed. It never runs if this
    *     node cannot end the part now.
    */
-  public void end(TransactionId id, boolean commit, Consumer<Written> done) {
+  public void end(TransactionId id, boolean commit, Consumer<CommittedOperations> done) {
     OpenTransactions transactions = node.transactions();
     TransactionPart part = transactions.preparedOrNull(id);
     boolean wasPrepared = part != null;
@@ -48,9 +48,9 @@ public final class Participant {
     if (commit && part != null) {
       part.writes().forEach(write -> operations.add(write.clone())); // the leader changes them
     }
-    Look inThisEpoch = Look.atNothing(node.status().epoch());
-    Guard guard =
-        new Guard(
+    KeyLookup inThisEpoch = KeyLookup.atNothing(node.status().epoch());
+    WriteGuard guard =
+        new WriteGuard(
             inThisEpoch, operations, newest -> isPrepared(id) == wasPrepared ? operations : null);
     node.propose(
         guard,
@@ -62,9 +62,9 @@ public final class Participant {
             case WriteResult.BelowLevel ended when ended.duplicate() ->
                 node.recall(ended.offset(), done);
             case WriteResult.Confirmed ended ->
-                done.accept(new Written(shard, inThisEpoch.epoch(), ended.offset(), operations));
+                done.accept(new CommittedOperations(shard, inThisEpoch.epoch(), ended.offset(), operations));
             case WriteResult.BelowLevel ended ->
-                done.accept(new Written(shard, inThisEpoch.epoch(), ended.offset(), operations));
+                done.accept(new CommittedOperations(shard, inThisEpoch.epoch(), ended.offset(), operations));
             case WriteResult.Refused _,
                 WriteResult.Unknown _,
                 WriteResult.NotMet _,

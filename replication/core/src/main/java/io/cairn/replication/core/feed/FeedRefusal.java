@@ -8,7 +8,7 @@ import io.cairn.replication.core.position.Bound;
  * @param shard the shard that it concerns, or {@link #NO_SHARD}
  * @param message for the user
  */
-public record FeedRefusal(Reason reason, int shard, String message) implements Opening {
+public record FeedRefusal(Reason reason, int shard, String message) implements FeedOpenResult {
   public static final int NO_SHARD = -1;
 
   /** The kinds of refusals. */
@@ -27,7 +27,7 @@ public record FeedRefusal(Reason reason, int shard, String message) implements O
   }
 
   /** Returns the refusal for a feed that has met an obstacle at this bound. */
-  public static FeedRefusal of(Obstacle obstacle, Bound at) {
+  public static FeedRefusal of(FeedStopReason obstacle, Bound at) {
     int shard = at.shard();
     return switch (obstacle) {
       case AHEAD -> behind(shard);

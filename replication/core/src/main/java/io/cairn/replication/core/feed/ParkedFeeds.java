@@ -2,7 +2,7 @@ package io.cairn.replication.core.feed;
 
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.log.ReplicaLog;
-import io.cairn.replication.core.position.Place;
+import io.cairn.replication.core.position.FeedPosition;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.LogRecord;
@@ -146,7 +146,7 @@ public final class ParkedFeeds {
   }
 
   /** Returns the place after all changes that the feed has sent or skipped. */
-  public Place place(ShardFeed feed) {
+  public FeedPosition place(ShardFeed feed) {
     if (feed.parked) {
       feed.skipTo(epoch, offset, crc);
     }

@@ -4,7 +4,7 @@ import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.position.Bound;
-import io.cairn.replication.core.position.Place;
+import io.cairn.replication.core.position.FeedPosition;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.LogRecord;
@@ -85,7 +85,7 @@ public final class ShardFeed {
   /** The replica whose log was found to match this feed's position; null before that check. */
   private @Nullable FeedSource source;
 
-  private @Nullable Obstacle obstacle;
+  private @Nullable FeedStopReason obstacle;
 
   /** The shard's keys after the split or merge at which the feed has stopped. */
   private KeySelection.@Nullable Range kept;
@@ -106,7 +106,7 @@ public final class ShardFeed {
   /**
    * @param watched all keys of the subscription, also those in other shards
    */
-  public ShardFeed(KeySelection watched, Place from) {
+  public ShardFeed(KeySelection watched, FeedPosition from) {
     this.watched = watched;
     keys = from.keysOf(watched);
     shard = from.shard();
@@ -128,18 +128,18 @@ public final class ShardFeed {
   }
 
   /** Returns the place after everything that was sent. */
-  public Place place() {
-    return new Place(range, new Bound(shard, epoch, offset), crc, copyFrom, isBehindSplit);
+  public FeedPosition place() {
+    return new FeedPosition(range, new Bound(shard, epoch, offset), crc, copyFrom, isBehindSplit);
   }
 
   /**
    * Returns the places of a feed that has stopped, for the last cursor of its stream. At a split
    * there is one for each part that has watched keys.
    */
-  public List<Place> lastPlaces(ClusterMetadata metadata) {
-    return kept == null || obstacle != Obstacle.SPLIT
+  public List<FeedPosition> lastPlaces(ClusterMetadata metadata) {
+    return kept == null || obstacle != FeedStopReason.SPLIT
         ? List.of(place())
-        : new Lineage(metadata)
+        : new ShardLineage(metadata)
             .split(place(), kept).stream().filter(part -> !part.keysOf(keys).isEmpty()).toList();
   }
 
@@ -160,14 +160,14 @@ public final class ShardFeed {
   }
 
   /** Returns why the last call of {@link #advance} has stopped; null if it has not. */
-  public @Nullable Obstacle obstacleOrNull() {
+  public @Nullable FeedStopReason obstacleOrNull() {
     return obstacle;
   }
 
   /** Returns why the feed must stop where its shard gets this range; null if it need not. */
-  @Nullable Obstacle obstacleOrNull(KeySelection.Range newRange) {
+  @Nullable FeedStopReason obstacleOrNull(KeySelection.Range newRange) {
     KeySelection then = watched.and(KeySelection.of(newRange));
-    return then.isSameAs(keys) ? null : then.containsAll(keys) ? Obstacle.MERGED : Obstacle.SPLIT;
+    return then.isSameAs(keys) ? null : then.containsAll(keys) ? FeedStopReason.MERGED : FeedStopReason.SPLIT;
   }
 
   /** True if the feed's place stays as it is when the shard gets this range. */
@@ -176,11 +176,11 @@ public final class ShardFeed {
   }
 
   /** Checks that the replica's log is the one that the feed has read. Returns null if it is. */
-  @Nullable Obstacle attachOrNull(FeedSource replica) {
+  @Nullable FeedStopReason attachOrNull(FeedSource replica) {
     release();
     source = null;
     long highWatermark = replica.highWatermark();
-    Obstacle found = Obstacle.atOrNull(place().bound(), replica.epochHistory(), highWatermark);
+    FeedStopReason found = FeedStopReason.atOrNull(place().bound(), replica.epochHistory(), highWatermark);
     if (found != null) {
       return found;
     }
@@ -189,12 +189,12 @@ public final class ShardFeed {
       if (near != null) {
         int logged = near.baseOffset() < offset ? near.crc() : near.previousCrc();
         if (crc != 0 && crc != logged) {
-          return Obstacle.DIVERGED;
+          return FeedStopReason.DIVERGED;
         }
         crc = logged;
       }
     } catch (ReplicaLog.OffsetOutOfRangeException trimmedMeanwhile) {
-      return Obstacle.AHEAD; // the next attempt sees where the log begins now
+      return FeedStopReason.AHEAD; // the next attempt sees where the log begins now
     }
     source = replica;
     return null;
@@ -368,7 +368,7 @@ public final class ShardFeed {
     try (FeedSource.Copy entries = replica.copy(rest)) {
       long appliedOffset = entries.appliedOffset();
       if (appliedOffset < offset) {
-        obstacle = Obstacle.AHEAD; // the store lacks changes that the feed has, or should have
+        obstacle = FeedStopReason.AHEAD; // the store lacks changes that the feed has, or should have
         return Progress.STOPPED;
       }
       Progress followed = follow(replica, appliedOffset, sink);

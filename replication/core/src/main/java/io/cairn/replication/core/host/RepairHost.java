@@ -9,10 +9,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The operations that {@link Repairs} needs from its node. No method blocks.
+ * The operations that {@link ReplicaRepairs} needs from its node. No method blocks.
  *
  * <p>{@link #stop}, {@link #copy}, {@link #reopen} and {@link #discard} only begin a job. When it
- * has ended, the node calls {@link Repairs#onJobEnded}, but not from within these methods.
+ * has ended, the node calls {@link ReplicaRepairs#onJobEnded}, but not from within these methods.
  */
 public interface RepairHost {
 

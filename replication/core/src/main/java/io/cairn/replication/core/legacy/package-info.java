@@ -17,7 +17,7 @@
  *
  * <p>Two values stand for fields that old releases did not write: {@code Release.UNKNOWN} for a
  * node that registered under release 0.1, and {@code Place.UNNAMED} for the keys of a watch cursor
- * that release 0.2 made. {@code Continuation} and {@code WatchPlan} resume such a cursor.
+ * that release 0.2 made. {@code FeedResolver} and {@code WatchPlan} resume such a cursor.
  */
 @NullMarked
 package io.cairn.replication.core.legacy;

@@ -57,7 +57,7 @@ public final class LinkView {
   /** The nodes at either end of a link on which records queued at the last tick. */
   private List<Integer> queueing = List.of();
 
-  private final SharedLoad sharedLoad = new SharedLoad();
+  private final CongestionAllowance congestionAllowance = new CongestionAllowance();
   private long now;
 
   /** Takes the report of a node, which may be this one. */
@@ -83,10 +83,10 @@ public final class LinkView {
     lastEntries.values().removeIf(entry -> now - entry.at > 5 * Timeouts.REPORT_EXPIRY_TICKS);
     queueing = entries.keySet().stream().filter(node -> fullLinks(node) > 0).toList();
     if (isSaturated()) {
-      sharedLoad.onSaturated(
+      congestionAllowance.onSaturated(
           ofBetterLinks(this::leastRoundTripMicros), ofBetterLinks(this::losses));
     }
-    sharedLoad.tick(ticks);
+    congestionAllowance.tick(ticks);
   }
 
   /**
@@ -124,7 +124,7 @@ public final class LinkView {
 
   /** True while a recent saturation of the network excuses some delay and losses on each link. */
   public boolean allowsForLoad() {
-    return sharedLoad.allowedLosses() > 0;
+    return congestionAllowance.allowedLosses() > 0;
   }
 
   /** Returns the lower quartile over all links. A median would not do, because most links may touch a faulty minority of the nodes. */
@@ -245,7 +245,7 @@ public final class LinkView {
   /**
    * Returns the delay for which the network between two nodes is certainly to blame: their round
    * trip without the waits for their own threads, plus a penalty for losses, each less what {@link
-   * SharedLoad} allows. 0 if it is unknown.
+   * CongestionAllowance} allows. 0 if it is unknown.
    */
   public long delayMicros(int a, int b) {
     return ownRoundTripMicros(a, b) + ownLosses(a, b) * MICROS_PER_LOSS;
@@ -262,12 +262,12 @@ public final class LinkView {
   }
 
   private long ownRoundTripMicros(int a, int b) {
-    long allowed = queueing.contains(a) || queueing.contains(b) ? sharedLoad.allowedMicros() : 0;
+    long allowed = queueing.contains(a) || queueing.contains(b) ? congestionAllowance.allowedMicros() : 0;
     return Math.max(0, leastRoundTripMicros(a, b) - allowed);
   }
 
   private long ownLosses(int a, int b) {
-    return Math.max(0, losses(a, b) - sharedLoad.allowedLosses());
+    return Math.max(0, losses(a, b) - congestionAllowance.allowedLosses());
   }
 
   private long leastRoundTripMicros(int a, int b) {

@@ -354,8 +354,8 @@ public record ClusterMetadata(
   }
 
   /** Returns the rules that give a shard without a leader a new one. */
-  Election election() {
-    return new Election(this);
+  ShardElection election() {
+    return new ShardElection(this);
   }
 
   static Refused refused(Refusal refusal, String sentence) {

@@ -5,7 +5,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Assesses a node's own disk by how long the node waits for it. The disk is <b>sick</b> once it has been slow for seconds, or repeatedly. It counts as healthy again after a probation period, which grows with each relapse. {@link SickDisks} decides on the consequences.
+ * Assesses a node's own disk by how long the node waits for it. The disk is <b>sick</b> once it has been slow for seconds, or repeatedly. It counts as healthy again after a probation period, which grows with each relapse. {@link SlowDiskDetector} decides on the consequences.
  *
  * <p>Time passes only with ticks. A process that is paused or starved ticks less, and so does not
  * blame its disk. One thread ticks; any thread may ask.

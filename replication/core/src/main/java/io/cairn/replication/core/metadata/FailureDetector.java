@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 
 /**
  * Decides for the controller which nodes have failed and which are back. It also takes the
- * leadership from nodes that have a full disk or a closed client port, or {@linkplain StandAside
+ * leadership from nodes that have a full disk or a closed client port, or {@linkplain StandAsidePolicy
  * stand aside}, if another replica can lead. A decision is a guess; a wrong one costs an election,
  * but never data. Reports about processes that are not registered are ignored.
  *
@@ -44,7 +44,7 @@ public final class FailureDetector {
   private final SortedMap<Integer, Long> leaderlessSince = new TreeMap<>();
 
   private final ReportedEnds reportedEnds = new ReportedEnds();
-  private final StandAside standAside;
+  private final StandAsidePolicy standAside;
   private ClusterMetadata metadata = ClusterMetadata.empty();
   private long now;
 
@@ -58,7 +58,7 @@ public final class FailureDetector {
   public FailureDetector(int timeoutTicks, int hintTicks) {
     this.timeoutTicks = timeoutTicks;
     this.hintTicks = hintTicks;
-    standAside = new StandAside(timeoutTicks);
+    standAside = new StandAsidePolicy(timeoutTicks);
     proposeAgainTicks = Math.max(2, timeoutTicks / 2);
   }
 
@@ -138,7 +138,7 @@ public final class FailureDetector {
     }
   }
 
-  public StandAside standAside() {
+  public StandAsidePolicy standAside() {
     return standAside;
   }
 

@@ -25,7 +25,7 @@ public sealed interface IsrChange extends ShardChange {
    *
    * <p>A learner that enters the ISR becomes a replica, and the replica that it replaces is
    * removed. The change is refused if the replaced replica is in sync, and too few in-sync replicas
-   * for a STRONG write would remain. Any removal needs a {@linkplain Election#mayShrink checked
+   * for a STRONG write would remain. Any removal needs a {@linkplain ShardElection#mayShrink checked
    * member that remains}.
    *
    * <p>Setting the same ISR again counts as a change. After it no earlier proposal can be accepted,
@@ -110,7 +110,7 @@ public sealed interface IsrChange extends ShardChange {
               .anyMatch(named -> before.isRegistered(named) && before.isElectable(named.member()));
       return isSeen || before.election().mayShrink(old, after.isr())
           ? null
-          : Election.noCheckedRemains(shard);
+          : ShardElection.noCheckedRemains(shard);
     }
 
     /** Returns the shard with this change applied. The change must have been checked. */
@@ -180,7 +180,7 @@ public sealed interface IsrChange extends ShardChange {
    * The leader's log lacks something that was committed, because its disk was reverted to an older
    * state, or the leader is too damaged to run. It leaves the ISR, and another replica leads.
    *
-   * <p>If {@linkplain Election#mayShrink no checked member would remain}, the leader stays in the
+   * <p>If {@linkplain ShardElection#mayShrink no checked member would remain}, the leader stays in the
    * ISR and only passes the lead to the next member that runs. That member removes it once it has
    * opened its own log.
    */
@@ -207,7 +207,7 @@ public sealed interface IsrChange extends ShardChange {
           return new Applied(before.withShard(old.withLeader(next.nodeId())));
         }
       }
-      return Election.noCheckedRemains(shard);
+      return ShardElection.noCheckedRemains(shard);
     }
   }
 

@@ -25,7 +25,7 @@ public sealed interface NodeChange extends MetadataChange {
    *     check the data directory against that process first.
    * @param release the release that the process runs. The first node of a cluster sets the
    *     cluster's level to the oldest that it knows.
-   * @param zone see {@link NodePlace}
+   * @param zone see {@link NodeLocation}
    * @param hasData true if its data directory has data of a shard. The cluster refuses a node with
    *     data that it has never known: the cluster's data would replace the node's.
    */
@@ -95,7 +95,7 @@ public sealed interface NodeChange extends MetadataChange {
               false,
               before.version() + 1,
               release,
-              new NodePlace(zone, known != null && known.place().leaving()));
+              new NodeLocation(zone, known != null && known.place().leaving()));
       ClusterMetadata levelled =
           before.level() == FeatureLevel.NONE ? before.withLevel(release.oldestLevel()) : before;
       return new Applied(withoutLeader(levelled, node, List.of()));
@@ -113,7 +113,7 @@ public sealed interface NodeChange extends MetadataChange {
   /**
    * Marks a process as ready, so that it may lead and enter ISRs. It has recovered its logs and has
    * the metadata, or it was wrongly considered failed. A shard without a leader gets one if
-   * {@linkplain Election#canElect enough of its in-sync replicas} run now.
+   * {@linkplain ShardElection#canElect enough of its in-sync replicas} run now.
    */
   record Ready(ProcessId process, List<LogEnd> knownEnds) implements NodeChange {
 
@@ -187,7 +187,7 @@ public sealed interface NodeChange extends MetadataChange {
       return node == null
           ? unknownNode(nodeId)
           : new Applied(
-              before.withNode(node.withPlace(new NodePlace(node.place().zone(), leaving))));
+              before.withNode(node.withPlace(new NodeLocation(node.place().zone(), leaving))));
     }
   }
 

@@ -25,7 +25,7 @@ public record NodeMetadata(
     boolean alive,
     long registeredAtVersion,
     Release release,
-    NodePlace place) {
+    NodeLocation place) {
 
   /** Stands for no node. */
   public static final int NONE = 0;
@@ -45,7 +45,7 @@ public record NodeMetadata(
         nodeId, storeId, incarnation, endpoints, value, registeredAtVersion, release, place);
   }
 
-  NodeMetadata withPlace(NodePlace value) {
+  NodeMetadata withPlace(NodeLocation value) {
     return new NodeMetadata(
         nodeId, storeId, incarnation, endpoints, alive, registeredAtVersion, release, value);
   }

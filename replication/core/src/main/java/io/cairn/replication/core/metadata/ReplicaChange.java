@@ -184,7 +184,7 @@ public sealed interface ReplicaChange extends MetadataChange {
                 + ": add a replica first, or wait until one has caught up");
       }
       if (!before.election().mayShrink(old, isr)) {
-        return Election.noCheckedRemains(shard);
+        return ShardElection.noCheckedRemains(shard);
       }
       return new Applied(before.withShard(withReplicas(before, old, replicas, isr)));
     }

@@ -4,7 +4,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Decides which reported log ends an {@link Election} may compare.
+ * Decides which reported log ends a {@link ShardElection} may compare.
  *
  * <p>Among restarted replicas only the length of the logs tells an old copy from a sound disk. A
  * report that is too old makes a sound log look short. So the sender must have known all that can

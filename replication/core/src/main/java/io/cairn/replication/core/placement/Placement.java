@@ -77,7 +77,7 @@ public final class Placement {
     }
 
     /**
-     * Returns the size at which a shard on this disk is divided, in bytes. {@link SizeSplits} lets
+     * Returns the size at which a shard on this disk is divided, in bytes. {@link SplitPlanner} lets
      * it grow further while all nodes hold it.
      *
      * @param setBytes {@link ClusterSetting#SPLIT_SIZE} in bytes; 0 to choose it by the size of the
@@ -155,7 +155,7 @@ public final class Placement {
       Set<Integer> repaired,
       Set<Integer> restless,
       Set<Integer> unused,
-      LeaderGathering.Aim aim,
+      LeaderColocation.Aim aim,
       Set<Integer> chosen,
       Map<Integer, Long> ledSince,
       Map<Integer, Set<Integer>> left,
@@ -447,7 +447,7 @@ public final class Placement {
   }
 
   private void cancelMerges() {
-    changes.addAll(Merges.cancellations(metadata));
+    changes.addAll(MergePlanner.cancellations(metadata));
   }
 
   /** Plans the merge of an unused shard into a neighbour, one at a time. */
@@ -455,7 +455,7 @@ public final class Placement {
     PlanMerge next =
         facts.unused.isEmpty() || hasPlan()
             ? null
-            : new Merges(metadata, facts).nextOrNull(obstacles);
+            : new MergePlanner(metadata, facts).nextOrNull(obstacles);
     if (next != null) {
       changes.add(next);
     }

@@ -16,10 +16,10 @@ import org.jspecify.annotations.Nullable;
  *     smaller count cannot judge the cursor yet.
  * @param places in the order of their shards. Of two places in one shard, the later one counts.
  */
-public record Cursor(int keyChanges, List<Place> places) {
+public record Cursor(int keyChanges, List<FeedPosition> places) {
 
   public Cursor {
-    SortedMap<Integer, Place> byShard = new TreeMap<>();
+    SortedMap<Integer, FeedPosition> byShard = new TreeMap<>();
     places.forEach(place -> byShard.put(place.shard(), place));
     places = List.copyOf(byShard.values());
   }
@@ -27,7 +27,7 @@ public record Cursor(int keyChanges, List<Place> places) {
   /** Returns how far the watched keys were sent; null if one of them has two places. */
   public @Nullable Frontier frontierOrNull(KeySelection watched) {
     List<Span> spans = new ArrayList<>();
-    for (Place place : places) {
+    for (FeedPosition place : places) {
       place.keysOf(watched).ranges().forEach(keys -> spans.add(new Span(keys, place.bound())));
     }
     try {
@@ -39,7 +39,7 @@ public record Cursor(int keyChanges, List<Place> places) {
 
   /** True if every place names its keys. */
   public boolean namesKeys() {
-    return places.stream().allMatch(Place::namesKeys);
+    return places.stream().allMatch(FeedPosition::namesKeys);
   }
 
   /** True until the feed has copied all entries with which it began. */

@@ -100,7 +100,7 @@ public final class WatchPlan<N> {
   }
 
   private final KeySelection watched;
-  private final NavigableMap<Integer, Place> places = new TreeMap<>();
+  private final NavigableMap<Integer, FeedPosition> places = new TreeMap<>();
   private final List<Stream<N>> streams = new ArrayList<>();
 
   /** The shards of the places that belong to no stream. */
@@ -131,7 +131,7 @@ public final class WatchPlan<N> {
   public static <N> @Nullable WatchPlan<N> resumeOrNull(KeySelection watched, Cursor saved) {
     WatchPlan<N> plan = new WatchPlan<>(watched, false);
     plan.keyChanges = saved.keyChanges();
-    for (Place place : saved.places()) {
+    for (FeedPosition place : saved.places()) {
       if (!place.namesKeys() || !place.keysOf(watched).isEmpty()) {
         plan.places.put(place.shard(), place);
         plan.unserved.add(place.shard());
@@ -328,7 +328,7 @@ public final class WatchPlan<N> {
    * @return false if the watch cannot continue
    */
   public boolean onInvalidCursor(Stream<N> stream, Shards map) {
-    if (begun || isNew || stream.shards.stream().map(places::get).anyMatch(Place::namesKeys)) {
+    if (begun || isNew || stream.shards.stream().map(places::get).anyMatch(FeedPosition::namesKeys)) {
       return false;
     }
     streams.remove(stream);

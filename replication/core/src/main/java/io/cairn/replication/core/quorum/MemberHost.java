@@ -3,7 +3,7 @@ package io.cairn.replication.core.quorum;
 import java.util.Collection;
 
 /**
- * The I/O that {@link MemberLife} needs from its node. No method may call back
+ * The I/O that {@link MemberLifecycle} needs from its node. No method may call back
  * before it returns.
  *
  * <p>An effect on the disk returns false if the disk is full, and is then repeated. After any other
@@ -31,12 +31,12 @@ public interface MemberHost {
     SEAT_LOST
   }
 
-  /** Asks a member about this disk. An answer goes to {@link MemberLife#onAnswer}. */
+  /** Asks a member about this disk. An answer goes to {@link MemberLifecycle#onAnswer}. */
   void ask(int nodeId);
 
   /**
    * Asks a member to remove this one. Only the controller agrees. The call must end in {@link
-   * MemberLife#onVacated} or {@link MemberLife#onNotVacated}.
+   * MemberLifecycle#onVacated} or {@link MemberLifecycle#onNotVacated}.
    */
   void vacateSeat(int nodeId, long round);
 

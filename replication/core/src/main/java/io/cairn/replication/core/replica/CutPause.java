@@ -19,7 +19,7 @@ final class CutPause {
   private static final long NO_BOUND = -1;
 
   private final ReplicaContext context;
-  private final Reshaping reshaping;
+  private final KeyHandoff keyHandoff;
   private final KeySelection.Range keys;
 
   /** The number of the newest cut that has paused this leader. */
@@ -35,9 +35,9 @@ final class CutPause {
 
   private long bound = NO_BOUND;
 
-  CutPause(ReplicaContext context, Reshaping reshaping, KeySelection.Range keys) {
+  CutPause(ReplicaContext context, KeyHandoff keyHandoff, KeySelection.Range keys) {
     this.context = context;
-    this.reshaping = reshaping;
+    this.keyHandoff = keyHandoff;
     this.keys = keys;
   }
 
@@ -52,7 +52,7 @@ final class CutPause {
   }
 
   void onPause(ReadBarrier pause, Consumer<Effect> effects) {
-    if (context.status().role() != Role.LEADER || reshaping.isSealed()) {
+    if (context.status().role() != Role.LEADER || keyHandoff.isSealed()) {
       effects.accept(new Effect.FailRead(pause, Refusal.NOT_SERVING));
     } else if (isPausing()) {
       effects.accept(new Effect.FailRead(pause, Refusal.PAUSED));
@@ -93,7 +93,7 @@ final class CutPause {
   @Nullable ReadBarrier onResumeOrNull(ReadBarrier resume, Consumer<Effect> effects) {
     if (resume.offset() == cut) {
       end(Refusal.LOCKED, effects);
-      if (bound == nextOffset() && !reshaping.isSealed()) {
+      if (bound == nextOffset() && !keyHandoff.isSealed()) {
         return ReadBarrier.committed(context.status().epoch(), bound - 1, resume.context());
       }
     }

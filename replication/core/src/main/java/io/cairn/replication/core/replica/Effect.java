@@ -66,7 +66,7 @@ public sealed interface Effect {
       implements ForLog {}
 
   /**
-   * Writes that may have been acknowledged are cut off from the log: see {@link DoubtfulWrites}.
+   * Writes that may have been acknowledged are cut off from the log: see {@link InDoubtWrites}.
    * Keep the report for the operator, before the {@link CutLog} that follows it. A second report
    * with the same epoch and offset tells how their offer has ended.
    *

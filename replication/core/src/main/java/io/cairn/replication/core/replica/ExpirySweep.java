@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Deletes the expired keys of a shard, while this node leads it. The store lists them in the order
  * of their deadlines. The sweep proposes an empty write for each key. The replica deletes an
- * expired key before it evaluates that write's condition ({@link Guard}).
+ * expired key before it evaluates that write's condition ({@link WriteGuard}).
  *
  * <p>Once all due keys are deleted, the sweep logs a mark ({@link Operation.Kind#CLOCK}). The
  * stores then drop the deadlines up to that time, including those of keys that were written again.
@@ -45,10 +45,10 @@ public final class ExpirySweep {
     default void prefetch(List<Deadline> next) {}
 
     /** Looks up the newest state of a key, in the pending tail and the store. */
-    Look look(Key key);
+    KeyLookup look(Key key);
 
     /** Proposes a STRONG write without a write id. Gives its result later, on the same thread. */
-    void propose(Guard guard, Consumer<WriteResult> answer);
+    void propose(WriteGuard guard, Consumer<WriteResult> answer);
 
     /**
      * Called when a batch of expired keys has been handled.
@@ -203,15 +203,15 @@ public final class ExpirySweep {
    * expires later or never.
    */
   private void expire(Key key, Due end, Runnable answered) {
-    Look look = node.look(key);
-    PendingTail.Entry found = look.found(0);
+    KeyLookup lookup = node.look(key);
+    PendingTail.Entry found = lookup.found(0);
     if (found == null || !found.isDue(end.millis())) {
       return;
     }
     unanswered++;
     expired++;
     node.propose(
-        new Guard(look, List.of(Operation.expire(key)), newest -> null),
+        new WriteGuard(lookup, List.of(Operation.expire(key)), newest -> null),
         result -> {
           boolean isOutside = result.equals(new WriteResult.Refused(WriteResult.Refusal.MOVED));
           hasSkipped |= isOutside;
@@ -271,8 +271,8 @@ public final class ExpirySweep {
       byte[] mark = Operation.clock(end.millis());
       // The CLOCK operation is valid only in this epoch, because another leader may have set
       // earlier deadlines.
-      Guard sameEpoch =
-          new Guard(Look.atNothing(end.epoch()), List.of(mark), newest -> List.of(mark));
+      WriteGuard sameEpoch =
+          new WriteGuard(KeyLookup.atNothing(end.epoch()), List.of(mark), newest -> List.of(mark));
       markedMillis = end.millis();
       done = 0;
       node.propose(

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * was cut, unless it is an EVENTUAL write with an earlier {@link WriteOrigin}. The leader reads its
  * log from that offset, and also checks the operations that it accepts meanwhile.
  *
- * <p>{@link DoubtfulWrites} may be transactions, and may have several writes of a key. They are
+ * <p>{@link InDoubtWrites} may be transactions, and may have several writes of a key. They are
  * placed in their order. A transaction that has read its keys is placed whole or not at all.
  *
  * <p>It works on one offer at a time. The others are sent again until it is their turn.

@@ -21,7 +21,7 @@ import java.util.function.Consumer;
 /**
  * The leader role of a replica, for one epoch. Decides what is committed, and which followers may
  * join. The rest is the work of its parts: {@link LeaderWrites}, {@link LeaderReads}, {@link
- * Followers}, {@link InSyncReplicas}, {@link IncomingOffer}, {@link Reshaping}, {@link
+ * Followers}, {@link InSyncReplicas}, {@link IncomingOffer}, {@link KeyHandoff}, {@link
  * IncomingCopy} and {@link CutPause}. Checks invariant I3 of docs/internals/replica-protocol.md.
  */
 final class Leader {
@@ -34,7 +34,7 @@ final class Leader {
   private final LeaderReads reads;
   private final IncomingOffer incomingOffer;
   private final LeaderWrites writes;
-  private final Reshaping reshaping;
+  private final KeyHandoff keyHandoff;
   private final IncomingCopy incomingCopy;
   private final CutPause cut;
 
@@ -58,9 +58,9 @@ final class Leader {
     incomingOffer = new IncomingOffer(context, mergedKeys);
     writes =
         new LeaderWrites(context, metadata, agreed, followers, waiting, incomingOffer, mergedKeys);
-    reshaping = new Reshaping(context);
+    keyHandoff = new KeyHandoff(context);
     incomingCopy = new IncomingCopy(context, writes);
-    cut = new CutPause(context, reshaping, metadata.keysOf(agreed).ranges().get(0));
+    cut = new CutPause(context, keyHandoff, metadata.keysOf(agreed).ranges().get(0));
     for (IsrMember member : agreed.isr()) {
       if (member.nodeId() != context.self().nodeId()) {
         followers.progress(member.nodeId());
@@ -105,9 +105,9 @@ final class Leader {
    */
   private void maybeReshape(boolean isTick, Consumer<Effect> effects) {
     ShardMetadata agreed = isr.agreed();
-    reshaping.onTick(agreed, isTick, effects);
+    keyHandoff.onTick(agreed, isTick, effects);
     pause(effects);
-    MetadataChange next = reshaping.nextOrNull(agreed, isAtRest());
+    MetadataChange next = keyHandoff.nextOrNull(agreed, isAtRest());
     if (next != null) {
       pause(effects); // before anybody else can hear of the change
       effects.accept(new Effect.ProposeKeys(next));
@@ -119,8 +119,8 @@ final class Leader {
    * new values in the other shard.
    */
   private void pause(Consumer<Effect> effects) {
-    writes.pause(isPausing(), reshaping.isSealed() || cut.isSealed(), effects);
-    reads.seal(reshaping.isSealed() && isr.agreed().keys().mergePlan() != null);
+    writes.pause(isPausing(), keyHandoff.isSealed() || cut.isSealed(), effects);
+    reads.seal(keyHandoff.isSealed() && isr.agreed().keys().mergePlan() != null);
   }
 
   void onMoving(Consumer<Effect> effects) {
@@ -129,7 +129,7 @@ final class Leader {
   }
 
   private boolean isPausing() {
-    return reshaping.isPausing() || cut.isPausing();
+    return keyHandoff.isPausing() || cut.isPausing();
   }
 
   private boolean isAtRest() {
@@ -147,7 +147,7 @@ final class Leader {
     int needed = metadata.minInsyncReplicas(shard.replicas().size());
     status.lacksInSync = metadata.nodesInSync(shard).size() < needed;
     waiting.onIsr(shard.isr().size() < needed);
-    reshaping.onMetadata(metadata, shard);
+    keyHandoff.onMetadata(metadata, shard);
     writes.onFeatureLevel(metadata.level());
     reads.onLease(metadata.readLease());
     reads.onMaximalIsr();
@@ -398,7 +398,7 @@ final class Leader {
     if (followers.onAck(from, ack, effects)) {
       reads.onAck();
       advance(effects);
-      if (reshaping.isPausing()) {
+      if (keyHandoff.isPausing()) {
         maybeReshape(false, effects); // writes are paused, so do not wait for the next tick
       }
     }
@@ -437,7 +437,7 @@ final class Leader {
   // Merges
 
   void onKeysRead(Input.KeysRead keys, Consumer<Effect> effects) {
-    reshaping.onKeysRead(keys, effects);
+    keyHandoff.onKeysRead(keys, effects);
   }
 
   void onSlice(ProcessId from, PeerMessage.Slice slice) {
@@ -445,7 +445,7 @@ final class Leader {
   }
 
   void onSliceAck(PeerMessage.SliceAck ack, Consumer<Effect> effects) {
-    reshaping.onSliceAck(ack, effects);
+    keyHandoff.onSliceAck(ack, effects);
   }
 
   // Time

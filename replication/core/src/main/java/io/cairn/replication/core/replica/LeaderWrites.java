@@ -32,7 +32,7 @@ final class LeaderWrites {
   private final WaitingRequests waiting;
   private final IncomingOffer incomingOffer;
   private final MergedKeys mergedKeys;
-  private final GatheredOperations gathered = new GatheredOperations();
+  private final OperationBatch gathered = new OperationBatch();
   private final BlockedWrites blocked = new BlockedWrites();
   private final OpenTransactions transactions;
 
@@ -200,13 +200,13 @@ final class LeaderWrites {
     if (proposal.guard() == null) {
       return !OpenTransactions.isWithin(proposal.operation(), keys);
     }
-    Look look = proposal.guard().look();
-    for (int i = 0; i < look.count(); i++) {
-      if (!keys.contains(look.key(i))) {
+    KeyLookup lookup = proposal.guard().look();
+    for (int i = 0; i < lookup.count(); i++) {
+      if (!keys.contains(lookup.key(i))) {
         return true;
       }
     }
-    KeySelection ranges = look.rangesOrNull();
+    KeySelection ranges = lookup.rangesOrNull();
     return (ranges != null && !keys.containsAll(ranges))
         || !proposal.operations().stream()
             .allMatch(operation -> OpenTransactions.isWithin(operation, keys));
@@ -265,13 +265,13 @@ final class LeaderWrites {
     if (proposal.operations().stream().anyMatch(transactions::block)) {
       return true;
     }
-    Look look = proposal.guard() == null ? null : proposal.guard().look();
-    for (int i = 0; look != null && i < look.count(); i++) {
-      if (transactions.mayWrite(look.key(i))) {
+    KeyLookup lookup = proposal.guard() == null ? null : proposal.guard().look();
+    for (int i = 0; lookup != null && i < lookup.count(); i++) {
+      if (transactions.mayWrite(lookup.key(i))) {
         return true;
       }
     }
-    KeySelection ranges = look == null ? null : look.rangesOrNull();
+    KeySelection ranges = lookup == null ? null : lookup.rangesOrNull();
     return ranges != null && !transactions.writersOf(ranges).isEmpty();
   }
 
@@ -303,28 +303,28 @@ final class LeaderWrites {
   }
 
   /**
-   * Lets the {@link Guard} decide what to write. If there is nothing to write, the proposal gets
+   * Lets the {@link WriteGuard} decide what to write. If there is nothing to write, the proposal gets
    * its result here.
    */
-  private void judge(Proposal proposal, Guard guard, Consumer<Effect> effects) {
-    Look look = guard.look();
-    if (look.epoch() != status.epoch() || log.pendingTail.storedEndOffset() > look.endOffset()) {
+  private void judge(Proposal proposal, WriteGuard guard, Consumer<Effect> effects) {
+    KeyLookup lookup = guard.look();
+    if (lookup.epoch() != status.epoch() || log.pendingTail.storedEndOffset() > lookup.endOffset()) {
       effects.accept(new Effect.CompleteWrite(proposal, new WriteResult.LookAgain()));
       return;
     }
-    long decidedAt = bringUpToDate(look);
-    if (!guard.judge().hasRoomFor(look)) {
+    long decidedAt = bringUpToDate(lookup);
+    if (!guard.judge().hasRoomFor(lookup)) {
       effects.accept(new Effect.CompleteWrite(proposal, new WriteResult.LookAgain()));
       return;
     }
-    List<byte[]> operations = guard.judge().operationsOrNull(look);
+    List<byte[]> operations = guard.judge().operationsOrNull(lookup);
     if (operations == null) {
       boolean onlyAttempt = proposal.clientId() == Operation.NO_CLIENT || proposal.firstAttempt();
       onNotMet(proposal, onlyAttempt ? decidedAt : excludeEarlierAttempts(proposal), effects);
       return;
     }
     Invariant.check(
-        Guard.bytes(operations) <= proposal.recordBytes(),
+        WriteGuard.bytes(operations) <= proposal.recordBytes(),
         "a guard returns no larger operations than it was proposed with");
     Operation.join(operations);
     if (logsReads && !operations.isEmpty()) {
@@ -338,20 +338,20 @@ final class LeaderWrites {
   }
 
   /**
-   * Updates the {@link Look} with the newest state of each key. The gathered operations take precedence, then the pending tail, then the state that the lookup found. An expired key is
+   * Updates the {@link KeyLookup} with the newest state of each key. The gathered operations take precedence, then the pending tail, then the state that the lookup found. An expired key is
    * deleted first.
    *
    * @return the offset of the newest operation that the state depends on
    */
-  private long bringUpToDate(Look look) {
+  private long bringUpToDate(KeyLookup lookup) {
     long newestOffset = ReadBarrier.NOTHING_PENDING;
-    for (int i = 0; i < look.count(); i++) {
-      Key key = look.key(i);
+    for (int i = 0; i < lookup.count(); i++) {
+      Key key = lookup.key(i);
       PendingTail.Entry pending = gathered.newestOrNull(key, status.logEndOffset(), nowMillis);
       if (pending == null) {
         pending = log.pendingTail.newestOrNull(key);
       }
-      PendingTail.Entry newest = pending == null ? look.found(i) : pending;
+      PendingTail.Entry newest = pending == null ? lookup.found(i) : pending;
       if (pending != null) {
         newestOffset = Math.max(newestOffset, pending.offset());
       }
@@ -359,12 +359,12 @@ final class LeaderWrites {
         newestOffset = accept(Operation.expire(key), Operation.NO_CLIENT, 0);
         newest = null;
       }
-      look.inStore(i, newest == null || newest.deleted() ? null : newest);
+      lookup.inStore(i, newest == null || newest.deleted() ? null : newest);
     }
-    KeySelection ranges = look.rangesOrNull();
+    KeySelection ranges = lookup.rangesOrNull();
     if (ranges != null) {
-      if (gathered.haveChanged(ranges) || log.pendingTail.hasChanged(ranges, look.endOffset())) {
-        look.onRangeChanged();
+      if (gathered.haveChanged(ranges) || log.pendingTail.hasChanged(ranges, lookup.endOffset())) {
+        lookup.onRangeChanged();
       }
       newestOffset = nextOffset() - 1;
     }
@@ -430,7 +430,7 @@ final class LeaderWrites {
    */
   private boolean hasMemoryFor(Proposal proposal) {
     long ownBytes = heapBytes();
-    Guard guard = proposal.guard();
+    WriteGuard guard = proposal.guard();
     return account.mayAccept(ownBytes, proposal.memoryBytes())
         || (ownBytes == 0 && guard != null && guard.holdsLocks() && account.mayFollow(0, false));
   }

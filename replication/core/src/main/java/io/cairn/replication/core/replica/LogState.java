@@ -61,7 +61,7 @@ final class LogState {
   private long trimmedIfShortOffset;
   private int cuts;
 
-  LogState(ReplicaOptions options, Start start, ReplicaStatus status, ShardClock clock) {
+  LogState(ReplicaOptions options, RecoveredState start, ReplicaStatus status, ShardClock clock) {
     this.status = status;
     this.clock = clock;
     retryWindow = new RetryWindow(options.retryWindowOperations(), start.logEndOffset());

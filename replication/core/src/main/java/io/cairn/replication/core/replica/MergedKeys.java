@@ -72,9 +72,9 @@ final class MergedKeys {
     if (offset >= completeOffset) {
       return false;
     }
-    Look look = proposal.guard() == null ? null : proposal.guard().look();
-    for (int i = 0; look != null && i < look.count(); i++) {
-      if (lacked(look.key(i), offset)) {
+    KeyLookup lookup = proposal.guard() == null ? null : proposal.guard().look();
+    for (int i = 0; lookup != null && i < lookup.count(); i++) {
+      if (lacked(lookup.key(i), offset)) {
         return true;
       }
     }

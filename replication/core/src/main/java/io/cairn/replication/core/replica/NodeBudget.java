@@ -1,6 +1,6 @@
 package io.cairn.replication.core.replica;
 
-import io.cairn.replication.core.log.Shares;
+import io.cairn.replication.core.log.ShardQuotas;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
@@ -36,7 +36,7 @@ public final class NodeBudget {
   }
 
   private final Limits limits;
-  private final Shares shares = new Shares();
+  private final ShardQuotas shares = new ShardQuotas();
   private final AtomicLong usedBytes;
   private final LongSupplier roomBytes;
   private final long replicationBytes;
@@ -71,7 +71,7 @@ public final class NodeBudget {
     return Math.min(limits.followerBytes, roomBytes.getAsLong() + replicationBytes);
   }
 
-  /** See {@link Shares#expect}. */
+  /** See {@link ShardQuotas#expect}. */
   public void expect(int replicas) {
     shares.expect(replicas);
   }
@@ -88,7 +88,7 @@ public final class NodeBudget {
 
   /** The part of one replica. Only for the thread that steps it. */
   public final class Account implements AutoCloseable {
-    private final Shares.Share share = shares.join();
+    private final ShardQuotas.Share share = shares.join();
     private long toldBytes;
     private long cutOffBytes;
     private boolean closed;
@@ -103,7 +103,7 @@ public final class NodeBudget {
       }
     }
 
-    /** Sets the heap of its {@link CutOffWrites}. */
+    /** Sets the heap of its {@link TruncatedWrites}. */
     void useForCutOff(long bytes) {
       if (bytes != cutOffBytes && !closed) {
         usedBytes.addAndGet(bytes - cutOffBytes);

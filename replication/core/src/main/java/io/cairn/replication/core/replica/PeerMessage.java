@@ -53,7 +53,7 @@ public sealed interface PeerMessage {
       history = List.copyOf(history);
     }
 
-    /** Returns {@link Start#reopened} of the sender. */
+    /** Returns {@link RecoveredState#reopened} of the sender. */
     int reopened() {
       return (int) (number >>> NUMBER_BITS);
     }
@@ -100,7 +100,7 @@ public sealed interface PeerMessage {
    * @param round the newest {@link Append#round} that the sender has seen
    * @param tickNanos the time of the sender's last tick, on its own clock; 0 if the sender does not
    *     report it
-   * @param reopened {@link Start#reopened} of the sender. The promise ends when the node deletes
+   * @param reopened {@link RecoveredState#reopened} of the sender. The promise ends when the node deletes
    *     its replica.
    */
   record Ack(

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * A write for the leader.
  *
  * @param operation encoded by {@link Operation}, with the same client id and sequence as here. With
- *     a guard it is the first of {@link Guard#largest}.
+ *     a guard it is the first of {@link WriteGuard#largest}.
  * @param consistency decides when the write is confirmed
  * @param clientId {@link Operation#NO_CLIENT} if a retry of the write cannot be recognised
  * @param sequence the number of the write among those of its client
@@ -28,7 +28,7 @@ public record Proposal(
     long sequence,
     long seenOffset,
     boolean firstAttempt,
-    @Nullable Guard guard,
+    @Nullable WriteGuard guard,
     Object context)
     implements ReplicaEvent {
   private static final byte[] NOTHING = Operation.noOp();
@@ -52,7 +52,7 @@ public record Proposal(
 
   /** A write that depends on the state of some keys. */
   public Proposal(
-      Guard guard,
+      WriteGuard guard,
       long clientId,
       long sequence,
       long seenOffset,
@@ -71,7 +71,7 @@ public record Proposal(
 
   /**
    * Returns the operations of the write. With a guard, returns their upper bound, {@link
-   * Guard#largest}.
+   * WriteGuard#largest}.
    */
   public List<byte[]> operations() {
     return guard == null ? List.of(operation) : guard.largest();
@@ -95,6 +95,6 @@ public record Proposal(
   }
 
   public int recordBytes() {
-    return guard == null ? operation.length : Guard.bytes(guard.largest());
+    return guard == null ? operation.length : WriteGuard.bytes(guard.largest());
   }
 }

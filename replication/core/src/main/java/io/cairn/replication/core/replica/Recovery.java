@@ -8,7 +8,7 @@ import io.cairn.replication.core.record.LogRecord;
  * other, begin early enough, and reach to the log end.
  */
 final class Recovery {
-  private final Start start;
+  private final RecoveredState start;
 
   /** True once the first record has been read. */
   private boolean begun;
@@ -17,7 +17,7 @@ final class Recovery {
   private long epoch;
   private int lastRecordCrc;
 
-  Recovery(Start start) {
+  Recovery(RecoveredState start) {
     this.start = start;
   }
 

@@ -40,10 +40,10 @@ public final class Replica {
   private final NodeBudget.Account account;
   private final ReplicaStatus status = new ReplicaStatus();
   private final ShardClock clock;
-  private final OverdueTime overdue;
+  private final ExpiryHorizon overdue;
   private final LogState log;
   private final ReplicaContext context;
-  private final CutOffWrites cutOff;
+  private final TruncatedWrites cutOff;
   private final LeasePromises promises = new LeasePromises();
   private final Recovery recovery;
 
@@ -59,7 +59,7 @@ public final class Replica {
   private long countedEndOffset;
 
   /** Creates a replica that shares no memory with others. */
-  public Replica(ProcessId self, int shard, ReplicaOptions options, Start start) {
+  public Replica(ProcessId self, int shard, ReplicaOptions options, RecoveredState start) {
     this(self, shard, options, start, new NodeBudget(NodeBudget.Limits.of(options)).open());
   }
 
@@ -68,18 +68,18 @@ public final class Replica {
    * @param shard the number of its shard
    */
   public Replica(
-      ProcessId self, int shard, ReplicaOptions options, Start start, NodeBudget.Account account) {
+      ProcessId self, int shard, ReplicaOptions options, RecoveredState start, NodeBudget.Account account) {
     this.account = account;
     this.self = self;
     this.shard = shard;
     this.options = options;
     clock = new ShardClock(start.clock());
-    overdue = new OverdueTime(self.nodeId(), status, clock);
+    overdue = new ExpiryHorizon(self.nodeId(), status, clock);
     log = new LogState(options, start, status, clock);
     log.fitWindow(options, account);
     countedEndOffset = start.logEndOffset();
     joinNumber = (long) start.reopened() << PeerMessage.Join.NUMBER_BITS;
-    cutOff = new CutOffWrites(options, clock, joinNumber);
+    cutOff = new TruncatedWrites(options, clock, joinNumber);
     context =
         new ReplicaContext(self, shard, options, account, status, log, clock, cutOff, promises);
     recovery = new Recovery(start);

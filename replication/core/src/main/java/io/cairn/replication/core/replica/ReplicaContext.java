@@ -11,5 +11,5 @@ record ReplicaContext(
     ReplicaStatus status,
     LogState log,
     ShardClock clock,
-    CutOffWrites cutOff,
+    TruncatedWrites cutOff,
     LeasePromises promises) {}

@@ -278,7 +278,7 @@ public final class ReplicaStatus {
   }
 
   /**
-   * Returns the time up to which reads must not show keys; see {@link OverdueTime}. It holds for
+   * Returns the time up to which reads must not show keys; see {@link ExpiryHorizon}. It holds for
    * data that includes all operations below its end offset, so ask before reading.
    */
   public Due overdue() {

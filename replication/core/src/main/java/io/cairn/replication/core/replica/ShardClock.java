@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The clock by which the keys of a shard expire. Only the leader deletes keys by it, but every
- * replica hides {@linkplain OverdueTime overdue} keys from reads. It runs like the leader's
+ * replica hides {@linkplain ExpiryHorizon overdue} keys from reads. It runs like the leader's
  * monotonic clock, so setting a wall clock changes nothing.
  *
  * <p>Each Append carries the time to the followers, and a new leader continues from the last time

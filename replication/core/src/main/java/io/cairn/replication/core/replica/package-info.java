@@ -6,11 +6,11 @@
  * <p>A node uses the public classes. The others are the parts of a replica:
  *
  * <ul>
- *   <li>Always: {@code LogState}, {@code CutOffWrites}, {@code LeasePromises}, and {@code Recovery}
+ *   <li>Always: {@code LogState}, {@code TruncatedWrites}, {@code LeasePromises}, and {@code Recovery}
  *       at the start.
  *   <li>While it follows: {@code Follower}.
  *   <li>While it leads: {@code Leader} with {@code LeaderWrites}, {@code LeaderReads}, {@code
- *       Followers}, {@code InSyncReplicas}, {@code IncomingOffer}, {@code Reshaping} and {@code
+ *       Followers}, {@code InSyncReplicas}, {@code IncomingOffer}, {@code KeyHandoff} and {@code
  *       IncomingCopy}.
  * </ul>
  */

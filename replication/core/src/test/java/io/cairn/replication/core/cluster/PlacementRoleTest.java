@@ -405,8 +405,8 @@ class PlacementRoleTest {
   }
 
   private void report(int node, Map<Integer, Placement.ShardUsage> shards) {
-    Usage usage =
-        new Usage(
+    NodeUsage usage =
+        new NodeUsage(
             new Placement.Disk(1L << 40, 1L << 40),
             node == crowded,
             shards.values().stream().mapToLong(Placement.ShardUsage::load).sum() > capacity,

@@ -7,12 +7,12 @@ import io.cairn.replication.core.metadata.ClusterSettings;
 import io.cairn.replication.core.metadata.FormerShards;
 import io.cairn.replication.core.metadata.IsrMember;
 import io.cairn.replication.core.metadata.NodeMetadata;
-import io.cairn.replication.core.metadata.NodePlace;
+import io.cairn.replication.core.metadata.NodeLocation;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.Release;
 import io.cairn.replication.core.metadata.ShardKeys;
 import io.cairn.replication.core.metadata.ShardMetadata;
-import io.cairn.replication.core.metadata.StandAside;
+import io.cairn.replication.core.metadata.StandAsidePolicy;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
@@ -42,7 +42,7 @@ class ReadinessTest {
               alive || !isSelf,
               1,
               Release.UNKNOWN,
-              NodePlace.ANY));
+              NodeLocation.ANY));
     }
     TreeMap<Integer, ShardMetadata> byNumber = new TreeMap<>();
     Arrays.stream(shards).forEach(shard -> byNumber.put(shard.shard(), shard));
@@ -121,7 +121,7 @@ class ReadinessTest {
 
   @Test
   void aNodeThatStandsAsideSaysWhy() {
-    assertThat(whenCutOff(false, StandAside.Reason.BROKEN_LINK))
+    assertThat(whenCutOff(false, StandAsidePolicy.Reason.BROKEN_LINK))
         .containsExactly("This node stands aside because of a broken link.");
   }
 
@@ -131,7 +131,7 @@ class ReadinessTest {
     assertThat(whenDistant(true)).isEmpty();
     assertThat(whenDistant(false))
         .containsExactly("This node stands aside because of slow or lossy links.");
-    assertThat(whenCutOff(false, StandAside.Reason.SLOW_LINK)).containsExactly("Cut off.");
+    assertThat(whenCutOff(false, StandAsidePolicy.Reason.SLOW_LINK)).containsExactly("Cut off.");
   }
 
   private static List<String> whenDistant(boolean keepsUp) {
@@ -142,12 +142,12 @@ class ReadinessTest {
         List.of(1, 2, 3),
         Set.of(),
         List.of(),
-        StandAside.Reason.SLOW_LINK,
+        StandAsidePolicy.Reason.SLOW_LINK,
         shard -> keepsUp);
   }
 
   private static List<String> whenCutOff(
-      boolean alive, StandAside.@Nullable Reason aside, Integer... absent) {
+      boolean alive, StandAsidePolicy.@Nullable Reason aside, Integer... absent) {
     return Readiness.problems(
         new ProcessId(1, store(1), 2),
         true,

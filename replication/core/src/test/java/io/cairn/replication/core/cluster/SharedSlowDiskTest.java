@@ -116,8 +116,8 @@ class SharedSlowDiskTest {
               8_000L * keys / Math.max(ledKeys, KEYS / 7)));
     }
     long diskBytes = (node <= 3 ? 1_000 : 100) * GIB;
-    Usage usage =
-        new Usage(new Placement.Disk(diskBytes, diskBytes), isBusy, isBusy, shards, Set.of());
+    NodeUsage usage =
+        new NodeUsage(new Placement.Disk(diskBytes, diskBytes), isBusy, isBusy, shards, Set.of());
     role.onReport(
         node,
         new Heartbeat(

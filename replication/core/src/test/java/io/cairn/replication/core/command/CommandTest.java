@@ -14,7 +14,7 @@ import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.KeySelection.Range;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
-import io.cairn.replication.core.replica.Look;
+import io.cairn.replication.core.replica.KeyLookup;
 import io.cairn.replication.core.replica.PendingTail;
 import io.cairn.replication.core.replica.WriteResult;
 import java.util.List;
@@ -108,7 +108,7 @@ class CommandTest {
     assertThat(replies).isEmpty();
     ticks(1);
     assertThat(((Answer) replies.getFirst()).versions(command))
-        .containsExactly(versionOf("a"), Written.UNKNOWN_VERSION);
+        .containsExactly(versionOf("a"), CommittedOperations.UNKNOWN_VERSION);
 
     node.shardOf(key("z")).isDeaf = false;
     ticks(10);
@@ -123,7 +123,7 @@ class CommandTest {
     node.run(command, FIRST);
     node.shardOf(key("a")).log.clear();
     assertThat(((Answer) node.run(command, AGAIN)).versions(command))
-        .containsExactly(Written.UNKNOWN_VERSION, Written.UNKNOWN_VERSION);
+        .containsExactly(CommittedOperations.UNKNOWN_VERSION, CommittedOperations.UNKNOWN_VERSION);
   }
 
   @Test
@@ -146,9 +146,9 @@ class CommandTest {
             epochStart(1, 10, Key.EMPTY),
             epochStart(2, 12, key("m")),
             epochStart(3, 14, Key.EMPTY));
-    Look look = new Look(3, 16, new Key[0], new PendingTail.Entry[0]);
-    look.compare(KeySelection.of(List.of(scanned)), read, 0, MemoryNode.logOf(log));
-    return look.isRangeChanged();
+    KeyLookup lookup = new KeyLookup(3, 16, new Key[0], new PendingTail.Entry[0]);
+    lookup.compare(KeySelection.of(List.of(scanned)), read, 0, MemoryNode.logOf(log));
+    return lookup.isRangeChanged();
   }
 
   private static boolean isChanged(Range scanned, int shard, long offset) {

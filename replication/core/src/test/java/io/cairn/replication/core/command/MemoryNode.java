@@ -25,7 +25,7 @@ import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.record.OperationCursor;
 import io.cairn.replication.core.replica.Effect;
-import io.cairn.replication.core.replica.Guard;
+import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.core.replica.Input;
 import io.cairn.replication.core.replica.PendingTail;
 import io.cairn.replication.core.replica.PendingTail.Entry;
@@ -33,7 +33,7 @@ import io.cairn.replication.core.replica.Replica;
 import io.cairn.replication.core.replica.ReplicaOptions;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.ShardClock;
-import io.cairn.replication.core.replica.Start;
+import io.cairn.replication.core.replica.RecoveredState;
 import io.cairn.replication.core.replica.TestMetadata;
 import io.cairn.replication.core.replica.TestOptions;
 import io.cairn.replication.core.replica.WriteResult;
@@ -59,17 +59,17 @@ final class MemoryNode {
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
   private final Map<Integer, Shard> shards = new TreeMap<>();
   private ClusterMetadata metadata = TestMetadata.alone(SELF, 1);
-  final Layout layout;
+  final ShardLayout layout;
   CommandRun.Limits limits = new CommandRun.Limits(1 << 20, 1 << 20);
 
   MemoryNode(Collection<String> splitKeys) {
     for (String at : splitKeys) {
-      ShardMetadata old = agreed(new Layout(metadata).shardOf(key(at)));
+      ShardMetadata old = agreed(new ShardLayout(metadata).shardOf(key(at)));
       apply(new SplitChange.PlanSplit(old.shard(), key(at)));
       old = agreed(old.shard());
       apply(new SplitChange.Split(old.shard(), 1, old.epoch(), old.version(), 0, 0, 0));
     }
-    layout = new Layout(metadata);
+    layout = new ShardLayout(metadata);
     metadata.shards().keySet().forEach(number -> shards.put(number, new Shard(number)));
     shards.values().forEach(shard -> shard.step(new Input.MetadataChanged(metadata, 0, 0, 0)));
     runTasks();
@@ -147,7 +147,7 @@ final class MemoryNode {
     List<Reply> replies = new ArrayList<>();
     Shard own = shardOf(command.decidingKey());
     if (layout.isInOneShard(command)) {
-      new CommandRun(own, command, new Stage.Whole(id), limits, replies::add).begin();
+      new CommandRun(own, command, new CommandPhase.Whole(id), limits, replies::add).begin();
     } else {
       new DistributedCommand(own, own.coordinator, command, layout, id, limits, replies::add)
           .begin();
@@ -231,7 +231,7 @@ final class MemoryNode {
     Shard(int number) {
       this.number = number;
       ReplicaOptions options = TestOptions.of(2 << 20, 8 << 20, 1, 100, 1000, 1 << 20);
-      replica = new Replica(SELF, number, options, Start.empty());
+      replica = new Replica(SELF, number, options, RecoveredState.empty());
       coordinator = new Coordinator(number, this);
       participant = new Participant(number, this);
     }
@@ -332,7 +332,7 @@ final class MemoryNode {
     }
 
     @Override
-    public void propose(Guard guard, WriteId id, Consumer<WriteResult> result) {
+    public void propose(WriteGuard guard, WriteId id, Consumer<WriteResult> result) {
       step(new Input.Propose(List.of(id.proposal(guard, new Waiter(result))), 0, 0));
     }
 
@@ -346,18 +346,18 @@ final class MemoryNode {
     }
 
     @Override
-    public void recall(long offset, Consumer<Written> answer) {
-      answer.accept(Written.recall(this, offset));
+    public void recall(long offset, Consumer<CommittedOperations> answer) {
+      answer.accept(CommittedOperations.recall(this, offset));
     }
 
     @Override
     public void prepare(int other, TransactionId id, Command part, Consumer<Reply> reply) {
       Shard host = MemoryNode.this.shard(other);
-      tasks.add(new CommandRun(host, part, new Stage.Prepare(id), limits, reply)::begin);
+      tasks.add(new CommandRun(host, part, new CommandPhase.Prepare(id), limits, reply)::begin);
     }
 
     @Override
-    public void end(int other, TransactionId id, boolean commit, Consumer<Written> done) {
+    public void end(int other, TransactionId id, boolean commit, Consumer<CommittedOperations> done) {
       Shard host = MemoryNode.this.shard(other);
       if (!host.isDeaf) {
         host.participant.end(id, commit, done);

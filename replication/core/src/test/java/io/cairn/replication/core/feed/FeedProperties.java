@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.cairn.replication.core.log.ReplicaLog;
-import io.cairn.replication.core.position.Place;
+import io.cairn.replication.core.position.FeedPosition;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.Operation;
@@ -97,7 +97,7 @@ class FeedProperties {
     private long lastChange = -1;
     private int room;
 
-    Subscriber(KeySelection keys, Place position, NavigableMap<Key, Long> before) {
+    Subscriber(KeySelection keys, FeedPosition position, NavigableMap<Key, Long> before) {
       feed = new ShardFeed(keys, position);
       copy.putAll(before);
       copy.keySet().removeIf(key -> !keys.contains(key));
@@ -127,7 +127,7 @@ class FeedProperties {
      * Fails if the subscriber's copy of the data differs from the replica's state at the feed's
      * position.
      */
-    void check(MemoryReplica replica, Place position) {
+    void check(MemoryReplica replica, FeedPosition position) {
       assertThat(position.bound().offset()).isLessThanOrEqualTo(replica.highWatermark());
       NavigableMap<Key, Long> expected = replica.stateAt(position.bound().offset());
       Key copyFrom = position.copyFrom();
@@ -212,12 +212,12 @@ class FeedProperties {
     subscriber.room = room;
     ShardFeed.Progress progress = subscriber.feed.advance(replica, subscriber);
     if (progress == ShardFeed.Progress.STOPPED) {
-      Obstacle obstacle = subscriber.feed.obstacleOrNull();
-      if (obstacle == Obstacle.TRIMMED) {
+      FeedStopReason obstacle = subscriber.feed.obstacleOrNull();
+      if (obstacle == FeedStopReason.TRIMMED) {
         assertThat(subscriber.feed.place().bound().offset()).isLessThan(replica.startOffset());
         return false;
       }
-      assertThat(obstacle).isEqualTo(Obstacle.AHEAD);
+      assertThat(obstacle).isEqualTo(FeedStopReason.AHEAD);
       ready.add(subscriber.feed);
     } else if (progress == ShardFeed.Progress.MORE || !parked.park(subscriber.feed, ready::add)) {
       ready.add(subscriber.feed);
@@ -267,7 +267,7 @@ class FeedProperties {
       assertThat(progress).isNotEqualTo(ShardFeed.Progress.STOPPED);
     } else {
       assertThat(progress).isEqualTo(ShardFeed.Progress.STOPPED);
-      assertThat(subscriber.feed.obstacleOrNull()).isEqualTo(Obstacle.SPLIT);
+      assertThat(subscriber.feed.obstacleOrNull()).isEqualTo(FeedStopReason.SPLIT);
       assertThat(subscriber.feed.place().bound().offset()).isEqualTo(dividedAt);
       subscriber.check(replica, subscriber.feed.place());
     }
@@ -308,7 +308,7 @@ class FeedProperties {
     } else {
       assertThat(woken).containsExactly(feed);
       assertThat(feed.advance(replica, sink)).isEqualTo(ShardFeed.Progress.STOPPED);
-      assertThat(feed.obstacleOrNull()).isEqualTo(Obstacle.MERGED);
+      assertThat(feed.obstacleOrNull()).isEqualTo(FeedStopReason.MERGED);
       assertThat(feed.place().bound().offset()).isEqualTo(mergedAt);
     }
   }
@@ -338,7 +338,7 @@ class FeedProperties {
     if (random.nextBoolean()) {
       return new Subscriber(keys, replica.now(Key.EMPTY), new TreeMap<>());
     }
-    Place now = replica.now(null);
+    FeedPosition now = replica.now(null);
     return new Subscriber(keys, now, replica.stateAt(now.bound().offset()));
   }
 

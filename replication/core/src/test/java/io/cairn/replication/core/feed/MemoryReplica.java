@@ -4,7 +4,7 @@ import io.cairn.replication.core.log.EpochHistory;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.log.ReplicaLog.EpochStart;
 import io.cairn.replication.core.position.Bound;
-import io.cairn.replication.core.position.Place;
+import io.cairn.replication.core.position.FeedPosition;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.LogRecord;
@@ -58,10 +58,10 @@ final class MemoryReplica implements FeedSource {
   }
 
   /** Returns the place of all keys at the high watermark. */
-  Place now(@Nullable Key copyFrom) {
+  FeedPosition now(@Nullable Key copyFrom) {
     long epoch = EpochHistory.epochBefore(epochHistory(), highWatermark());
     Bound bound = new Bound(0, epoch, highWatermark());
-    return new Place(KeySelection.ALL.ranges().get(0), bound, 0, copyFrom, false);
+    return new FeedPosition(KeySelection.ALL.ranges().get(0), bound, 0, copyFrom, false);
   }
 
   long endOffset() {

@@ -10,7 +10,7 @@ import io.cairn.replication.core.metadata.ShardKeys;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.position.Bound;
 import io.cairn.replication.core.position.Cursor;
-import io.cairn.replication.core.position.Place;
+import io.cairn.replication.core.position.FeedPosition;
 import io.cairn.replication.core.position.WatchPlan;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
@@ -74,7 +74,7 @@ final class ModelWatch {
   private final KeySelection watched;
   private final boolean withSnapshot;
   private final Random random;
-  private final Map<WatchPlan.Stream<Node>, Opening.Accepted> open = new LinkedHashMap<>();
+  private final Map<WatchPlan.Stream<Node>, FeedOpenResult.Accepted> open = new LinkedHashMap<>();
 
   ModelWatch(
       ShardWorld world,
@@ -100,7 +100,7 @@ final class ModelWatch {
     List<WatchPlan.Stream<Node>> streams = plan.streams();
     open.keySet().retainAll(streams);
     WatchPlan.Stream<Node> stream = streams.get(random.nextInt(streams.size()));
-    Opening.Accepted accepted = open.get(stream);
+    FeedOpenResult.Accepted accepted = open.get(stream);
     if (accepted == null) {
       begin(stream);
     } else if (plan.hasBegun()) {
@@ -114,11 +114,11 @@ final class ModelWatch {
 
   private void begin(WatchPlan.Stream<Node> stream) {
     Node node = stream.node();
-    Continuation continuation =
-        new Continuation(node.known, node.id, node::replicaOrNull, watched, stream.namedShards());
+    FeedResolver feedResolver =
+        new FeedResolver(node.known, node.id, node::replicaOrNull, watched, stream.namedShards());
     Cursor from = stream.fromOrNull();
-    Opening opening = from == null ? continuation.begin(withSnapshot) : continuation.resume(from);
-    if (opening instanceof Opening.Accepted accepted) {
+    FeedOpenResult opening = from == null ? feedResolver.begin(withSnapshot) : feedResolver.resume(from);
+    if (opening instanceof FeedOpenResult.Accepted accepted) {
       open.put(stream, accepted);
       tell(stream, accepted, null);
       if (from == null && plan.hasBegun() && !withSnapshot) {
@@ -151,7 +151,7 @@ final class ModelWatch {
     }
   }
 
-  private void advance(WatchPlan.Stream<Node> stream, Opening.Accepted accepted) {
+  private void advance(WatchPlan.Stream<Node> stream, FeedOpenResult.Accepted accepted) {
     Node node = stream.node();
     List<ShardFeed> feeds = accepted.feeds();
     if (feeds.stream().anyMatch(feed -> node.replicaOrNull(feed.shard()) == null)) {
@@ -162,8 +162,8 @@ final class ModelWatch {
       ShardFeed feed = feeds.get(random.nextInt(feeds.size()));
       FeedSource source = Objects.requireNonNull(node.replicaOrNull(feed.shard()));
       feed.advance(source, new Checker(1 + random.nextInt(3)));
-      Obstacle obstacle = feed.obstacleOrNull();
-      assertThat(obstacle).isNotEqualTo(Obstacle.DIVERGED);
+      FeedStopReason obstacle = feed.obstacleOrNull();
+      assertThat(obstacle).isNotEqualTo(FeedStopReason.DIVERGED);
       tell(stream, accepted, feed);
       if (obstacle != null) {
         plan.onEnd(stream);
@@ -172,9 +172,9 @@ final class ModelWatch {
   }
 
   private void tell(
-      WatchPlan.Stream<Node> stream, Opening.Accepted accepted, @Nullable ShardFeed advanced) {
+      WatchPlan.Stream<Node> stream, FeedOpenResult.Accepted accepted, @Nullable ShardFeed advanced) {
     ClusterMetadata known = stream.node().known;
-    List<Place> places = new ArrayList<>(accepted.waiting());
+    List<FeedPosition> places = new ArrayList<>(accepted.waiting());
     for (ShardFeed feed : accepted.feeds()) {
       places.addAll(feed == advanced ? feed.lastPlaces(known) : List.of(feed.place()));
     }
@@ -209,7 +209,7 @@ final class ModelWatch {
     return true;
   }
 
-  private Bound end(Place place) {
+  private Bound end(FeedPosition place) {
     return world.end(place.shard());
   }
 

@@ -2,7 +2,7 @@ package io.cairn.replication.core.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.cairn.replication.core.feed.Lineage;
+import io.cairn.replication.core.feed.ShardLineage;
 import io.cairn.replication.core.metadata.ChangeResult.Applied;
 import io.cairn.replication.core.metadata.ChangeResult.Refused;
 import io.cairn.replication.core.record.Key;
@@ -110,7 +110,7 @@ class ClusterMetadataProperties {
       return;
     }
     assertThat(change).isInstanceOf(SplitChange.Split.class);
-    Lineage lineage = new Lineage(after);
+    ShardLineage lineage = new ShardLineage(after);
     for (int first = 0; first < 256; first++) {
       Key key = Key.of(new byte[] {(byte) first});
       ShardMetadata owner = ownerOf(after, key);
@@ -137,7 +137,7 @@ class ClusterMetadataProperties {
     ShardMetadata heir = before.shards().get(gone.into());
     assertThat(heir).isNotNull();
     assertThat(gone.sinceEpoch()).isEqualTo(heir.epoch() + 1);
-    Lineage lineage = new Lineage(after);
+    ShardLineage lineage = new ShardLineage(after);
     boolean waits = // the heir still waits for a leader after an earlier merge
         before.former().merged().stream()
             .anyMatch(each -> each.into() == heir.shard() && each.sinceEpoch() > heir.epoch());

@@ -238,7 +238,7 @@ class FailureDetectorTest {
   /** They cannot register while their killed predecessors count as alive elsewhere. */
   @Test
   void membersThatAllReturnAtNewAddressesAreAMajority() {
-    detector.standAside().tick(1, new StandAside.Quorum(1, List.of(1, 2, 3)));
+    detector.standAside().tick(1, new StandAsidePolicy.Quorum(1, List.of(1, 2, 3)));
     assertThat(ticks(TIMEOUT_TICKS)).isEmpty();
     for (int node = 1; node <= 3; node++) {
       detector.onHeartbeat(new ProcessId(node, disk(node), 2), false, List.of(), 0);
@@ -249,11 +249,11 @@ class FailureDetectorTest {
   /** Behind a wrong MTU, the controller still gets the small messages of some nodes. */
   @Test
   void aControllerThatMissesMostReportsFailsNobody() {
-    StandAside links = detector.standAside();
+    StandAsidePolicy links = detector.standAside();
     LinkReport report =
         new LinkReport(List.of(), true, LinkReport.Distant.UNSET, 0, LinkReport.Stalls.NONE);
     links.view().onReport(2, report);
-    links.tick(60, new StandAside.Quorum(1, List.of(1, 2, 3)));
+    links.tick(60, new StandAsidePolicy.Quorum(1, List.of(1, 2, 3)));
     assertThat(ticksWith(2 * TIMEOUT_TICKS, 1, 2)).isEmpty();
 
     links.view().onReport(2, report);

@@ -151,7 +151,7 @@ class FeatureLevelTest {
 
   @Test
   void afterSkippedReleasesAllLevelsRiseAfterOneWait() {
-    LevelRise rise = new LevelRise(10, 2);
+    FeatureLevelUpgrade rise = new FeatureLevelUpgrade(10, 2);
     startThreeWithShards(OLD, OLD, OLD);
     for (int nodeId = 1; nodeId <= 3; nodeId++) {
       start(nodeId, 2, new Release("1.2", 1, 4));
@@ -165,13 +165,13 @@ class FeatureLevelTest {
 
   @Test
   void itRisesByItselfAWhileAfterTheLastNodeHasJoined() {
-    LevelRise rise = new LevelRise(10, 2);
+    FeatureLevelUpgrade rise = new FeatureLevelUpgrade(10, 2);
     startThreeWithShards(OLD, OLD, OLD);
     start(1, 2, NEW);
     start(2, 2, NEW);
     rise.onMetadata(cluster.metadata);
     assertThat(rise.tick(100)).isNull();
-    assertThat(rise.remainingTicks()).isEqualTo(LevelRise.NEVER);
+    assertThat(rise.remainingTicks()).isEqualTo(FeatureLevelUpgrade.NEVER);
 
     start(3, 2, NEW);
     rise.onMetadata(cluster.metadata);

@@ -3,7 +3,7 @@ package io.cairn.replication.core.metadata;
 import static io.cairn.replication.core.Utf8.key;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.cairn.replication.core.feed.Lineage;
+import io.cairn.replication.core.feed.ShardLineage;
 import io.cairn.replication.core.metadata.ChangeResult.Refusal;
 import io.cairn.replication.core.metadata.ShardKeys.MergePlan;
 import io.cairn.replication.core.record.Key;
@@ -53,7 +53,7 @@ class MergeChangeTest {
     assertThat(cluster.metadata.shards()).doesNotContainKey(1);
     assertThat(ownerOf("k")).isZero();
     assertThat(cluster.shard(0).epoch()).isEqualTo(epoch + 1);
-    assertThat(new Lineage(cluster.metadata).keysAt(0, epoch, false).contains(key("k"))).isFalse();
+    assertThat(new ShardLineage(cluster.metadata).keysAt(0, epoch, false).contains(key("k"))).isFalse();
   }
 
   @Test
@@ -161,6 +161,6 @@ class MergeChangeTest {
   }
 
   private boolean hasD(long epoch) {
-    return new Lineage(cluster.metadata).keysAt(0, epoch, false).contains(key("d"));
+    return new ShardLineage(cluster.metadata).keysAt(0, epoch, false).contains(key("d"));
   }
 }

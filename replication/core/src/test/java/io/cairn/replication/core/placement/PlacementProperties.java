@@ -132,7 +132,7 @@ class PlacementProperties {
         repaired,
         Set.of(),
         unused,
-        LeaderGathering.Aim.SPREAD,
+        LeaderColocation.Aim.SPREAD,
         Set.of(),
         Map.of(),
         left,

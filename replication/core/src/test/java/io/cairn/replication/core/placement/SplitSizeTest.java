@@ -148,9 +148,9 @@ class SplitSizeTest {
     return on(nodeId, total, free).nextOrNull(shard -> (long) (size * GIB), owed * GIB) != null;
   }
 
-  private SizeSplits on(int nodeId, double total, double free) {
+  private SplitPlanner on(int nodeId, double total, double free) {
     Placement.Disk disk = new Placement.Disk((long) (total * GIB), (long) (free * GIB));
-    return new SizeSplits(cluster.metadata, nodeId, disk, Map.of(0, gathered * GIB));
+    return new SplitPlanner(cluster.metadata, nodeId, disk, Map.of(0, gathered * GIB));
   }
 
   private void fail(int nodeId) {

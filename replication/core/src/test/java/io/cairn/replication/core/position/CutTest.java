@@ -4,7 +4,7 @@ import static io.cairn.replication.core.Utf8.key;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import io.cairn.replication.core.position.CutArrival.State;
+import io.cairn.replication.core.position.CutTracker.State;
 import io.cairn.replication.core.position.Frontier.Span;
 import io.cairn.replication.core.record.KeySelection.Range;
 import java.util.Arrays;
@@ -16,7 +16,7 @@ class CutTest {
   private static final Span HIGH = span("m", "", 1, 5, 40);
 
   private final Cut cut = new Cut(Frontier.of(List.of(HIGH, LOW)));
-  private final CutArrival arrival = new CutArrival(cut);
+  private final CutTracker arrival = new CutTracker(cut);
 
   @Test
   void aChangeIsJudgedByTheBoundOfItsKey() {
@@ -57,7 +57,7 @@ class CutTest {
         new Cursor(
             0,
             Arrays.stream(places)
-                .map(at -> new Place(at.keys(), at.bound(), 0, null, false))
+                .map(at -> new FeedPosition(at.keys(), at.bound(), 0, null, false))
                 .toList()));
   }
 

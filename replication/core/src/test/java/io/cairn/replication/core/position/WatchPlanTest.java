@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/** The cases that ContinuationProperties lacks: messages on their way, and nodes of 0.2. */
+/** The cases that FeedResolverProperties lacks: messages on their way, and nodes of 0.2. */
 class WatchPlanTest {
   private static final Key M = Key.of(new byte[] {'m'});
   private static final Range LEFT = new Range(Key.EMPTY, M);
@@ -44,11 +44,11 @@ class WatchPlanTest {
     }
   }
 
-  private static Place place(int shard, Range keys, long offset) {
-    return new Place(keys, new Bound(shard, 1, offset), 0, null, false);
+  private static FeedPosition place(int shard, Range keys, long offset) {
+    return new FeedPosition(keys, new Bound(shard, 1, offset), 0, null, false);
   }
 
-  private static Cursor cursor(int keyChanges, Place... places) {
+  private static Cursor cursor(int keyChanges, FeedPosition... places) {
     return new Cursor(keyChanges, List.of(places));
   }
 
@@ -79,9 +79,9 @@ class WatchPlanTest {
   void aNewWatchBeginsAgainIfANodeKnowsOtherShards() {
     WatchPlan<String> plan = WatchPlan.begin(KeySelection.ALL);
     List<Stream<String>> streams = assign(plan, APART);
-    plan.onMessage(streams.get(1), cursor(2, place(1, Place.UNNAMED, 5)), APART);
+    plan.onMessage(streams.get(1), cursor(2, place(1, FeedPosition.UNNAMED, 5)), APART);
 
-    assertThat(plan.onMessage(streams.get(0), cursor(3, place(0, Place.UNNAMED, 60)), APART))
+    assertThat(plan.onMessage(streams.get(0), cursor(3, place(0, FeedPosition.UNNAMED, 60)), APART))
         .isEqualTo(Verdict.OTHER_SHARDS);
     plan.onEnd(streams.get(0));
 
@@ -91,8 +91,8 @@ class WatchPlanTest {
 
   @Test
   void aSavedPlaceWithoutWatchedKeysIsDroppedWhenItsNodeSaysSo() {
-    Place left = place(0, Place.UNNAMED, 50);
-    Cursor saved = cursor(2, left, place(1, Place.UNNAMED, 5));
+    FeedPosition left = place(0, FeedPosition.UNNAMED, 50);
+    Cursor saved = cursor(2, left, place(1, FeedPosition.UNNAMED, 5));
     for (KeySelection watched : List.of(KeySelection.of(List.of(LEFT)), KeySelection.ALL)) {
       WatchPlan<String> plan = Objects.requireNonNull(WatchPlan.resumeOrNull(watched, saved));
       List<Stream<String>> streams = assign(plan, APART);

@@ -52,7 +52,7 @@ class CatchUpTest {
   /** If the follower kept appending, its log would run out of space, which stops the node. */
   @Test
   void aFollowerWithAFullDiskFallsBehind() {
-    Replica follower = new Replica(TWO, 0, ReplicaOptions.defaults(), Start.empty());
+    Replica follower = new Replica(TWO, 0, ReplicaOptions.defaults(), RecoveredState.empty());
     step(follower, new Input.MetadataChanged(ledByOne(), 0, 0, 0));
     step(follower, fromOne(new PeerMessage.JoinAnswer(1, 1, 0, false)));
     step(follower, new Input.LogSpaceChanged(LogSpace.EXHAUSTED));
@@ -71,7 +71,7 @@ class CatchUpTest {
   /** The leader reads records for a follower, which meanwhile acknowledges that it has them. */
   @Test
   void aReadThatIsOfNoUseAnyMoreDoesNotEndTheSending() {
-    Replica leader = new Replica(ONE, 0, OPTIONS, Start.empty());
+    Replica leader = new Replica(ONE, 0, OPTIONS, RecoveredState.empty());
     LogRecord first =
         ((Effect.Append) step(leader, new Input.MetadataChanged(ledByOne(), 0, 0, 0)).get(0))
             .record();
@@ -109,7 +109,7 @@ class CatchUpTest {
 
   @Test
   void recordsAreSentAgainOnlyWhenALaterRoundIsAcknowledgedWithoutThem() {
-    Replica leader = new Replica(ONE, 0, OPTIONS, Start.empty());
+    Replica leader = new Replica(ONE, 0, OPTIONS, RecoveredState.empty());
     LogRecord first =
         ((Effect.Append) step(leader, new Input.MetadataChanged(ledByOne(), 0, 0, 0)).get(0))
             .record();
@@ -134,7 +134,7 @@ class CatchUpTest {
   /** Each direction has its own connection, so the records may still be on their way. */
   @Test
   void aLostConnectionAloneIsNoReasonToSendThemAgain() {
-    Replica leader = new Replica(ONE, 0, OPTIONS, Start.empty());
+    Replica leader = new Replica(ONE, 0, OPTIONS, RecoveredState.empty());
     LogRecord first =
         ((Effect.Append) step(leader, new Input.MetadataChanged(ledByOne(), 0, 0, 0)).get(0))
             .record();
@@ -158,7 +158,7 @@ class CatchUpTest {
         new ReplicaOptions.Replication(20, 4, 10, 5, 20, 1_000, 1_000, 100);
     Replica leader =
         new Replica(
-            ONE, 0, new ReplicaOptions(1_000, 1 << 20, 8, 100, 100, 1, 1, window), Start.empty());
+            ONE, 0, new ReplicaOptions(1_000, 1 << 20, 8, 100, 100, 1, 1, window), RecoveredState.empty());
     step(leader, new Input.MetadataChanged(TestMetadata.of(1, 1, 1, BOTH, List.of(ONE)), 0, 0, 0));
     step(leader, fromTwo(new PeerMessage.Join(1, 1, List.of(), 0, 0, 1, 0)));
     byte[] write =
@@ -193,7 +193,7 @@ class CatchUpTest {
 
   @Test
   void theAnswerToAnEarlierJoinCountsUntilTheLogChanges() {
-    Replica follower = new Replica(TWO, 0, OPTIONS, Start.empty());
+    Replica follower = new Replica(TWO, 0, OPTIONS, RecoveredState.empty());
     step(follower, new Input.MetadataChanged(ledByOne(), 0, 0, 0));
     step(follower, new Input.Tick(0)); // the second Join
     step(follower, fromOne(new PeerMessage.JoinAnswer(1, 1, 0, false)));
@@ -211,7 +211,7 @@ class CatchUpTest {
    */
   @Test
   void aFollowerAsksForWhatItHadNoRoomFor() {
-    Replica follower = new Replica(TWO, 0, OPTIONS, Start.empty());
+    Replica follower = new Replica(TWO, 0, OPTIONS, RecoveredState.empty());
     step(follower, new Input.MetadataChanged(ledByOne(), 0, 0, 0));
     step(follower, fromOne(new PeerMessage.JoinAnswer(1, 1, 0, false)));
     LogRecord first = epochStart();
@@ -266,7 +266,7 @@ class CatchUpTest {
         TWO,
         0,
         OPTIONS,
-        new Start(60, 60, 7, history, 60, 60, 60, before, ShardClock.Mark.NONE, List.of()));
+        new RecoveredState(60, 60, 7, history, 60, 60, 60, before, ShardClock.Mark.NONE, List.of()));
   }
 
   private PeerMessage.Join join(Replica follower) {

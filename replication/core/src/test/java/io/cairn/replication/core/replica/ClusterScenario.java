@@ -245,7 +245,7 @@ final class ClusterScenario {
 
     Node(ProcessId process, ReplicaOptions options) {
       this.process = process;
-      replica = new Replica(process, 0, options, Start.empty());
+      replica = new Replica(process, 0, options, RecoveredState.empty());
     }
 
     void hear(Input input) {

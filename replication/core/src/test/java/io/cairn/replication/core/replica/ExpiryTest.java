@@ -26,7 +26,7 @@ class ExpiryTest {
   private final List<WriteResult> results = new ArrayList<>();
 
   private static Replica replica(ShardClock.Mark mark) {
-    Start start = new Start(0, 0, 0, List.of(), 0, 0, 0, 0, mark, List.of());
+    RecoveredState start = new RecoveredState(0, 0, 0, List.of(), 0, 0, 0, 0, mark, List.of());
     return new Replica(SELF, 0, ReplicaOptions.defaults(), start);
   }
 
@@ -64,9 +64,9 @@ class ExpiryTest {
   private void putIfAbsent(String value, long atMillis) {
     Key key = Key.of("k".getBytes(UTF_8));
     byte[] put = Operation.put(text("k"), text(value), 0, 0);
-    Guard guard =
-        new Guard(
-            Look.at(replica.status(), replica.pendingTail(), key),
+    WriteGuard guard =
+        new WriteGuard(
+            KeyLookup.at(replica.status(), replica.pendingTail(), key),
             List.of(put),
             newest -> newest.found(0) == null && !value.isEmpty() ? List.of(put) : null);
     Proposal write = new Proposal(guard, 0, 0, 0, true, "guarded");

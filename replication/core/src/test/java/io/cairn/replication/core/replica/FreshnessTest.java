@@ -49,7 +49,7 @@ class FreshnessTest {
 
   @Test
   void aFollowerIsAsOldAsTheAnswerThatItsLeaderNames() {
-    Replica follower = new Replica(TWO, 0, ReplicaOptions.defaults(), Start.empty());
+    Replica follower = new Replica(TWO, 0, ReplicaOptions.defaults(), RecoveredState.empty());
     step(follower, new Input.MetadataChanged(TestMetadata.of(1, 1, 1, ALL, ALL), 0, 0, 0));
     step(follower, new Input.Received(ONE, new PeerMessage.JoinAnswer(1, 1, 0, false)));
     tick(follower, 1_000);
@@ -69,7 +69,7 @@ class FreshnessTest {
   }
 
   private LogRecord firstRecord() {
-    Replica leader = new Replica(ONE, 0, ReplicaOptions.defaults(), Start.empty());
+    Replica leader = new Replica(ONE, 0, ReplicaOptions.defaults(), RecoveredState.empty());
     step(leader, new Input.MetadataChanged(TestMetadata.of(1, 1, 1, ALL, ALL), 0, 0, 0));
     return Effects.appended(effects).get(0);
   }
@@ -77,7 +77,7 @@ class FreshnessTest {
   /** A deposed leader may still send messages, but no follower acknowledges its heartbeats. */
   @Test
   void aLeaderNamesAnAnswerOnceItIsSureThatItStillLedThen() {
-    Replica leader = new Replica(ONE, 0, ReplicaOptions.defaults(), Start.empty());
+    Replica leader = new Replica(ONE, 0, ReplicaOptions.defaults(), RecoveredState.empty());
     step(leader, new Input.MetadataChanged(TestMetadata.of(1, 1, 1, ALL, ALL), 0, 0, 0));
     LogRecord first = firstRecord();
     step(leader, new Input.LogDurable(0, 1, 0));

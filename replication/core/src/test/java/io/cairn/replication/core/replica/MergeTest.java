@@ -36,7 +36,7 @@ class MergeTest {
 
   private final List<Effect> effects = new ArrayList<>();
   private final List<LogRecord> log = new ArrayList<>();
-  private Replica replica = new Replica(ONE, 0, ReplicaOptions.defaults(), Start.empty());
+  private Replica replica = new Replica(ONE, 0, ReplicaOptions.defaults(), RecoveredState.empty());
   private ClusterMetadata metadata = TestMetadata.of(1, 1, 1, List.of(ONE, TWO), List.of(ONE));
   private long nowNanos;
   private List<byte[]> stored = List.of();
@@ -235,8 +235,8 @@ class MergeTest {
     long end = replica.status().logEndOffset();
     LogRecord last = log.getLast();
     List<EpochStart> history = List.of(new EpochStart(last.epoch(), 0));
-    Start start =
-        new Start(0, end, last.crc(), history, end, end, end, 0, ShardClock.Mark.NONE, List.of());
+    RecoveredState start =
+        new RecoveredState(0, end, last.crc(), history, end, end, end, 0, ShardClock.Mark.NONE, List.of());
     replica = new Replica(ONE, metadata.nextNumber() - 1, ReplicaOptions.defaults(), start);
     List.copyOf(log).forEach(record -> step(new Input.Recovered(record)));
     agree();
@@ -267,7 +267,7 @@ class MergeTest {
   @Test
   void aLogThatHasLostTheMergeTakesWrites() {
     mergeBack();
-    replica = new Replica(ONE, split(0, "m"), ReplicaOptions.defaults(), Start.empty());
+    replica = new Replica(ONE, split(0, "m"), ReplicaOptions.defaults(), RecoveredState.empty());
     agree();
     assertThat(put("x", 1, true)).isEmpty();
     assertThat(effects).hasAtLeastOneElementOfType(Effect.Append.class);

@@ -72,7 +72,7 @@ class OffersTest {
   }
 
   private Replica leader(long epoch, ReplicaOptions options) {
-    Replica leader = new Replica(ONE, 0, options, Start.empty());
+    Replica leader = new Replica(ONE, 0, options, RecoveredState.empty());
     ClusterMetadata alone = TestMetadata.of(1, epoch, 1, BOTH, List.of(ONE));
     appended(step(leader, new Input.MetadataChanged(alone, 0, 0, 0)));
     commit(leader, 1);
@@ -300,7 +300,7 @@ class OffersTest {
 
   @Test
   void ofEachKeyTheNewestIsOfferedAndOnlyWhatMayBe() {
-    CutOffWrites cutOff = new CutOffWrites(OPTIONS, CLOCK, 10);
+    TruncatedWrites cutOff = new TruncatedWrites(OPTIONS, CLOCK, 10);
     byte[] strong = Operation.put(text("s"), text("v"), Operation.NO_CLIENT, 0);
     cutOff.add(
         4,
@@ -319,7 +319,7 @@ class OffersTest {
     ShardClock clock = new ShardClock(new ShardClock.Mark(5_000, 0));
     clock.onHeard(5_100);
     clock.onTick(0);
-    CutOffWrites cutOff = new CutOffWrites(OPTIONS, clock, 0);
+    TruncatedWrites cutOff = new TruncatedWrites(OPTIONS, clock, 0);
     cutOff.add(4, List.of(record(4, expiring("a", 5_700), expiring("b", 5_050), put("c", "1"))));
     PeerMessage.Offer offer = Invariant.checkPresent(cutOff.nextOfferOrNull(3), "an offer");
     assertThat(offer.writes())
@@ -332,7 +332,7 @@ class OffersTest {
   void aGuessedTimeDoesNotShortenTheLifeOfAnOfferedKey() {
     ShardClock clock = new ShardClock(new ShardClock.Mark(5_000, 0));
     clock.begin(120_000, 0);
-    CutOffWrites cutOff = new CutOffWrites(OPTIONS, clock, 0);
+    TruncatedWrites cutOff = new TruncatedWrites(OPTIONS, clock, 0);
     cutOff.add(4, List.of(record(4, expiring("a", 5_700))));
     PeerMessage.Offer offer = Invariant.checkPresent(cutOff.nextOfferOrNull(3), "an offer");
     assertThat(Operation.expiry(offer.writes().get(0).operation())).isEqualTo(-700L);
@@ -346,7 +346,7 @@ class OffersTest {
 
   @Test
   void anOfferIsSentAgainUntilItIsAnswered() {
-    CutOffWrites cutOff = new CutOffWrites(OPTIONS, CLOCK, 0);
+    TruncatedWrites cutOff = new TruncatedWrites(OPTIONS, CLOCK, 0);
     cutOff.add(4, List.of(record(4, put("a", "1"), put("b", "1"))));
     PeerMessage.Offer first = Invariant.checkPresent(cutOff.nextOfferOrNull(3), "an offer");
     for (int i = 0; i < OPTIONS.replication().silenceTicks(); i++) {
@@ -366,7 +366,7 @@ class OffersTest {
   /** The operations between the two cuts are newer than "a", but older than "b". */
   @Test
   void eachWriteIsOfferedFromItsOwnCutOn() {
-    CutOffWrites cutOff = new CutOffWrites(OPTIONS, CLOCK, 0);
+    TruncatedWrites cutOff = new TruncatedWrites(OPTIONS, CLOCK, 0);
     cutOff.add(4, List.of(record(4, put("a", "1"), put("b", "1"))));
     PeerMessage.Offer replaced = Invariant.checkPresent(cutOff.nextOfferOrNull(3), "an offer");
     cutOff.add(9, List.of(record(3, 9, put("b", "2"))));
@@ -385,7 +385,7 @@ class OffersTest {
 
   @Test
   void aDeeperCutCountsForTheEarlierWritesToo() {
-    CutOffWrites cutOff = new CutOffWrites(OPTIONS, CLOCK, 0);
+    TruncatedWrites cutOff = new TruncatedWrites(OPTIONS, CLOCK, 0);
     cutOff.add(9, List.of(record(9, put("a", "1"))));
     cutOff.add(4, List.of(record(4, put("b", "1"))));
     PeerMessage.Offer offer = Invariant.checkPresent(cutOff.nextOfferOrNull(5), "an offer");
@@ -398,7 +398,7 @@ class OffersTest {
   void aPlacedWriteThatIsCutOffAgainDoesNotDisplaceANewerOne() {
     Replica leader = leader(5, OPTIONS);
     place(leader, new OfferedWrite(1, 1, put("a", "older")));
-    CutOffWrites cutOff = new CutOffWrites(OPTIONS, CLOCK, 0);
+    TruncatedWrites cutOff = new TruncatedWrites(OPTIONS, CLOCK, 0);
     cutOff.add(1, List.of(record(2, 1, put("a", "newer"))));
     cutOff.add(1, log.subList(1, log.size()));
     assertThat(offers(cutOff)).containsExactly("a of offset 1 of epoch 2");
@@ -407,7 +407,7 @@ class OffersTest {
   @Test
   void notMoreIsOfferedThanTheLimitHolds() {
     ReplicaOptions narrow = TestOptions.of(400, 400, 8, 100, 1000, 10_000);
-    CutOffWrites cutOff = new CutOffWrites(narrow, CLOCK, 0);
+    TruncatedWrites cutOff = new TruncatedWrites(narrow, CLOCK, 0);
     cutOff.add(0, List.of(record(0, put("a", "1"), put("b", "1"), put("c", "1"))));
     PeerMessage.Offer offer = Invariant.checkPresent(cutOff.nextOfferOrNull(3), "an offer");
     assertThat(offer.writes()).extracting(OfferedWrite::offset).containsExactly(0L, 1L);
@@ -415,7 +415,7 @@ class OffersTest {
 
   @Test
   void whoLeadsAgainTakesItsOwn() {
-    Replica replica = new Replica(ONE, 0, OPTIONS, Start.empty());
+    Replica replica = new Replica(ONE, 0, OPTIONS, RecoveredState.empty());
     step(replica, new Input.MetadataChanged(TestMetadata.of(1, 1, 1, BOTH, BOTH), 0, 0, 0));
     step(replica, new Input.LogDurable(0, 1, 0));
     step(replica, new Input.Received(TWO, new PeerMessage.Join(1, 1, List.of(), 0, 0, 1, 0)));
@@ -448,7 +448,7 @@ class OffersTest {
   /** The answer to an offer names writes only by their offsets. Found by the simulator. */
   @Test
   void writesOfTwoEpochsThatHadTheSameOffsetAreOfferedOneAfterTheOther() {
-    CutOffWrites cutOff = new CutOffWrites(OPTIONS, CLOCK, 0);
+    TruncatedWrites cutOff = new TruncatedWrites(OPTIONS, CLOCK, 0);
     cutOff.add(5, List.of(record(2, 5, put("a", "old")), record(2, 6, put("b", "old"))));
     cutOff.add(5, List.of(record(3, 5, put("c", "old"))));
 
@@ -465,7 +465,7 @@ class OffersTest {
     return LogRecord.of(LogRecord.Type.DATA, epoch, offset, 0, 0, List.of(operation));
   }
 
-  private static List<String> offers(CutOffWrites cutOff) {
+  private static List<String> offers(TruncatedWrites cutOff) {
     PeerMessage.Offer offer = cutOff.nextOfferOrNull(4);
     return offer == null ? List.of() : offer.writes().stream().map(OfferedWrite::toString).toList();
   }

@@ -37,7 +37,7 @@ class OldDiskTest {
         process,
         0,
         ReplicaOptions.defaults(),
-        new Start(60, 60, 7, history, 60, 60, 60, 0, ShardClock.Mark.NONE, List.of()));
+        new RecoveredState(60, 60, 7, history, 60, 60, 60, 0, ShardClock.Mark.NONE, List.of()));
   }
 
   private List<Effect> lead(List<ProcessId> isr) {

@@ -62,7 +62,7 @@ class ReadLeaseTest {
 
   /** Returns the leader of epoch 1, with these replicas in sync, after the first tick. */
   private Replica leader(List<ProcessId> isr) {
-    Replica leader = new Replica(ONE, 0, ReplicaOptions.defaults(), Start.empty());
+    Replica leader = new Replica(ONE, 0, ReplicaOptions.defaults(), RecoveredState.empty());
     tick(leader, 0);
     step(leader, new Input.MetadataChanged(led(1, ONE, isr), 0, 0, 0));
     LogRecord first = Effects.appended(effects).get(0);
@@ -133,7 +133,7 @@ class ReadLeaseTest {
    * 1,000 ms.
    */
   private Replica next() {
-    Replica next = new Replica(TWO, 0, ReplicaOptions.defaults(), Start.empty());
+    Replica next = new Replica(TWO, 0, ReplicaOptions.defaults(), RecoveredState.empty());
     tick(next, 0);
     step(next, new Input.MetadataChanged(led(1, ONE, List.of(ONE, TWO)), 0, 0, 0));
     step(next, new Input.Received(ONE, new PeerMessage.JoinAnswer(1, 1, 0, false)));
@@ -241,7 +241,7 @@ class ReadLeaseTest {
    */
   @Test
   void aProcessThatHasJustBegunWaits() {
-    Replica next = new Replica(TWO, 0, ReplicaOptions.defaults(), Start.empty());
+    Replica next = new Replica(TWO, 0, ReplicaOptions.defaults(), RecoveredState.empty());
     tick(next, 5_000);
     step(next, new Input.MetadataChanged(led(2, TWO, List.of(TWO)), 0, 0, 0));
     step(next, new Input.LogDurable(0, 1, 0));

@@ -22,7 +22,7 @@ class ReadRoundTest {
   private static final ProcessId THREE = TestMetadata.process(3);
   private static final List<ProcessId> ALL = List.of(ONE, TWO, THREE);
 
-  private final Replica leader = new Replica(ONE, 0, ReplicaOptions.defaults(), Start.empty());
+  private final Replica leader = new Replica(ONE, 0, ReplicaOptions.defaults(), RecoveredState.empty());
   private final List<Effect> effects = new ArrayList<>();
   private long round;
   private long tick;
@@ -196,7 +196,7 @@ class ReadRoundTest {
   /** The follower would join again if the leader were silent for longer than announced. */
   @Test
   void aFollowerExpectsTheSilenceOfAShardAtRest() {
-    Replica follower = new Replica(TWO, 0, ReplicaOptions.defaults(), Start.empty());
+    Replica follower = new Replica(TWO, 0, ReplicaOptions.defaults(), RecoveredState.empty());
     follower.step(
         new Input.MetadataChanged(TestMetadata.of(1, 1, ONE.nodeId(), ALL, ALL), 0, 0, 0), e -> {});
     follower.step(new Input.Received(ONE, new PeerMessage.JoinAnswer(1, 1, 0, false)), e -> {});

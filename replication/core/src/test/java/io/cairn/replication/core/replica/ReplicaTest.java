@@ -113,7 +113,7 @@ class ReplicaTest {
             SELF,
             0,
             ReplicaOptions.defaults(),
-            new Start(0, 1, first.crc(), HISTORY, 0, 0, 1, 0, ShardClock.Mark.NONE, List.of()));
+            new RecoveredState(0, 1, first.crc(), HISTORY, 0, 0, 1, 0, ShardClock.Mark.NONE, List.of()));
     List<Effect> effects = new ArrayList<>();
     for (Input input : inputs) {
       replica.step(input, effects::add);
@@ -141,7 +141,7 @@ class ReplicaTest {
 
   @Test
   void aNewLeaderAndReadsOfTheStoreWaitForIt() {
-    Replica replica = new Replica(SELF, 0, ReplicaOptions.defaults(), Start.empty());
+    Replica replica = new Replica(SELF, 0, ReplicaOptions.defaults(), RecoveredState.empty());
     assertThat(replica.waitsForStore()).isFalse();
     replica.step(new Input.MetadataChanged(TestMetadata.alone(SELF, 1), 0, 0, 0), effect -> {});
     assertThat(replica.waitsForStore()).isTrue();
@@ -210,7 +210,7 @@ class ReplicaTest {
               SELF,
               0,
               ReplicaOptions.defaults(),
-              new Start(0, 3, second.crc(), HISTORY, 0, 0, 3, 0, ShardClock.Mark.NONE, List.of()));
+              new RecoveredState(0, 3, second.crc(), HISTORY, 0, 0, 3, 0, ShardClock.Mark.NONE, List.of()));
       replica.step(new Input.Recovered(first), effect -> {});
       assertThatThrownBy(() -> replica.step(new Input.Recovered(second), effect -> {}))
           .isInstanceOf(Invariant.Violation.class);
@@ -228,7 +228,7 @@ class ReplicaTest {
   }
 
   private static Replica leader(ReplicaOptions options) {
-    Replica replica = new Replica(SELF, 0, options, Start.empty());
+    Replica replica = new Replica(SELF, 0, options, RecoveredState.empty());
     replica.step(new Input.MetadataChanged(TestMetadata.alone(SELF, 1), 0, 0, 0), effect -> {});
     replica.step(new Input.LogDurable(0, 1, 0), effect -> {});
     replica.step(new Input.Applied(1), effect -> {});

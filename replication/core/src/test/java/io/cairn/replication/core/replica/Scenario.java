@@ -40,7 +40,7 @@ final class Scenario {
   private final List<String> output = new ArrayList<>();
   private final List<LogRecord> log = new ArrayList<>();
   private ReplicaOptions options = TestOptions.of(RECORD, 100_000, 8, 100, 1000, 100_000);
-  private Replica replica = new Replica(SELF, 0, options, Start.empty());
+  private Replica replica = new Replica(SELF, 0, options, RecoveredState.empty());
   private String lastState = state();
   private int writes;
   private int reads;
@@ -91,7 +91,7 @@ final class Scenario {
             (int) named(words, "window", 1000),
             named(words, "windowBytes", 100_000),
             ReplicaOptions.Replication.defaults());
-    replica = new Replica(SELF, 0, options, Start.empty());
+    replica = new Replica(SELF, 0, options, RecoveredState.empty());
     log.clear();
     lastState = state();
   }
@@ -112,7 +112,7 @@ final class Scenario {
             SELF,
             0,
             options,
-            new Start(
+            new RecoveredState(
                 logStart,
                 end,
                 crc,

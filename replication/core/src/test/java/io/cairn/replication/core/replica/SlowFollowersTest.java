@@ -33,7 +33,7 @@ class SlowFollowersTest {
           ONE,
           0,
           ReplicaOptions.defaults(),
-          new Start(60, 60, 7, HISTORY, 60, 60, 60, 0, ShardClock.Mark.NONE, List.of()));
+          new RecoveredState(60, 60, 7, HISTORY, 60, 60, 60, 0, ShardClock.Mark.NONE, List.of()));
   private final List<Effect> effects = new ArrayList<>();
   private ClusterMetadata metadata = TestMetadata.of(1, 2, 1, ALL, ALL);
   private long ticks;

@@ -5,7 +5,7 @@ import io.cairn.replication.core.metadata.ClusterSettings;
 import io.cairn.replication.core.metadata.FormerShards;
 import io.cairn.replication.core.metadata.IsrMember;
 import io.cairn.replication.core.metadata.NodeMetadata;
-import io.cairn.replication.core.metadata.NodePlace;
+import io.cairn.replication.core.metadata.NodeLocation;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.Release;
 import io.cairn.replication.core.metadata.ShardKeys;
@@ -45,7 +45,7 @@ public final class TestMetadata {
               true,
               1,
               Release.UNKNOWN,
-              NodePlace.ANY));
+              NodeLocation.ANY));
     }
     List<IsrMember> members = isr.stream().map(ProcessId::member).toList();
     TreeMap<Integer, ShardMetadata> shards = new TreeMap<>();

@@ -29,7 +29,7 @@ class WallClockTest {
   private final List<PeerMessage> sent = new ArrayList<>();
 
   private static Replica open(ProcessId self, Mark mark) {
-    Start start = new Start(0, 0, 0, List.of(), 0, 0, 0, 0, mark, List.of());
+    RecoveredState start = new RecoveredState(0, 0, 0, List.of(), 0, 0, 0, 0, mark, List.of());
     return new Replica(self, 0, ReplicaOptions.defaults(), start);
   }
 
@@ -240,12 +240,12 @@ class WallClockTest {
     }
 
     @Override
-    public Look look(Key key) {
-      return Look.at(replica.status(), replica.pendingTail(), key);
+    public KeyLookup look(Key key) {
+      return KeyLookup.at(replica.status(), replica.pendingTail(), key);
     }
 
     @Override
-    public void propose(Guard guard, Consumer<WriteResult> answer) {
+    public void propose(WriteGuard guard, Consumer<WriteResult> answer) {
       proposals.add(new Proposal(guard, Operation.NO_CLIENT, 0, 0, true, "mark"));
     }
 

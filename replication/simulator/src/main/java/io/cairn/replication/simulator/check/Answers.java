@@ -27,20 +27,20 @@ final class Answers {
 
   /** A proposal without an answer. */
   private static final class Attempt {
-    final @Nullable WatchedGuard judgement;
+    final @Nullable WatchedGuard evaluation;
     final List<Key> proposed;
 
     /** The log offset of the proposal's first operation. */
     long offset = NOT_APPENDED;
 
     Attempt(Proposal proposal) {
-      judgement = ((Waiter) proposal.context()).judgement();
+      evaluation = ((Waiter) proposal.context()).evaluation();
       proposed = copies(proposal.operations());
     }
 
     /** Returns the operations; several for a transaction, none for one that only reads. */
     List<Key> operations() {
-      List<Key> judged = judgement == null ? null : judgement.writtenOrNull();
+      List<Key> judged = evaluation == null ? null : evaluation.writtenOrNull();
       return judged == null ? proposed : judged;
     }
 
@@ -139,8 +139,8 @@ final class Answers {
             "T3: a record may end within the transaction at offset {}",
             offset);
         i = last;
-        if (attempt.judgement != null && attempt.judgement.isMade()) {
-          disk.checkJudged(attempt.judgement, offset);
+        if (attempt.evaluation != null && attempt.evaluation.isMade()) {
+          disk.checkJudged(attempt.evaluation, offset);
         }
       } else {
         Failure.require(
@@ -159,7 +159,7 @@ final class Answers {
     List<Attempt> judgedFirst = new ArrayList<>(attempts);
     judgedFirst.sort(
         Comparator.comparing(
-            each -> each.judgement != null && each.judgement.writtenOrNull() == null));
+            each -> each.evaluation != null && each.evaluation.writtenOrNull() == null));
     for (Attempt attempt : judgedFirst) {
       int size = attempt.operations().size();
       if (size <= appended.size() && attempt.operations().equals(appended.subList(0, size))) {

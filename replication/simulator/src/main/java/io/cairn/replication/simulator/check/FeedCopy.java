@@ -1,6 +1,6 @@
 package io.cairn.replication.simulator.check;
 
-import io.cairn.replication.core.position.Place;
+import io.cairn.replication.core.position.FeedPosition;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.simulator.world.Event;
 import io.cairn.replication.simulator.world.Failure;
@@ -54,7 +54,7 @@ public final class FeedCopy {
     values.put(key, value);
   }
 
-  public void onPlace(Place place) {
+  public void onPlace(FeedPosition place) {
     long offset = place.bound().offset();
     Records committed = truth.shard(place.shard()).committed();
     if (offset > committed.endOffset()

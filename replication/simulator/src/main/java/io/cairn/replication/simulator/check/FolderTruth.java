@@ -286,10 +286,10 @@ public final class FolderTruth {
    * Checks T1: the keys that a write depends on do not change between the evaluation of its
    * conditions and its offset in the log. Nor do the keys that its client has scanned.
    */
-  void checkJudged(WatchedGuard judgement, long offset) {
+  void checkJudged(WatchedGuard evaluation, long offset) {
     // A deposed leader may not have what its client scanned. Its record will be cut off.
     boolean isDeposed = made.at(offset).epoch() < shard.committedEpoch();
-    judgement
+    evaluation
         .found()
         .forEach((key, found) -> {
           Versioned newest = before(key, offset);
@@ -298,7 +298,7 @@ public final class FolderTruth {
                 "T1: a write of " + key + " was judged on " + found + " instead of " + newest);
           }
         });
-    judgement
+    evaluation
         .scanned()
         .forEach((key, scanned) -> {
           Versioned newest = before(key, offset);

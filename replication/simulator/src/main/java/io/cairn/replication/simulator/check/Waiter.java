@@ -8,9 +8,9 @@ import org.jspecify.annotations.Nullable;
  * The context of a proposal.
  *
  * @param name says in the transcript who has proposed
- * @param judgement null for a write without a guard
+ * @param evaluation null for a write without a guard
  */
-public record Waiter(String name, @Nullable WatchedGuard judgement, Consumer<WriteResult> answer) {
+public record Waiter(String name, @Nullable WatchedGuard evaluation, Consumer<WriteResult> answer) {
   /** The name of the proposals that delete expired keys. */
   public static final String EXPIRY = "expiry";
 

@@ -1,8 +1,8 @@
 package io.cairn.replication.simulator.check;
 
 import io.cairn.replication.core.record.Key;
-import io.cairn.replication.core.replica.Guard;
-import io.cairn.replication.core.replica.Look;
+import io.cairn.replication.core.replica.WriteGuard;
+import io.cairn.replication.core.replica.KeyLookup;
 import io.cairn.replication.simulator.world.Keys;
 import io.cairn.replication.simulator.world.SimulatedStore.Versioned;
 import java.util.List;
@@ -10,9 +10,9 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Watches how a {@link Guard} is judged, so that the decision can be compared with the log. */
-public final class WatchedGuard implements Guard.Judge {
-  private final Guard guard;
+/** Watches how a {@link WriteGuard} is judged, so that the decision can be compared with the log. */
+public final class WatchedGuard implements WriteGuard.Evaluator {
+  private final WriteGuard guard;
   private final Map<String, @Nullable Versioned> scanned;
   private final Map<String, @Nullable Versioned> found = new TreeMap<>();
   private @Nullable List<Key> operations;
@@ -21,18 +21,18 @@ public final class WatchedGuard implements Guard.Judge {
   /**
    * @param scanned the keys in the ranges that must be unchanged, as the client saw them
    */
-  public WatchedGuard(Guard guard, Map<String, @Nullable Versioned> scanned) {
+  public WatchedGuard(WriteGuard guard, Map<String, @Nullable Versioned> scanned) {
     this.guard = guard;
     this.scanned = scanned;
   }
 
   /** Returns the guard to propose. */
-  public Guard guard() {
-    return new Guard(guard.look(), guard.largest(), guard.holdsLocks(), this);
+  public WriteGuard guard() {
+    return new WriteGuard(guard.look(), guard.largest(), guard.holdsLocks(), this);
   }
 
   @Override
-  public @Nullable List<byte[]> operationsOrNull(Look newest) {
+  public @Nullable List<byte[]> operationsOrNull(KeyLookup newest) {
     made = true;
     for (int i = 0; i < newest.count(); i++) {
       found.put(Keys.text(newest.key(i)), Versioned.ofOrNull(newest.found(i)));

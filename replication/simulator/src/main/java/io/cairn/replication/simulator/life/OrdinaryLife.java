@@ -341,11 +341,11 @@ public final class OrdinaryLife {
   private @Nullable String illnessOrNull() {
     for (SimulatedNode node : nodes) {
       MemberWiring member = cluster.memberOrNull(node.id());
-      if (member == null || !member.unreadyBecause().isEmpty() || !member.acceptsClients()) {
+      if (member == null || !member.readinessProblems().isEmpty() || !member.acceptsClients()) {
         return "node "
             + node.id()
             + " is not ready: "
-            + (member == null ? "" : member.unreadyBecause());
+            + (member == null ? "" : member.readinessProblems());
       }
       // Such a report may yet move leaders, which must happen before time is skipped.
       if (member.standAside().view().reports().values().stream()

@@ -1,12 +1,12 @@
 package io.cairn.replication.simulator.life;
 
 import io.cairn.replication.core.Invariant;
-import io.cairn.replication.core.cluster.Usage;
+import io.cairn.replication.core.cluster.NodeUsage;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.metadata.SplitChange;
 import io.cairn.replication.core.placement.Placement;
-import io.cairn.replication.core.placement.SizeSplits;
+import io.cairn.replication.core.placement.SplitPlanner;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.simulator.node.Environment;
 import io.cairn.replication.simulator.world.Failure;
@@ -172,7 +172,7 @@ final class Service extends Environment {
   SplitChange.@Nullable PlanSplit splitOrNull() {
     for (int nodeId : metadata.nodes().keySet()) {
       ShardMetadata large =
-          new SizeSplits(metadata, nodeId, disk(nodeId), Map.of())
+          new SplitPlanner(metadata, nodeId, disk(nodeId), Map.of())
               .nextOrNull(this::bytes, owedBytes(nodeId));
       if (large != null) {
         return new SplitChange.PlanSplit(large.shard(), share(large).middle);
@@ -203,7 +203,7 @@ final class Service extends Environment {
 
   /** Each measurement of a shard's load is off by up to a tenth. */
   @Override
-  public Usage usage(int nodeId, Usage measured) {
+  public NodeUsage usage(int nodeId, NodeUsage measured) {
     if (hasSlowDisks) {
       return usageOfSlowDisk(nodeId, measured);
     }
@@ -222,10 +222,10 @@ final class Service extends Environment {
         }
       }
     }
-    return new Usage(disk(nodeId), work > BUSY * CAPACITY, work > CAPACITY, led, Set.of());
+    return new NodeUsage(disk(nodeId), work > BUSY * CAPACITY, work > CAPACITY, led, Set.of());
   }
 
-  private Usage usageOfSlowDisk(int nodeId, Usage measured) {
+  private NodeUsage usageOfSlowDisk(int nodeId, NodeUsage measured) {
     double asked = getsOf(nodeId);
     double served = Math.min(asked, DISK_CAPACITY);
     boolean isBusy = served > BUSY * DISK_CAPACITY;
@@ -245,7 +245,7 @@ final class Service extends Environment {
                 (long) (gets * READ_MILLIS)));
       }
     }
-    return new Usage(disk(nodeId), isBusy, isBusy, led, Set.of());
+    return new NodeUsage(disk(nodeId), isBusy, isBusy, led, Set.of());
   }
 
   private double getsOf(ShardMetadata shard) {

@@ -2,7 +2,7 @@ package io.cairn.replication.simulator.node;
 
 import io.cairn.replication.core.cluster.ControllerHost;
 import io.cairn.replication.core.cluster.ControllerRole;
-import io.cairn.replication.core.cluster.Hearsay;
+import io.cairn.replication.core.cluster.MetadataGossip;
 import io.cairn.replication.core.cluster.Heartbeat;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
@@ -71,10 +71,10 @@ public final class Authority {
     this.cluster = cluster;
     world = cluster.world;
     Surroundings around = new Surroundings();
-    Hearsay hearsay = new Hearsay(NodeMetadata.NONE, around, () -> 0);
+    MetadataGossip gossip = new MetadataGossip(NodeMetadata.NONE, around, () -> 0);
     controller =
         new ControllerRole(
-            NodeMetadata.NONE, cluster.voters(), world.shape.timeouts(), true, hearsay, around);
+            NodeMetadata.NONE, cluster.voters(), world.shape.timeouts(), true, gossip, around);
   }
 
   ClusterMetadata metadata() {

@@ -1,7 +1,7 @@
 package io.cairn.replication.simulator.node;
 
 import io.cairn.replication.core.Invariant;
-import io.cairn.replication.core.host.History;
+import io.cairn.replication.core.host.ReplicaHistory;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.IsrMember;
 import io.cairn.replication.core.metadata.PendingMembership;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /** The machines of a run, their connections and their metadata quorum. */
 public final class Cluster {
   /** The histories that nodes have kept of merged shards. */
-  final Map<Integer, History> merged = new TreeMap<>();
+  final Map<Integer, ReplicaHistory> merged = new TreeMap<>();
 
   public final World world;
   public final Parts parts;

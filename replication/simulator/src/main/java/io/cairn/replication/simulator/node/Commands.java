@@ -2,11 +2,11 @@ package io.cairn.replication.simulator.node;
 
 import io.cairn.replication.core.command.Command;
 import io.cairn.replication.core.command.CommandRun;
-import io.cairn.replication.core.command.Layout;
+import io.cairn.replication.core.command.ShardLayout;
 import io.cairn.replication.core.command.Reply;
-import io.cairn.replication.core.command.Stage;
+import io.cairn.replication.core.command.CommandPhase;
 import io.cairn.replication.core.command.WriteId;
-import io.cairn.replication.core.command.Written;
+import io.cairn.replication.core.command.CommittedOperations;
 import io.cairn.replication.core.commit.CommitNode;
 import io.cairn.replication.core.commit.Coordinator;
 import io.cairn.replication.core.commit.DistributedCommand;
@@ -18,7 +18,7 @@ import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.LogRecord;
-import io.cairn.replication.core.replica.Guard;
+import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.core.replica.PendingTail;
 import io.cairn.replication.core.replica.ReadBarrier;
 import io.cairn.replication.core.replica.ReplicaStatus;
@@ -75,12 +75,12 @@ final class Commands implements CommitNode {
         run.lease() == 0
             ? run.command()
             : run.command().fencedBy(() -> process.notes().holds(run.lease()));
-    Layout layout = new Layout(process.shards().table());
+    ShardLayout layout = new ShardLayout(process.shards().table());
     Consumer<Reply> caller = reply -> client.accept(respond(command, parts.reply(reply)));
     if (layout.shardOf(command.decidingKey()) != replica.shard()) {
       caller.accept(Reply.Unconfirmed.refused(WriteResult.Refusal.MOVED));
     } else if (layout.isInOneShard(command)) {
-      run(command, new Stage.Whole(run.id()), run.scanned(), caller);
+      run(command, new CommandPhase.Whole(run.id()), run.scanned(), caller);
     } else {
       Host host = new Host(command, null, run.scanned());
       new DistributedCommand(
@@ -91,7 +91,7 @@ final class Commands implements CommitNode {
 
   private void run(
       Command command,
-      Stage stage,
+      CommandPhase stage,
       Map<String, @Nullable Versioned> scanned,
       Consumer<Reply> caller) {
     Host host = new Host(command, stage, scanned);
@@ -133,7 +133,7 @@ final class Commands implements CommitNode {
   }
 
   @Override
-  public void propose(Guard guard, WriteId id, Consumer<WriteResult> answer) {
+  public void propose(WriteGuard guard, WriteId id, Consumer<WriteResult> answer) {
     propose("commit", new WatchedGuard(guard, Map.of()), id, answer);
   }
 
@@ -145,15 +145,15 @@ final class Commands implements CommitNode {
   }
 
   @Override
-  public void recall(long offset, Consumer<Written> answer) {
+  public void recall(long offset, Consumer<CommittedOperations> answer) {
     Host host = new Host(new Command(List.of(), List.of(), List.of()), null, Map.of());
-    requests.later(() -> answer.accept(Written.recall(host, offset)));
+    requests.later(() -> answer.accept(CommittedOperations.recall(host, offset)));
   }
 
   @Override
-  public void end(int shard, TransactionId id, boolean commit, Consumer<Written> done) {
+  public void end(int shard, TransactionId id, boolean commit, Consumer<CommittedOperations> done) {
     if (process.shards().table().isMerged(shard)) {
-      done.accept(Written.UNKNOWN);
+      done.accept(CommittedOperations.UNKNOWN);
     } else {
       call(shard, (other, answer) -> other.participant.end(id, commit, answer), done);
     }
@@ -201,7 +201,7 @@ final class Commands implements CommitNode {
   /** The replica as one command sees it. Checks what the command reads. */
   private final class Host implements DistributedCommand.Host {
     private final Command command;
-    private final @Nullable Stage stage;
+    private final @Nullable CommandPhase stage;
     private final Map<String, @Nullable Versioned> scanned;
     private final StrongRead read;
 
@@ -211,7 +211,7 @@ final class Commands implements CommitNode {
     /**
      * @param stage null in the deciding shard of a command over several
      */
-    Host(Command command, @Nullable Stage stage, Map<String, @Nullable Versioned> scanned) {
+    Host(Command command, @Nullable CommandPhase stage, Map<String, @Nullable Versioned> scanned) {
       this.command = command;
       this.stage = stage;
       this.scanned = scanned;
@@ -234,7 +234,7 @@ final class Commands implements CommitNode {
     }
 
     @Override
-    public void propose(Guard guard, WriteId id, Consumer<WriteResult> answer) {
+    public void propose(WriteGuard guard, WriteId id, Consumer<WriteResult> answer) {
       Map<String, @Nullable Versioned> own = new TreeMap<>(scanned);
       own.keySet().retainAll(Keys.within(KeySelection.of(command.scanned()).and(ownKeys())));
       WatchedGuard watched = new WatchedGuard(parts.guard(guard, command, stage), own);
@@ -261,7 +261,7 @@ final class Commands implements CommitNode {
     @Override
     public void prepare(int shard, TransactionId id, Command part, Consumer<Reply> reply) {
       call(
-          shard, (other, answer) -> other.run(part, new Stage.Prepare(id), scanned, answer), reply);
+          shard, (other, answer) -> other.run(part, new CommandPhase.Prepare(id), scanned, answer), reply);
     }
 
     @Override

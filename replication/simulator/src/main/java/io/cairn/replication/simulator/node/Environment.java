@@ -1,6 +1,6 @@
 package io.cairn.replication.simulator.node;
 
-import io.cairn.replication.core.cluster.Usage;
+import io.cairn.replication.core.cluster.NodeUsage;
 import io.cairn.replication.core.record.Key;
 import java.util.List;
 
@@ -21,7 +21,7 @@ public class Environment {
   }
 
   /** Returns the usage that a node reports, given that of its few simulated keys and clients. */
-  public Usage usage(int nodeId, Usage measured) {
+  public NodeUsage usage(int nodeId, NodeUsage measured) {
     return measured;
   }
 }

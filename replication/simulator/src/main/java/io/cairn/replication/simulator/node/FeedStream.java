@@ -1,15 +1,15 @@
 package io.cairn.replication.simulator.node;
 
 import io.cairn.replication.core.Invariant;
-import io.cairn.replication.core.feed.Continuation;
+import io.cairn.replication.core.feed.FeedResolver;
 import io.cairn.replication.core.feed.FeedRefusal;
 import io.cairn.replication.core.feed.FeedSource;
-import io.cairn.replication.core.feed.Obstacle;
-import io.cairn.replication.core.feed.Opening;
+import io.cairn.replication.core.feed.FeedStopReason;
+import io.cairn.replication.core.feed.FeedOpenResult;
 import io.cairn.replication.core.feed.ShardFeed;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.position.Cursor;
-import io.cairn.replication.core.position.Place;
+import io.cairn.replication.core.position.FeedPosition;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.record.OperationCursor;
@@ -53,7 +53,7 @@ public final class FeedStream implements ShardFeed.Sink {
   private final Map<ShardFeed, FeedHost> feeds = new LinkedHashMap<>();
   private final ArrayDeque<ShardFeed> awake = new ArrayDeque<>();
   private final List<Item> items = new ArrayList<>();
-  private List<Place> waiting = List.of();
+  private List<FeedPosition> waiting = List.of();
   private @Nullable ShardFeed reading;
   private boolean waitsForClient;
   private boolean turnIsDue;
@@ -80,17 +80,17 @@ public final class FeedStream implements ShardFeed.Sink {
           FeedHost host = hostOrNull(shard);
           return host == null ? null : host.source;
         };
-    Opening opening =
+    FeedOpenResult opening =
         parts.openFeed(
             table,
             sources,
             from,
             cursor -> {
-              Continuation continuation =
-                  new Continuation(table, process.nodeId(), sources, watched, shards);
-              return cursor == null ? continuation.begin(true) : continuation.resume(cursor);
+              FeedResolver feedResolver =
+                  new FeedResolver(table, process.nodeId(), sources, watched, shards);
+              return cursor == null ? feedResolver.begin(true) : feedResolver.resume(cursor);
             });
-    if (opening instanceof Opening.Accepted accepted) {
+    if (opening instanceof FeedOpenResult.Accepted accepted) {
       waiting = accepted.waiting();
       for (ShardFeed feed : accepted.feeds()) {
         FeedHost host = Invariant.checkPresent(hostOrNull(feed.shard()), "a replica that serves");
@@ -160,8 +160,8 @@ public final class FeedStream implements ShardFeed.Sink {
     room = process.chance.between(1, 5);
     reading = feed;
     ShardFeed.Progress progress = feed.advance(host.source, this);
-    Obstacle obstacle = feed.obstacleOrNull();
-    if (obstacle != null && obstacle != Obstacle.AHEAD) {
+    FeedStopReason obstacle = feed.obstacleOrNull();
+    if (obstacle != null && obstacle != FeedStopReason.AHEAD) {
       send(feed, FeedRefusal.of(obstacle, feed.place().bound()));
       end();
       return;
@@ -179,7 +179,7 @@ public final class FeedStream implements ShardFeed.Sink {
 
   private void send(@Nullable ShardFeed stopped, @Nullable FeedRefusal end) {
     ClusterMetadata table = process.shards().table();
-    List<Place> places = new ArrayList<>(waiting);
+    List<FeedPosition> places = new ArrayList<>(waiting);
     feeds.forEach((feed, host) ->
         places.addAll(
             feed == stopped

@@ -1,6 +1,6 @@
 package io.cairn.replication.simulator.node;
 
-import io.cairn.replication.core.host.History;
+import io.cairn.replication.core.host.ReplicaHistory;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.replica.CommitMark;
@@ -26,7 +26,7 @@ public final class Folder {
   CommitMark mark = CommitMark.NONE;
 
   /** The history that was saved before the last trim. Kept only in runs with bit rot. */
-  History epochs = History.NONE;
+  ReplicaHistory epochs = ReplicaHistory.NONE;
 
   /** False if the store has made room for a copy. */
   boolean hasStore = true;

@@ -1,6 +1,6 @@
 package io.cairn.replication.simulator.node;
 
-import io.cairn.replication.core.host.History;
+import io.cairn.replication.core.host.ReplicaHistory;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.simulator.world.SimulatedLog;
@@ -74,7 +74,7 @@ final class HeldShard {
     return process.cluster.parts.verifiesCopies() ? null : copy.rotten();
   }
 
-  History history() {
+  ReplicaHistory history() {
     return process.cluster.parts.history(folder.epochs, log);
   }
 

@@ -3,13 +3,13 @@ package io.cairn.replication.simulator.node;
 import io.cairn.replication.core.Timeouts;
 import io.cairn.replication.core.cluster.ClusterHost;
 import io.cairn.replication.core.cluster.ClusterMember;
-import io.cairn.replication.core.cluster.Contact;
-import io.cairn.replication.core.cluster.Hearsay;
+import io.cairn.replication.core.cluster.ClusterConnectivity;
+import io.cairn.replication.core.cluster.MetadataGossip;
 import io.cairn.replication.core.cluster.Heartbeat;
-import io.cairn.replication.core.cluster.Idleness;
+import io.cairn.replication.core.cluster.IdleDetector;
 import io.cairn.replication.core.cluster.LinkStatus;
 import io.cairn.replication.core.cluster.Readiness;
-import io.cairn.replication.core.cluster.Usage;
+import io.cairn.replication.core.cluster.NodeUsage;
 import io.cairn.replication.core.link.LinkReport;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
@@ -20,7 +20,7 @@ import io.cairn.replication.core.metadata.LogEnd;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ReplicaChange;
-import io.cairn.replication.core.metadata.StandAside;
+import io.cairn.replication.core.metadata.StandAsidePolicy;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.replica.Input;
 import io.cairn.replication.core.replica.PeerMessage;
@@ -50,15 +50,15 @@ public final class MemberWiring implements Wiring, ClusterHost {
   final ClusterMember member;
 
   private final Cluster cluster;
-  private final Hearsay hearsay;
-  private final Idleness idleness;
+  private final MetadataGossip gossip;
+  private final IdleDetector idleness;
 
   /** The processes whose replicas have sent something since the last tick, by node. */
   private final SortedMap<Integer, ProcessId> senders = new TreeMap<>();
 
   private ClusterMetadata metadata = ClusterMetadata.empty();
-  private final Contact contact = new Contact();
-  private List<String> unreadyBecause = List.of(Readiness.NOT_TAKEN_IN);
+  private final ClusterConnectivity connectivity = new ClusterConnectivity();
+  private List<String> readinessProblems = List.of(Readiness.NOT_TAKEN_IN);
   private boolean isGateOpen;
   private long ticks;
   private int sleptTicks;
@@ -68,9 +68,9 @@ public final class MemberWiring implements Wiring, ClusterHost {
     cluster = process.cluster;
     quorum = new RaftMember(process);
     links = new PeerLinks(this);
-    hearsay = new Hearsay(process.nodeId(), quorum, process::nanos);
+    gossip = new MetadataGossip(process.nodeId(), quorum, process::nanos);
     Timeouts timeouts = process.world.shape.timeouts();
-    idleness = new Idleness(timeouts.failureTicks());
+    idleness = new IdleDetector(timeouts.failureTicks());
     member =
         new ClusterMember(
             new ClusterMember.Setup(
@@ -80,7 +80,7 @@ public final class MemberWiring implements Wiring, ClusterHost {
                 timeouts,
                 LinkReport.Distant.UNSET,
                 true),
-            hearsay,
+            gossip,
             idleness,
             this,
             cluster.parts.reportsLinks(process.nodeId()) ? links : null);
@@ -90,7 +90,7 @@ public final class MemberWiring implements Wiring, ClusterHost {
     return metadata;
   }
 
-  public StandAside standAside() {
+  public StandAsidePolicy standAside() {
     return member.controller().standAside();
   }
 
@@ -103,7 +103,7 @@ public final class MemberWiring implements Wiring, ClusterHost {
   }
 
   public boolean isController() {
-    return hearsay.isController();
+    return gossip.isController();
   }
 
   public boolean isResting() {
@@ -111,8 +111,8 @@ public final class MemberWiring implements Wiring, ClusterHost {
   }
 
   /** Returns the answer to the last readiness probe. */
-  public List<String> unreadyBecause() {
-    return unreadyBecause;
+  public List<String> readinessProblems() {
+    return readinessProblems;
   }
 
   public boolean acceptsClients() {
@@ -127,7 +127,7 @@ public final class MemberWiring implements Wiring, ClusterHost {
         metadata,
         cluster.voters(),
         Set.of(),
-        contact.outdatedBecause(self, linkStatus(), metadata, nanos()),
+        connectivity.outdatedReasons(self, linkStatus(), metadata, nanos()),
         linkStatus().aside().get(self),
         shard -> {
           RunningReplica replica = process.shards().replicaOrNull(shard);
@@ -165,10 +165,10 @@ public final class MemberWiring implements Wiring, ClusterHost {
       sleptTicks = 0;
     }
     if (++ticks % PROBE_TICKS == 0) {
-      unreadyBecause = probe();
+      readinessProblems = probe();
     }
     if (ticks % GATE_TICKS == 0) {
-      isGateOpen = unreadyBecause.isEmpty();
+      isGateOpen = readinessProblems.isEmpty();
     }
   }
 
@@ -287,7 +287,7 @@ public final class MemberWiring implements Wiring, ClusterHost {
   }
 
   @Override
-  public Usage usage() {
+  public NodeUsage usage() {
     return process.agent().usage();
   }
 
@@ -309,13 +309,13 @@ public final class MemberWiring implements Wiring, ClusterHost {
   }
 
   @Override
-  public void sendHearsay(int nodeId, Heartbeat heartbeat, @Nullable ClusterMetadata newer) {
+  public void sendGossip(int nodeId, Heartbeat heartbeat, @Nullable ClusterMetadata newer) {
     links
         .to(nodeId)
         .sendHeartbeat(other -> {
-          other.hearsay.onController(process.nodeId());
+          other.gossip.onController(process.nodeId());
           if (newer != null) {
-            other.onHearsay(newer);
+            other.onGossip(newer);
           }
         });
     sendHeartbeat(nodeId, heartbeat);
@@ -323,11 +323,11 @@ public final class MemberWiring implements Wiring, ClusterHost {
 
   @Override
   public void relay(ProcessId to, ClusterMetadata newer) {
-    links.send(to.nodeId(), 0, other -> other.onHearsay(newer));
+    links.send(to.nodeId(), 0, other -> other.onGossip(newer));
   }
 
-  private void onHearsay(ClusterMetadata told) {
-    hearsay.onMetadata(told);
+  private void onGossip(ClusterMetadata told) {
+    gossip.onMetadata(told);
     process.onMetadata(told);
   }
 

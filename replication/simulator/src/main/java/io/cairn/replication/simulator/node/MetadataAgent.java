@@ -2,7 +2,7 @@ package io.cairn.replication.simulator.node;
 
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.cluster.Heartbeat;
-import io.cairn.replication.core.cluster.Usage;
+import io.cairn.replication.core.cluster.NodeUsage;
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
@@ -49,7 +49,7 @@ final class MetadataAgent implements QuorumView {
   private final DiskHealth disk = new DiskHealth(TICK_MILLIS, DiskHealth.SICK_AFTER_MILLIS);
   private Registration.Standing standing = Registration.Standing.MAY_REGISTER;
   private @Nullable ClusterMetadata known;
-  private Usage usage = Usage.UNKNOWN;
+  private NodeUsage usage = NodeUsage.UNKNOWN;
   private long ticks;
 
   MetadataAgent(SimulatedProcess process, Registration registration) {
@@ -182,10 +182,10 @@ final class MetadataAgent implements QuorumView {
       }
     }
     usage =
-        cluster.environment.usage(process.nodeId(), new Usage(DISK, false, false, led, Set.of()));
+        cluster.environment.usage(process.nodeId(), new NodeUsage(DISK, false, false, led, Set.of()));
   }
 
-  Usage usage() {
+  NodeUsage usage() {
     return usage;
   }
 

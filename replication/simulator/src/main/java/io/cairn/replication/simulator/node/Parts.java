@@ -2,33 +2,33 @@ package io.cairn.replication.simulator.node;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.cairn.replication.core.cluster.NoteRounds;
-import io.cairn.replication.core.cluster.PlannedMoves;
+import io.cairn.replication.core.cluster.BackupNoteReplicator;
+import io.cairn.replication.core.cluster.LeaderDrain;
 import io.cairn.replication.core.command.Command;
 import io.cairn.replication.core.command.Reply;
-import io.cairn.replication.core.command.Stage;
+import io.cairn.replication.core.command.CommandPhase;
 import io.cairn.replication.core.commit.CommitNode;
 import io.cairn.replication.core.feed.FeedSource;
-import io.cairn.replication.core.feed.Opening;
+import io.cairn.replication.core.feed.FeedOpenResult;
 import io.cairn.replication.core.feed.ShardFeed;
-import io.cairn.replication.core.host.Adoption;
-import io.cairn.replication.core.host.History;
-import io.cairn.replication.core.host.Host;
-import io.cairn.replication.core.host.Remains;
+import io.cairn.replication.core.host.ReplicaReconciler;
+import io.cairn.replication.core.host.ReplicaHistory;
+import io.cairn.replication.core.host.ReconcilerHost;
+import io.cairn.replication.core.host.DamagedReplicaState;
 import io.cairn.replication.core.link.LinkReport;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.DiskHealth;
 import io.cairn.replication.core.metadata.MetadataChange;
-import io.cairn.replication.core.metadata.StandAside;
+import io.cairn.replication.core.metadata.StandAsidePolicy;
 import io.cairn.replication.core.position.Cursor;
 import io.cairn.replication.core.position.Frontier;
-import io.cairn.replication.core.position.Place;
+import io.cairn.replication.core.position.FeedPosition;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.replica.FolderCheck;
-import io.cairn.replication.core.replica.Guard;
+import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.simulator.world.Keys;
 import io.cairn.replication.simulator.world.Machine;
 import io.cairn.replication.simulator.world.SimulatedDisk;
@@ -87,7 +87,7 @@ public class Parts {
     return true;
   }
 
-  /** False if a leader's ISR is proposed without asking {@link StandAside#keepMajorityOrNull}. */
+  /** False if a leader's ISR is proposed without asking {@link StandAsidePolicy#keepMajorityOrNull}. */
   public boolean keepsMajority() {
     return true;
   }
@@ -97,7 +97,7 @@ public class Parts {
     return measured;
   }
 
-  /** False if the change is proposed without asking {@link PlannedMoves}. */
+  /** False if the change is proposed without asking {@link LeaderDrain}. */
   public boolean preparesMoves(MetadataChange change) {
     return true;
   }
@@ -110,7 +110,7 @@ public class Parts {
   }
 
   /** Decides whether a restore may write. */
-  public boolean holdsLease(NoteRounds rounds, BooleanSupplier isInNotes) {
+  public boolean holdsLease(BackupNoteReplicator rounds, BooleanSupplier isInNotes) {
     return rounds.isTrusted() && isInNotes.getAsBoolean();
   }
 
@@ -130,12 +130,12 @@ public class Parts {
   }
 
   /** Returns the history of a log, given the one that was saved before its last trim. */
-  public History history(History saved, SimulatedLog log) {
-    return saved.continuedBy(History.of(log));
+  public ReplicaHistory history(ReplicaHistory saved, SimulatedLog log) {
+    return saved.continuedBy(ReplicaHistory.of(log));
   }
 
   /** Returns what a repair knows of a damaged replica. */
-  public Remains remains(Remains known) {
+  public DamagedReplicaState remains(DamagedReplicaState known) {
     return known;
   }
 
@@ -149,8 +149,8 @@ public class Parts {
     return true;
   }
 
-  /** Called when a node gets metadata, before its {@link Adoption} does. */
-  public void beforeAdoption(Host host, ClusterMetadata metadata) {}
+  /** Called when a node gets metadata, before its {@link ReplicaReconciler} does. */
+  public void beforeReconciling(ReconcilerHost host, ClusterMetadata metadata) {}
 
   /** Returns the content with which the new shard of a split begins. */
   public Snapshot fork(SimulatedStore store, SimulatedLog log) {
@@ -193,7 +193,7 @@ public class Parts {
    *
    * @param stage null in the deciding shard of a command over several
    */
-  public Guard guard(Guard guard, Command command, @Nullable Stage stage) {
+  public WriteGuard guard(WriteGuard guard, Command command, @Nullable CommandPhase stage) {
     return guard;
   }
 
@@ -224,21 +224,21 @@ public class Parts {
    *
    * @param from null to begin with a snapshot
    */
-  public Opening openFeed(
+  public FeedOpenResult openFeed(
       ClusterMetadata metadata,
       IntFunction<@Nullable FeedSource> sources,
       @Nullable Cursor from,
-      Function<@Nullable Cursor, Opening> continuation) {
+      Function<@Nullable Cursor, FeedOpenResult> continuation) {
     return continuation.apply(from);
   }
 
   /** Returns the place that a node reports in a message, given the true one. */
-  public Place feedPlace(Place place, FeedSource source) {
+  public FeedPosition feedPlace(FeedPosition place, FeedSource source) {
     return place;
   }
 
   /** Returns the places of a feed that has stopped. */
-  public List<Place> lastPlaces(ShardFeed feed, ClusterMetadata metadata) {
+  public List<FeedPosition> lastPlaces(ShardFeed feed, ClusterMetadata metadata) {
     return feed.lastPlaces(metadata);
   }
 

@@ -10,7 +10,7 @@ import io.cairn.replication.core.replica.Effect;
 import io.cairn.replication.core.replica.Input;
 import io.cairn.replication.core.replica.Proposal;
 import io.cairn.replication.core.replica.ReplicaStatus;
-import io.cairn.replication.core.replica.Start;
+import io.cairn.replication.core.replica.RecoveredState;
 import io.cairn.replication.simulator.check.ReplicaChecks;
 import io.cairn.replication.simulator.check.Waiter;
 import io.cairn.replication.simulator.world.Chance;
@@ -69,8 +69,8 @@ public final class RunningReplica {
     chance = process.chance;
     store = held.folder.store;
     SimulatedLog log = held.log;
-    Start start =
-        new Start(
+    RecoveredState start =
+        new RecoveredState(
             log.startOffset(),
             log.endOffset(),
             log.lastRecordCrc(),

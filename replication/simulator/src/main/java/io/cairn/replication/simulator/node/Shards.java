@@ -1,9 +1,9 @@
 package io.cairn.replication.simulator.node;
 
 import io.cairn.replication.core.Invariant;
-import io.cairn.replication.core.host.Adoption;
-import io.cairn.replication.core.host.History;
-import io.cairn.replication.core.host.Host;
+import io.cairn.replication.core.host.ReplicaReconciler;
+import io.cairn.replication.core.host.ReplicaHistory;
+import io.cairn.replication.core.host.ReconcilerHost;
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ShardKeys;
@@ -21,12 +21,12 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The shards of a process. It does the IO for the product's {@link Adoption}. */
-public final class Shards implements Host {
+/** The shards of a process. It does the IO for the product's {@link ReplicaReconciler}. */
+public final class Shards implements ReconcilerHost {
   private final SimulatedProcess process;
   private final Cluster cluster;
   private final World world;
-  private final Adoption adoption;
+  private final ReplicaReconciler reconciler;
   private final SimulatedRepairs repairs;
   private final SortedMap<Integer, HeldShard> held = new TreeMap<>();
 
@@ -46,8 +46,8 @@ public final class Shards implements Host {
     this.process = process;
     cluster = process.cluster;
     world = process.world;
-    adoption = new Adoption(process.self(), this);
-    repairs = new SimulatedRepairs(process, this, adoption);
+    reconciler = new ReplicaReconciler(process.self(), this);
+    repairs = new SimulatedRepairs(process, this, reconciler);
     opensEarly = world.chance.coin();
   }
 
@@ -140,8 +140,8 @@ public final class Shards implements Host {
       held.values().forEach(HeldShard::open);
       open |= held.isEmpty();
     }
-    cluster.parts.beforeAdoption(this, metadata);
-    adoption.onMetadata(metadata, process.nanos());
+    cluster.parts.beforeReconciling(this, metadata);
+    reconciler.onMetadata(metadata, process.nanos());
     advanceIn(process.handOffMicros());
   }
 
@@ -160,7 +160,7 @@ public final class Shards implements Host {
           () -> {
             advanceIsDue = false;
             repairs.advance();
-            if (!adoption.advance(process.nanos())) {
+            if (!reconciler.advance(process.nanos())) {
               advanceIn(world.chance.between(200, 20_000));
             }
           });
@@ -284,8 +284,8 @@ public final class Shards implements Host {
     world.countIf(newest != null, Event.MOVES);
     HeldShard gone = held.remove(shard);
     if (gone != null && newest == null && world.shape.has(Trait.BIT_ROT)) {
-      History history = gone.history();
-      if (history.lastEpoch() == History.of(cluster.metadata(), shard).lastEpoch()) {
+      ReplicaHistory history = gone.history();
+      if (history.lastEpoch() == ReplicaHistory.of(cluster.metadata(), shard).lastEpoch()) {
         cluster.merged.put(shard, history);
       }
     }
@@ -301,7 +301,7 @@ public final class Shards implements Host {
           if (!needsSpace || process.disk().space != LogSpace.EXHAUSTED) {
             work.run();
           }
-          adoption.onJobEnded(shard);
+          reconciler.onJobEnded(shard);
           advanceIn(1);
         });
   }

@@ -3,8 +3,8 @@ package io.cairn.replication.simulator.node;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.replica.ExpirySweep;
-import io.cairn.replication.core.replica.Guard;
-import io.cairn.replication.core.replica.Look;
+import io.cairn.replication.core.replica.WriteGuard;
+import io.cairn.replication.core.replica.KeyLookup;
 import io.cairn.replication.core.replica.Proposal;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.WriteResult;
@@ -67,17 +67,17 @@ final class SimulatedExpiry implements ExpirySweep.Node {
   }
 
   @Override
-  public Look look(Key key) {
-    Look look = Look.at(status(), replica.machine().replica.pendingTail(), key);
+  public KeyLookup look(Key key) {
+    KeyLookup lookup = KeyLookup.at(status(), replica.machine().replica.pendingTail(), key);
     Versioned stored = replica.held.folder.store.get(Keys.text(key));
-    return look.found(0) == null ? look.inStore(0, stored == null ? null : stored.entry()) : look;
+    return lookup.found(0) == null ? lookup.inStore(0, stored == null ? null : stored.entry()) : lookup;
   }
 
   @Override
-  public void propose(Guard guard, Consumer<WriteResult> answer) {
-    WatchedGuard judgement = new WatchedGuard(guard, Map.of());
-    Waiter write = new Waiter(Waiter.EXPIRY, judgement, result -> onAnswer(answer, result));
-    proposals.add(new Proposal(judgement.guard(), Operation.NO_CLIENT, 0, 0, true, write));
+  public void propose(WriteGuard guard, Consumer<WriteResult> answer) {
+    WatchedGuard evaluation = new WatchedGuard(guard, Map.of());
+    Waiter write = new Waiter(Waiter.EXPIRY, evaluation, result -> onAnswer(answer, result));
+    proposals.add(new Proposal(evaluation.guard(), Operation.NO_CLIENT, 0, 0, true, write));
   }
 
   private void onAnswer(Consumer<WriteResult> answer, WriteResult result) {

@@ -1,6 +1,6 @@
 package io.cairn.replication.simulator.node;
 
-import io.cairn.replication.core.cluster.PlannedMoves;
+import io.cairn.replication.core.cluster.LeaderDrain;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.replica.Input;
@@ -8,14 +8,14 @@ import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.simulator.world.Event;
 import org.jspecify.annotations.Nullable;
 
-/** Does the I/O for the product's {@link PlannedMoves} in one process. */
-final class SimulatedMoves implements PlannedMoves.Host {
+/** Does the I/O for the product's {@link LeaderDrain} in one process. */
+final class SimulatedMoves implements LeaderDrain.Host {
   private final SimulatedProcess process;
-  private final PlannedMoves moves;
+  private final LeaderDrain moves;
 
   SimulatedMoves(SimulatedProcess process) {
     this.process = process;
-    moves = new PlannedMoves(process.nodeId(), process::after, this);
+    moves = new LeaderDrain(process.nodeId(), process::after, this);
   }
 
   /** Runs the task when the change may be proposed. */

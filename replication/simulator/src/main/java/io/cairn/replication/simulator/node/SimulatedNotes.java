@@ -1,31 +1,31 @@
 package io.cairn.replication.simulator.node;
 
-import io.cairn.replication.core.cluster.NoteRounds;
+import io.cairn.replication.core.cluster.BackupNoteReplicator;
 import io.cairn.replication.simulator.world.Trait;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
 /**
- * Does the I/O for the product's {@link NoteRounds} in one process. All simulated restores have the
+ * Does the I/O for the product's {@link BackupNoteReplicator} in one process. All simulated restores have the
  * same keys, and get growing leases. So the notes are one number: the newest lease.
  */
-public final class SimulatedNotes implements NoteRounds.Host {
+public final class SimulatedNotes implements BackupNoteReplicator.Host {
   private static final int TIMEOUT_MILLIS = 10_000;
 
   private final SimulatedProcess process;
-  private final NoteRounds rounds;
+  private final BackupNoteReplicator rounds;
   private long newestLease;
 
   SimulatedNotes(SimulatedProcess process) {
     this.process = process;
     newestLease = process.disk().newestLease;
     rounds =
-        new NoteRounds(process.nodeId(), process.agent(), process::nanos, process::after, this);
+        new BackupNoteReplicator(process.nodeId(), process.agent(), process::nanos, process::after, this);
   }
 
   void start() {
     if (process.world.shape.has(Trait.OVERLAPPING_RESTORES)) {
-      process.every(NoteRounds.EXCHANGE_EVERY_MILLIS, () -> rounds.exchangeWithNext(this::save));
+      process.every(BackupNoteReplicator.EXCHANGE_EVERY_MILLIS, () -> rounds.exchangeWithNext(this::save));
     }
   }
 
@@ -33,7 +33,7 @@ public final class SimulatedNotes implements NoteRounds.Host {
     return process.cluster.parts.holdsLease(rounds, () -> lease == newestLease);
   }
 
-  /** Begins a restore. The callbacks are those of {@link NoteRounds#gather}. */
+  /** Begins a restore. The callbacks are those of {@link BackupNoteReplicator#gather}. */
   public void grant(long lease, IntConsumer then, Runnable otherwise) {
     rounds.gather(
         _ -> {

@@ -2,11 +2,11 @@ package io.cairn.replication.simulator.node;
 
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.commit.Outcome;
-import io.cairn.replication.core.host.Adoption;
-import io.cairn.replication.core.host.History;
-import io.cairn.replication.core.host.Remains;
+import io.cairn.replication.core.host.ReplicaReconciler;
+import io.cairn.replication.core.host.ReplicaHistory;
+import io.cairn.replication.core.host.DamagedReplicaState;
 import io.cairn.replication.core.host.RepairHost;
-import io.cairn.replication.core.host.Repairs;
+import io.cairn.replication.core.host.ReplicaRepairs;
 import io.cairn.replication.core.log.EpochHistory;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ClusterMetadata;
@@ -28,7 +28,7 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Does the IO for the product's {@link Repairs}, and scrubs the folders of a process. */
+/** Does the IO for the product's {@link ReplicaRepairs}, and scrubs the folders of a process. */
 final class SimulatedRepairs implements RepairHost {
   private static final int COPY_LIMIT_MICROS = 600_000;
 
@@ -37,7 +37,7 @@ final class SimulatedRepairs implements RepairHost {
   private final World world;
   private final Chance chance;
   private final NodeDisk disk;
-  private final Repairs repairs;
+  private final ReplicaRepairs repairs;
 
   /** The copies for shards that have no folder yet. */
   private final Map<Integer, Snapshot> firstCopies = new TreeMap<>();
@@ -45,13 +45,13 @@ final class SimulatedRepairs implements RepairHost {
   /** By shard, the offset from which a replica has saved all its records when it stopped. */
   private final Map<Integer, Long> savedFrom = new TreeMap<>();
 
-  SimulatedRepairs(SimulatedProcess process, Shards shards, Adoption adoption) {
+  SimulatedRepairs(SimulatedProcess process, Shards shards, ReplicaReconciler reconciler) {
     this.process = process;
     this.shards = shards;
     world = process.world;
     chance = world.chance;
     disk = process.disk();
-    repairs = new Repairs(process.self(), adoption, this);
+    repairs = new ReplicaRepairs(process.self(), reconciler, this);
   }
 
   void advance() {
@@ -181,7 +181,7 @@ final class SimulatedRepairs implements RepairHost {
       hasEnded = true;
       Folder folder = disk.folders.get(agreed.shard());
       if (outcome == Outcome.DONE && folder != null) {
-        History successor = Invariant.checkPresent(made, "a copy").history();
+        ReplicaHistory successor = Invariant.checkPresent(made, "a copy").history();
         if (maybeDeleteStore(agreed.shard(), folder, successor)) {
           end(agreed.shard(), Outcome.FAILED); // the transfer is interrupted
           return;
@@ -225,7 +225,7 @@ final class SimulatedRepairs implements RepairHost {
     job(
         shard,
         () -> {
-          History successor = historyOrNull(shard);
+          ReplicaHistory successor = historyOrNull(shard);
           if (successor == null) {
             return Outcome.FAILED;
           }
@@ -237,14 +237,14 @@ final class SimulatedRepairs implements RepairHost {
   }
 
   /** Returns what the shard's leader has, or had when it was merged. Null if it does not tell. */
-  private @Nullable History historyOrNull(int shard) {
+  private @Nullable ReplicaHistory historyOrNull(int shard) {
     ClusterMetadata metadata = process.cluster.metadata();
     ShardMetadata agreed = metadata.shards().get(shard);
     if (agreed == null) {
-      History kept = process.cluster.merged.getOrDefault(shard, History.NONE);
+      ReplicaHistory kept = process.cluster.merged.getOrDefault(shard, ReplicaHistory.NONE);
       return kept.lastEpoch() == 0 && isSoundSomewhere(shard)
           ? null
-          : kept.continuedBy(History.of(metadata, shard));
+          : kept.continuedBy(ReplicaHistory.of(metadata, shard));
     }
     SimulatedProcess source =
         agreed.hasLeader() ? process.cluster.node(agreed.leader()).processOrNull() : null;
@@ -268,12 +268,12 @@ final class SimulatedRepairs implements RepairHost {
   }
 
   /** Sometimes the copy does not fit beside the old store. */
-  private boolean maybeDeleteStore(int shard, Folder folder, History successor) {
+  private boolean maybeDeleteStore(int shard, Folder folder, ReplicaHistory successor) {
     boolean deletes =
         folder.hasStore
             && !folder.hasDiverged
             && !world.isLiveness()
-            && Repairs.isDispensable(process.agent().known(), shard, process.nodeId())
+            && ReplicaRepairs.isDispensable(process.agent().known(), shard, process.nodeId())
             && chance.coin()
             && leftoversOrNull(shard, folder, successor) != null;
     if (deletes) {
@@ -284,7 +284,7 @@ final class SimulatedRepairs implements RepairHost {
     return deletes;
   }
 
-  private void maybeSetAside(int shard, History successor) {
+  private void maybeSetAside(int shard, ReplicaHistory successor) {
     Folder folder = disk.folders.get(shard);
     if (folder != null && folder.staged == null && folder.hasDiverged) {
       world.count(Event.FILES_SET_ASIDE);
@@ -302,19 +302,19 @@ final class SimulatedRepairs implements RepairHost {
   }
 
   /** Asks the product's rule. A replica that ran may have saved its last records itself. */
-  private @Nullable List<LogRecord> leftoversOrNull(int shard, Folder folder, History successor) {
+  private @Nullable List<LogRecord> leftoversOrNull(int shard, Folder folder, ReplicaHistory successor) {
     SimulatedLog log = new SimulatedLog(folder.log.copy());
     long committed =
         Math.max(log.startOffset(), folder.hasStore ? folder.store.appliedOffset() : 0);
     long end = Math.min(log.endOffset(), savedFrom.getOrDefault(shard, Long.MAX_VALUE));
     CommitMark mark =
         new CommitMark(EpochHistory.epochBefore(log.epochHistory(), committed), committed);
-    History whole = History.of(log);
+    ReplicaHistory whole = ReplicaHistory.of(log);
     Map<Long, Long> ends = new TreeMap<>(whole.epochEnds());
     ends.replace(0L, 0L); // a real node gives epoch 0 only the records whose epoch it cannot tell
-    Remains known =
-        new Remains(
-            new History(ends, whole.startCrcs(), 0),
+    DamagedReplicaState known =
+        new DamagedReplicaState(
+            new ReplicaHistory(ends, whole.startCrcs(), 0),
             mark,
             committed,
             Math.max(end, committed),

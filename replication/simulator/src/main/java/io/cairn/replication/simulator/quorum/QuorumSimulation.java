@@ -1,6 +1,6 @@
 package io.cairn.replication.simulator.quorum;
 
-import io.cairn.replication.core.quorum.MemberLife;
+import io.cairn.replication.core.quorum.MemberLifecycle;
 import io.cairn.replication.core.quorum.MemberState;
 import io.cairn.replication.simulator.world.Failure;
 import java.util.ArrayList;
@@ -202,7 +202,7 @@ final class QuorumSimulation {
   private void step() {
     network.advance(STEP_MILLIS);
     for (SimulatedMember member : members) {
-      if ((network.nowMillis() + member.id * STEP_MILLIS) % MemberLife.TICK_MILLIS == 0) {
+      if ((network.nowMillis() + member.id * STEP_MILLIS) % MemberLifecycle.TICK_MILLIS == 0) {
         member.tick();
       }
     }

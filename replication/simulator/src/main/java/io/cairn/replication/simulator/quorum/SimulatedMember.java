@@ -6,7 +6,7 @@ import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.quorum.FoundingRecord;
 import io.cairn.replication.core.quorum.MemberAnswer;
 import io.cairn.replication.core.quorum.MemberHost;
-import io.cairn.replication.core.quorum.MemberLife;
+import io.cairn.replication.core.quorum.MemberLifecycle;
 import io.cairn.replication.core.quorum.MemberState;
 import io.cairn.replication.simulator.world.Failure;
 import java.util.Collection;
@@ -17,7 +17,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A machine that runs the product's {@link MemberLife}, and may crash after each of its effects.
+ * A machine that runs the product's {@link MemberLifecycle}, and may crash after each of its effects.
  */
 class SimulatedMember implements MemberHost {
 
@@ -33,7 +33,7 @@ class SimulatedMember implements MemberHost {
   /** True from the return of an old copy until its log is discarded or has proved complete. */
   boolean isCopy;
 
-  @Nullable MemberLife life;
+  @Nullable MemberLifecycle life;
   private long incarnation;
   private long startMillis;
   private boolean runsRaft;
@@ -76,14 +76,14 @@ class SimulatedMember implements MemberHost {
       unaware.clear();
       isRevealed = false;
       life =
-          new MemberLife(
+          new MemberLifecycle(
               world.ids.stream().filter(other -> other != id).toList(), inspectDisk(), 1_000, this);
     }
-    input(incarnation, MemberLife::tick);
+    input(incarnation, MemberLifecycle::tick);
   }
 
-  MemberLife.Disk inspectDisk() {
-    return new MemberLife.Disk(
+  MemberLifecycle.Disk inspectDisk() {
+    return new MemberLifecycle.Disk(
         disk.record,
         disk.log != null,
         !disk.newestStarts.isEmpty(),
@@ -91,7 +91,7 @@ class SimulatedMember implements MemberHost {
         Set.copyOf(disk.starts));
   }
 
-  private void input(long ofIncarnation, Consumer<MemberLife> input) {
+  private void input(long ofIncarnation, Consumer<MemberLifecycle> input) {
     try {
       if (life != null && ofIncarnation == incarnation) {
         input.accept(life);
@@ -101,7 +101,7 @@ class SimulatedMember implements MemberHost {
     }
   }
 
-  void soon(Consumer<MemberLife> input) {
+  void soon(Consumer<MemberLifecycle> input) {
     long process = incarnation;
     world.network.after(1, () -> input(process, input));
   }
@@ -122,13 +122,13 @@ class SimulatedMember implements MemberHost {
     disk.isDamaged = disk.log != null;
     if (runsRaft) {
       endRaft();
-      soon(MemberLife::onDamaged);
+      soon(MemberLifecycle::onDamaged);
     }
   }
 
   void onRemoved() {
     endRaft();
-    soon(MemberLife::onRemoved);
+    soon(MemberLifecycle::onRemoved);
   }
 
   private void endRaft() {
@@ -169,7 +169,7 @@ class SimulatedMember implements MemberHost {
                 FeatureLevel.CLUSTER_ID));
   }
 
-  private void hear(MemberLife listener, MemberAnswer answer) {
+  private void hear(MemberLifecycle listener, MemberAnswer answer) {
     long registered = disk.registeredVersion(process());
     boolean reveals =
         answer.newestStart() == 0
@@ -234,7 +234,7 @@ class SimulatedMember implements MemberHost {
         "start",
         () -> {
           if (disk.isDamaged) {
-            soon(MemberLife::onDamaged);
+            soon(MemberLifecycle::onDamaged);
             return;
           }
           if (disk.log == null) {
@@ -256,7 +256,7 @@ class SimulatedMember implements MemberHost {
     }
     boolean hasTimedOut =
         world.network.nowMillis() - startMillis
-            >= MemberLife.UNCHECKED_TICKS * MemberLife.TICK_MILLIS;
+            >= MemberLifecycle.UNCHECKED_TICKS * MemberLifecycle.TICK_MILLIS;
     if (!isCopy || isRevealed || (unaware.size() < world.ids.size() / 2 && !hasTimedOut)) {
       throw new Failure("node " + id + " votes with a disk that has forgotten a vote");
     }

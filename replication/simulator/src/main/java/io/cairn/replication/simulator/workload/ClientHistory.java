@@ -1,6 +1,6 @@
 package io.cairn.replication.simulator.workload;
 
-import io.cairn.replication.core.command.Written;
+import io.cairn.replication.core.command.CommittedOperations;
 import io.cairn.replication.core.replica.Consistency;
 import io.cairn.replication.simulator.check.ClusterTruth;
 import io.cairn.replication.simulator.history.Action;
@@ -77,7 +77,7 @@ final class ClientHistory {
           see(key, write.action.valueAfter());
           complete(
               write,
-              version == Written.UNKNOWN_VERSION
+              version == CommittedOperations.UNKNOWN_VERSION
                   ? Answer.done()
                   : Answer.done().from(response.source(), response.epoch(), version));
         });

@@ -2,7 +2,7 @@ package io.cairn.replication.simulator.workload;
 
 import io.cairn.replication.core.command.Command;
 import io.cairn.replication.core.command.Reply;
-import io.cairn.replication.core.command.Written;
+import io.cairn.replication.core.command.CommittedOperations;
 import io.cairn.replication.core.position.Frontier;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
@@ -201,7 +201,7 @@ final class ClientTransaction {
       Command.Write write = command.writes().get(i);
       long version = versions.get(i);
       String key = Keys.text(write.key());
-      if ((version != Written.UNKNOWN_VERSION || isPrompt)
+      if ((version != CommittedOperations.UNKNOWN_VERSION || isPrompt)
           && !world.hasHappened(Event.FORCED_LEADERS)) {
         check(write, version);
         client.caller.onSeen(key, version);
@@ -209,14 +209,14 @@ final class ClientTransaction {
       // A clear has a version in each of its shards.
       boolean hasOne =
           write.kind() != Command.Write.Kind.CLEAR || client.cluster.metadata().nextNumber() == 1;
-      history.onWritten(response, key, hasOne ? version : Written.UNKNOWN_VERSION);
+      history.onWritten(response, key, hasOne ? version : CommittedOperations.UNKNOWN_VERSION);
     }
   }
 
   /**
    * Fails if a key that the transaction has read was changed before the deciding shard committed.
    */
-  private void requireLocked(Map<String, @Nullable Versioned> found, Written deciding) {
+  private void requireLocked(Map<String, @Nullable Versioned> found, CommittedOperations deciding) {
     int last = deciding.operations().size() - 1;
     if (last < 0 || !Operation.changesOneKey(deciding.operations().get(last))) {
       return;

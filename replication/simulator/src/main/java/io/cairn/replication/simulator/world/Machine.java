@@ -15,7 +15,7 @@ import io.cairn.replication.core.replica.ReplicaOptions;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.ReplicaStatus.Role;
 import io.cairn.replication.core.replica.SessionRead;
-import io.cairn.replication.core.replica.Start;
+import io.cairn.replication.core.replica.RecoveredState;
 import io.cairn.replication.core.replica.WriteResult;
 import java.util.List;
 import java.util.function.Consumer;
@@ -29,9 +29,9 @@ import org.jspecify.annotations.Nullable;
 public class Machine {
   /** The arguments with which a node opens a replica. */
   public record Setup(
-      ProcessId self, int shard, ReplicaOptions options, Start start, NodeBudget.Account account) {
+      ProcessId self, int shard, ReplicaOptions options, RecoveredState start, NodeBudget.Account account) {
     /** For a replica that shares no memory with others. */
-    public Setup(ProcessId self, int shard, ReplicaOptions options, Start start) {
+    public Setup(ProcessId self, int shard, ReplicaOptions options, RecoveredState start) {
       this(self, shard, options, start, new NodeBudget(NodeBudget.Limits.of(options)).open());
     }
   }

@@ -1,6 +1,6 @@
 package io.cairn.replication.simulator.world;
 
-import io.cairn.replication.core.host.History;
+import io.cairn.replication.core.host.ReplicaHistory;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.replica.ShardClock;
 import io.cairn.replication.simulator.world.SimulatedStore.Versioned;
@@ -23,11 +23,11 @@ public record Snapshot(
     long offset,
     int previousCrc,
     long previousEpoch,
-    History history) {
+    ReplicaHistory history) {
 
   public Snapshot(
       Map<String, Versioned> entries, ShardClock.Mark clock, long offset, int crc, long epoch) {
-    this(entries, clock, offset, crc, epoch, History.of(List.of(), epoch, offset));
+    this(entries, clock, offset, crc, epoch, ReplicaHistory.of(List.of(), epoch, offset));
   }
 
   /** The snapshot of a shard without any write. */
@@ -45,8 +45,8 @@ public record Snapshot(
   }
 
   /** Returns this copy with the epochs of its source, as its receiver understands them. */
-  public Snapshot with(History sent) {
-    History known = sent.upTo(previousEpoch, offset);
+  public Snapshot with(ReplicaHistory sent) {
+    ReplicaHistory known = sent.upTo(previousEpoch, offset);
     return new Snapshot(entries, clock, offset, previousCrc, previousEpoch, known);
   }
 

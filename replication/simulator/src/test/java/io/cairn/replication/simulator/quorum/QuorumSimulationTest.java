@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.quorum.FoundingRecord;
-import io.cairn.replication.core.quorum.MemberLife;
+import io.cairn.replication.core.quorum.MemberLifecycle;
 import io.cairn.replication.core.quorum.MemberState;
 import io.cairn.replication.simulator.world.Failure;
 import java.util.List;
@@ -85,9 +85,9 @@ class QuorumSimulationTest {
         (nodeId, simulation) ->
             new SimulatedMember(nodeId, simulation) {
               @Override
-              MemberLife.Disk inspectDisk() {
-                MemberLife.Disk found = super.inspectDisk();
-                return new MemberLife.Disk(
+              MemberLifecycle.Disk inspectDisk() {
+                MemberLifecycle.Disk found = super.inspectDisk();
+                return new MemberLifecycle.Disk(
                     found.record(), found.hasRaftFiles(), found.hasTakenPart(), 0, found.starts());
               }
             });
@@ -113,7 +113,7 @@ class QuorumSimulationTest {
         (nodeId, simulation) ->
             new SimulatedMember(nodeId, simulation) {
               @Override
-              MemberLife.Disk inspectDisk() {
+              MemberLifecycle.Disk inspectDisk() {
                 if (disk.record == null) {
                   disk.record = new FoundingRecord(false, Map.of());
                 }

@@ -294,11 +294,11 @@ public final class Call<Q, A, R extends @Nullable Object> extends CompletableFut
   }
 
   /** Returns how long an unanswered attempt waits before it asks again; not positive to end it. */
-  long patienceNanos(Exchange slow, Node node, Pulse pulse, long sentNanos, long timeoutNanos) {
+  long patienceNanos(Exchange slow, Node node, ConnectionLiveness liveness, long sentNanos, long timeoutNanos) {
     if (route.isToLeader()) {
-      client.waiting().patient().add(slow, this, node, pulse, sentNanos);
+      client.waiting().patient().add(slow, this, node, liveness, sentNanos);
     }
-    return pulse.patienceNanos(sentNanos, timeoutNanos, isUrgent);
+    return liveness.patienceNanos(sentNanos, timeoutNanos, isUrgent);
   }
 
   /** The time left until the call's deadline, at least 1 ns. */

@@ -133,7 +133,7 @@ public final class Detours {
             .filter(other -> other.hasForwarder() && !other.equals(node))
             .map(Node::pulse)
             .filter(pulse -> !pulse.wasHeardSince(lostNanos))
-            .forEach(Pulse::check);
+            .forEach(ConnectionLiveness::check);
       }
     }
 

@@ -84,7 +84,7 @@ public final class Endpoints {
     return new Endpoint(host, number);
   }
 
-  /** Checks as gRPC does, except for underscores; see {@link UnderscoreNames}. */
+  /** Checks as gRPC does, except for underscores; see {@link UnderscoreNameResolver}. */
   private static boolean isHost(String host) {
     try {
       return !host.isEmpty()

@@ -65,9 +65,9 @@ final class HealthCheck {
   }
 
   private void check() {
-    Pulse pulse = node.pulse();
+    ConnectionLiveness liveness = node.pulse();
     if (!wasUsed && !node.isBusy()) {
-      pulse.setCannotServe(false); // it would be outdated at the next use
+      liveness.setCannotServe(false); // it would be outdated at the next use
       isRunning.set(false);
       if (wasUsed) {
         maybeStart();
@@ -76,24 +76,24 @@ final class HealthCheck {
     }
     wasUsed = false;
     timer.schedule(this::check, PAUSE_NANOS);
-    ask(node.channel(), health -> onChecked(pulse, health));
+    ask(node.channel(), health -> onChecked(liveness, health));
   }
 
-  private void onChecked(Pulse pulse, Health health) {
-    if (!pulse.equals(node.pulse())) {
+  private void onChecked(ConnectionLiveness liveness, Health health) {
+    if (!liveness.equals(node.pulse())) {
       return;
     }
-    pulse.setCannotServe(health == Health.CANNOT_SERVE);
-    ManagedChannel trial = pulse.cannotServe() ? node.openTrialOrNull() : null;
+    liveness.setCannotServe(health == Health.CANNOT_SERVE);
+    ManagedChannel trial = liveness.cannotServe() ? node.openTrialOrNull() : null;
     if (trial != null) {
-      ask(trial, other -> node.endTrial(trial, pulse, other == Health.SERVES));
+      ask(trial, other -> node.endTrial(trial, liveness, other == Health.SERVES));
     }
   }
 
   private static void ask(ManagedChannel channel, Consumer<Health> then) {
     ClientCall<StringValue, Int32Value> call =
         channel.newCall(
-            CHECK, Node.ON_EVENT_LOOP.withDeadlineAfter(Pulse.CONNECT_NANOS, TimeUnit.NANOSECONDS));
+            CHECK, Node.ON_EVENT_LOOP.withDeadlineAfter(ConnectionLiveness.CONNECT_NANOS, TimeUnit.NANOSECONDS));
     call.start(
         new ClientCall.Listener<>() {
           private Health health = Health.UNKNOWN;

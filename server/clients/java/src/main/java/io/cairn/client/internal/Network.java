@@ -60,7 +60,7 @@ public final class Network implements AutoCloseable {
     NettyChannelBuilder builder =
         endpoint.host().contains("_")
             ? NettyChannelBuilder.forTarget(
-                UnderscoreNames.target(endpoint.host(), endpoint.port()), credentials)
+                UnderscoreNameResolver.target(endpoint.host(), endpoint.port()), credentials)
             : NettyChannelBuilder.forAddress(endpoint.host(), endpoint.port(), credentials);
     builder
         .directExecutor()

@@ -72,7 +72,7 @@ public final class Node {
   /** True for a {@link #forwarder} that a member of the cluster calls. */
   private volatile boolean isLastHop;
 
-  private volatile Pulse pulse = new Pulse(this);
+  private volatile ConnectionLiveness liveness = new ConnectionLiveness(this);
   private final Lane usualLane = new Lane();
   private final Lane replicaLane = new Lane();
 
@@ -159,8 +159,8 @@ public final class Node {
     return forwards;
   }
 
-  public Pulse pulse() {
-    return pulse;
+  public ConnectionLiveness pulse() {
+    return liveness;
   }
 
   private Lane lane(boolean isReplicaRead) {
@@ -408,7 +408,7 @@ public final class Node {
 
   /** Called when calls wait long. A first lookup always replaces the channel, so a node that still answers is not looked up. */
   void onSlow() {
-    if (!pulse.isBeating() || (address != null && address.wasLookedUp())) {
+    if (!liveness.isBeating() || (address != null && address.wasLookedUp())) {
       onLost();
     }
   }
@@ -418,14 +418,14 @@ public final class Node {
    */
   private void replaceChannel(boolean endsCalls) {
     twins().forEach(sibling -> sibling.replaceChannel(endsCalls));
-    if (endsCalls || !pulse.cannotServe()) { // otherwise a trial looks for a better one
+    if (endsCalls || !liveness.cannotServe()) { // otherwise a trial looks for a better one
       replaceOwnChannel(endsCalls);
     }
   }
 
   /** Gives later calls a new connection. Those under way may still get their answers. */
-  void onSilent(Pulse silent) {
-    if (address != null && silent.equals(pulse)) {
+  void onSilent(ConnectionLiveness silent) {
+    if (address != null && silent.equals(liveness)) {
       replaceOwnChannel(false);
     }
   }
@@ -440,8 +440,8 @@ public final class Node {
       replaced.removeIf(ManagedChannel::isTerminated);
       replaced.add(old);
       channel = null;
-      if (endsCalls || !pulse.isBeating()) {
-        pulse = new Pulse(this); // answers on the new channel must not keep the old calls waiting
+      if (endsCalls || !liveness.isBeating()) {
+        liveness = new ConnectionLiveness(this); // answers on the new channel must not keep the old calls waiting
       }
     }
     shutDown(old);
@@ -466,16 +466,16 @@ public final class Node {
    *
    * @param doubted the connection that the trial was meant to replace
    */
-  void endTrial(ManagedChannel trial, Pulse doubted, boolean serves) {
+  void endTrial(ManagedChannel trial, ConnectionLiveness doubted, boolean serves) {
     ManagedChannel loser = trial;
     synchronized (this) {
       ManagedChannel old = channel;
-      if (serves && old != null && !closed && doubted.equals(pulse) && doubted.cannotServe()) {
+      if (serves && old != null && !closed && doubted.equals(liveness) && doubted.cannotServe()) {
         loser = old;
         replaced.add(old);
         replaced.remove(trial);
         channel = trial;
-        pulse = new Pulse(this);
+        liveness = new ConnectionLiveness(this);
       }
     }
     if (loser.equals(trial)) {

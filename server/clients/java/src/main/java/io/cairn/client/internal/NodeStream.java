@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * are being delivered.
  *
  * <p>The node and the client limit how many bytes may be unanswered. Operations beyond the limit
- * wait here. Their number is limited by the client's limit of outstanding calls. An operation does not time out while the node keeps answering those ahead of it, and neither does a write while {@link Pulse} finds the connection alive. A standing queue refuses operations ({@link Backlog}).
+ * wait here. Their number is limited by the client's limit of outstanding calls. An operation does not time out while the node keeps answering those ahead of it, and neither does a write while {@link ConnectionLiveness} finds the connection alive. A standing queue refuses operations ({@link Backlog}).
  */
 public final class NodeStream extends ClientCall.Listener<PipelineResponse> {
 
@@ -58,7 +58,7 @@ public final class NodeStream extends ClientCall.Listener<PipelineResponse> {
   private static final CallOptions OPTIONS = Node.ON_EVENT_LOOP.withOnReadyThreshold(1);
 
   private final Node node;
-  private final Pulse pulse;
+  private final ConnectionLiveness liveness;
   private final ClientCall<PipelineRequest, PipelineResponse> call;
   private final CombiningQueue<Operation<?>> outgoing = new CombiningQueue<>(this::write);
   private final Map<Long, Operation<?>> unanswered = new ConcurrentHashMap<>();
@@ -88,7 +88,7 @@ public final class NodeStream extends ClientCall.Listener<PipelineResponse> {
 
   NodeStream(Node node) {
     this.node = node;
-    this.pulse = node.pulse();
+    this.liveness = node.pulse();
     this.call = node.newCall(KvGrpc.getPipelineMethod(), OPTIONS);
   }
 
@@ -291,7 +291,7 @@ public final class NodeStream extends ClientCall.Listener<PipelineResponse> {
       boolean isWrite = caller.waitsAtLiveNode();
       long patienceNanos =
           isWrite
-              ? caller.patienceNanos(this, node, pulse, startNanos, timeoutNanos)
+              ? caller.patienceNanos(this, node, liveness, startNanos, timeoutNanos)
               : heardNanos + timeoutNanos - nowNanos;
       long leftNanos = Math.min(patienceNanos, latestDeadlineNanos - nowNanos);
       if (leftNanos > 0) {
@@ -404,7 +404,7 @@ public final class NodeStream extends ClientCall.Listener<PipelineResponse> {
   @Override
   public void onMessage(PipelineResponse response) {
     heardNanos = System.nanoTime();
-    pulse.onHeard(heardNanos);
+    liveness.onHeard(heardNanos);
     int answers = response.getAnswersCount();
     if (answers > 0) {
       answeredId = Math.max(answeredId, response.getAnswers(answers - 1).getId());

@@ -35,7 +35,7 @@ public final class Nodes implements AutoCloseable {
   /** The node in this process; null if there is none. */
   private final @Nullable Node embedded;
 
-  private final Nearest nearest = new Nearest();
+  private final NearestReplica nearest = new NearestReplica();
 
   private volatile Node preferred;
 
@@ -85,7 +85,7 @@ public final class Nodes implements AutoCloseable {
 
   /**
    * Returns the node for a read that any replica of the shard can answer. A node in this process is
-   * asked first, even if earlier requests failed there. Otherwise it is the {@link Nearest}.
+   * asked first, even if earlier requests failed there. Otherwise it is the {@link NearestReplica}.
    *
    * @param failures how often this request has failed
    */

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /** One round trip to a node. It is a {@code Describe}, which every release answers from memory. */
 public final class Probe extends ClientCall.Listener<DescribeResponse> {
   private final Node node;
-  private final Pulse pulse;
+  private final ConnectionLiveness liveness;
   private final Consumer<Probe> onEnd;
   private final long sentNanos = System.nanoTime();
   private long tookNanos;
@@ -26,7 +26,7 @@ public final class Probe extends ClientCall.Listener<DescribeResponse> {
   private Probe(Node node, Consumer<Probe> onEnd) {
     this.node = node;
     this.onEnd = onEnd;
-    pulse = node.pulse();
+    liveness = node.pulse();
   }
 
   /** Sends a probe. {@code onEnd} runs once, on any thread, and must not wait. */
@@ -66,7 +66,7 @@ public final class Probe extends ClientCall.Listener<DescribeResponse> {
     if (failure != null && Failures.isLost(failure)) {
       loss = failure;
     } else {
-      pulse.onAnswer(this);
+      liveness.onAnswer(this);
     }
     onEnd.accept(this);
   }
@@ -78,7 +78,7 @@ public final class Probe extends ClientCall.Listener<DescribeResponse> {
 
   /** True if neither the probe nor any other call was answered meanwhile. */
   boolean metSilence() {
-    return loss != null && !pulse.wasHeardSince(sentNanos);
+    return loss != null && !liveness.wasHeardSince(sentNanos);
   }
 
   /** True if the node has answered, and is not cut off from its cluster's controller. */

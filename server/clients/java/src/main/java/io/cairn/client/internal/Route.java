@@ -155,7 +155,7 @@ public final class Route {
    */
   private Node anyNode() {
     if (timedOut != null) {
-      client.nodes().preferOneHeardSince(attemptedNanos - Pulse.QUIET_NANOS, timedOut);
+      client.nodes().preferOneHeardSince(attemptedNanos - ConnectionLiveness.QUIET_NANOS, timedOut);
     }
     timedOut = null;
     attemptedNanos = client.timer().nanoTime();

@@ -56,7 +56,7 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
   private final Q request;
   private final Call<?, A, ?> caller;
   private final @Nullable Departure departure;
-  private final Pulse pulse;
+  private final ConnectionLiveness liveness;
   private final Uploads uploads;
   private final long startNanos = System.nanoTime();
   private final long timeoutNanos;
@@ -85,7 +85,7 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
     this.request = request;
     this.caller = caller;
     this.timeoutNanos = timeoutNanos;
-    pulse = node.pulse();
+    liveness = node.pulse();
     uploads = node.uploads(caller.route().isReplicaRead());
     int size =
         node.embeddedId() != 0 || caller.isUrgent()
@@ -201,7 +201,7 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
     long leftNanos = latestDeadlineNanos - nowNanos;
     if (leftNanos > 0) {
       leftNanos =
-          Math.min(leftNanos, caller.patienceNanos(this, node, pulse, startNanos, timeoutNanos));
+          Math.min(leftNanos, caller.patienceNanos(this, node, liveness, startNanos, timeoutNanos));
     }
     if (leftNanos > 0) {
       deadlineNanos = nowNanos + leftNanos;
@@ -215,7 +215,7 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
   public void onMessage(A message) {
     answer = message;
     if (node.embeddedId() == 0) { // the threads that call an embedded node would contend here
-      pulse.onHeard(System.nanoTime());
+      liveness.onHeard(System.nanoTime());
     }
     if (message instanceof DescribeResponse description) {
       node.handshake().onDescribed(call.getAttributes(), description); // saves asking again

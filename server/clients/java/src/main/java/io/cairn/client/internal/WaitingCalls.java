@@ -14,7 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
 final class WaitingCalls {
 
   private final CallState client;
-  private final PatientCalls patient;
+  private final SlowLeaderCalls patient;
   private final Set<Call<?, ?, ?>> pausing = ConcurrentHashMap.newKeySet();
 
   /** The pausing calls that have not found the leader of their shard, by shard. */
@@ -25,10 +25,10 @@ final class WaitingCalls {
 
   WaitingCalls(CallState client) {
     this.client = client;
-    patient = new PatientCalls(client);
+    patient = new SlowLeaderCalls(client);
   }
 
-  PatientCalls patient() {
+  SlowLeaderCalls patient() {
     return patient;
   }
 

@@ -4,7 +4,7 @@ import io.cairn.api.FailureStatus;
 import io.cairn.api.Positions;
 import io.cairn.replication.core.position.Cursor;
 import io.cairn.replication.core.position.Frontier.Span;
-import io.cairn.replication.core.position.Place;
+import io.cairn.replication.core.position.FeedPosition;
 import io.cairn.replication.core.position.WatchPlan;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.v1.ChangeGroup;
@@ -43,7 +43,7 @@ public record WatchShards(ShardMap map) implements WatchPlan.Shards {
   public void onSeen(WatchResponse message, Cursor cursor) {
     Set<Integer> grouped =
         message.getGroupsList().stream().map(ChangeGroup::getShard).collect(Collectors.toSet());
-    for (Place place : cursor.places()) {
+    for (FeedPosition place : cursor.places()) {
       boolean isChanged =
           grouped.isEmpty()
               ? place.shard() == message.getHeader().getShard()

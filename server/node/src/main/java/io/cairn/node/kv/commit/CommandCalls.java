@@ -14,17 +14,17 @@ import io.cairn.node.kv.read.DiskReads;
 import io.cairn.node.kv.write.KeySource;
 import io.cairn.node.request.Answers;
 import io.cairn.node.request.Caller;
-import io.cairn.node.request.Surroundings;
+import io.cairn.node.request.CallContext;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.trace.Span;
 import io.cairn.replication.core.command.Command;
 import io.cairn.replication.core.command.Command.Write;
 import io.cairn.replication.core.command.CommandRun;
 import io.cairn.replication.core.command.CommandRun.Limits;
-import io.cairn.replication.core.command.Layout;
+import io.cairn.replication.core.command.ShardLayout;
 import io.cairn.replication.core.command.Reply;
 import io.cairn.replication.core.command.Reply.Answer;
-import io.cairn.replication.core.command.Stage;
+import io.cairn.replication.core.command.CommandPhase;
 import io.cairn.replication.core.command.StoredNumber;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.LogRecord;
@@ -54,27 +54,27 @@ import org.jspecify.annotations.Nullable;
  * transactions.
  */
 public final class CommandCalls {
-  private final Surroundings around;
+  private final CallContext callContext;
   private final DiskReads diskReads;
   private final Commits commits;
   private final LongPredicate holdsLease;
-  private final Successors successors;
+  private final WaitingPuts waitingPuts;
   private final Limits limits;
 
   /**
    * @param holdsLease true if a restore's lease is surely held; never waits
    */
   public CommandCalls(
-      Surroundings around,
+      CallContext callContext,
       DiskReads diskReads,
       Commits commits,
       LongPredicate holdsLease,
       NodeConfig config) {
     this.holdsLease = holdsLease;
-    this.around = around;
+    this.callContext = callContext;
     this.diskReads = diskReads;
     this.commits = commits;
-    successors = new Successors(commits.timer());
+    waitingPuts = new WaitingPuts(commits.timer());
     limits =
         new Limits(
             config.limits().maxMessageBytes(),
@@ -95,7 +95,7 @@ public final class CommandCalls {
     BiConsumer<Call<PutResponse>, Answer> respond =
         (call, answer) -> {
           if (!answer.done() && request.getCondition().getAbsent()) {
-            successors.onFoundTaken(request.getKey());
+            waitingPuts.onFoundTaken(request.getKey());
           }
           PutResponse.Builder response =
               PutResponse.newBuilder()
@@ -109,7 +109,7 @@ public final class CommandCalls {
       new Call<>(command, bytes, caller, respond).run(request.getWriteId());
     } else {
       Span held = caller.trace().add(new Span(KEY_LOCK, System.nanoTime()));
-      successors.hold(
+      waitingPuts.hold(
           request.getKey(),
           Integer.toUnsignedLong(request.getAwaitDeleteMillis()),
           () -> {
@@ -125,12 +125,12 @@ public final class CommandCalls {
     BiConsumer<Call<DeleteResponse>, Answer> respond =
         (call, answer) -> {
           if (answer.done()) {
-            successors.onDeleted(request.getKey());
+            waitingPuts.onDeleted(request.getKey());
           }
           DeleteResponse.Builder response =
               DeleteResponse.newBuilder()
                   .setHeader(call.header())
-                  .setUncontended(answer.done() && !successors.pollWanted(request.getKey()))
+                  .setUncontended(answer.done() && !waitingPuts.pollWanted(request.getKey()))
                   .setVersion(version(answer))
                   .setNotMet(!answer.done());
           Value found = foundOrNull(answer, request.getReturnFound());
@@ -209,7 +209,7 @@ public final class CommandCalls {
   }
 
   public void txn(TxnRequest request, long bytes, Caller<TxnResponse> caller) {
-    Layout layout = commits.layout();
+    ShardLayout layout = commits.layout();
     Command command = CommandCodec.command(request);
     long lease = request.getRestoreLease();
     if (lease != 0) {
@@ -254,18 +254,18 @@ public final class CommandCalls {
     Call(Command command, long bytes, Caller<R> caller, BiConsumer<Call<R>, Answer> respond) {
       super(
           decidingShard(command),
-          around.shards(),
+          callContext.shards(),
           diskReads,
-          around.lanes().current(),
+          callContext.lanes().current(),
           caller.trace());
       this.command = command;
-      share = new Share(around.admission(), bytes);
+      share = new Share(callContext.admission(), bytes);
       this.caller = caller;
       this.respond = respond;
     }
 
     void run(WriteId id) {
-      Stage whole = new Stage.Whole(CommandCodec.writeId(id));
+      CommandPhase whole = new CommandPhase.Whole(CommandCodec.writeId(id));
       new CommandRun(this, command, whole, limits, this::onReply).begin();
     }
 
@@ -294,13 +294,13 @@ public final class CommandCalls {
         case Answer answer -> respond.accept(this, answer);
         case Reply.Problem problem -> fail(CommandCodec.toWire(problem));
         case Reply.Unconfirmed(WriteResult result) -> fail(failureOf(result));
-        case Reply.Broken broken -> fail(around.answers().ofUnread(broken.cause()));
+        case Reply.Broken broken -> fail(callContext.answers().ofUnread(broken.cause()));
       }
     }
 
     private FailureStatus failureOf(WriteResult result) {
       return switch (result) {
-        case WriteResult.Refused refused -> around.answers().of(refused.reason(), shard);
+        case WriteResult.Refused refused -> callContext.answers().of(refused.reason(), shard);
         case WriteResult.BelowLevel below -> Answers.belowLevel(shard, below.offset());
         case WriteResult.Unknown unknown -> Answers.of(unknown.reason());
         case WriteResult.Confirmed _, WriteResult.NotMet _, WriteResult.LookAgain _ ->
@@ -309,7 +309,7 @@ public final class CommandCalls {
     }
 
     ResponseHeader header() {
-      return around.answers().header(shard);
+      return callContext.answers().header(shard);
     }
 
     void answer(R response) {
@@ -329,7 +329,7 @@ public final class CommandCalls {
 
     void fail(FailureStatus status) {
       try {
-        around.answers().refuseWrite(caller, status);
+        callContext.answers().refuseWrite(caller, status);
       } finally {
         share.end();
       }
@@ -358,6 +358,6 @@ public final class CommandCalls {
 
   private Shard decidingShard(Command command) {
     Key key = command.decidingKey();
-    return around.shards().of(key.array(), key.position(), key.length());
+    return callContext.shards().of(key.array(), key.position(), key.length());
   }
 }

@@ -10,8 +10,8 @@ import io.cairn.node.config.NodeConfig;
 import io.cairn.node.kv.read.DiskReads;
 import io.cairn.node.kv.read.ReadPool;
 import io.cairn.node.request.Caller;
-import io.cairn.node.request.Checks;
-import io.cairn.node.request.Surroundings;
+import io.cairn.node.request.RequestValidator;
+import io.cairn.node.request.CallContext;
 import io.cairn.node.shard.ReplyLane;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.ShardTable;
@@ -29,13 +29,13 @@ import io.cairn.peer.v1.CommitRequest;
 import io.cairn.replication.core.command.Command;
 import io.cairn.replication.core.command.CommandRun;
 import io.cairn.replication.core.command.CommandRun.Limits;
-import io.cairn.replication.core.command.Layout;
-import io.cairn.replication.core.command.Parts;
+import io.cairn.replication.core.command.ShardLayout;
+import io.cairn.replication.core.command.CommandParts;
 import io.cairn.replication.core.command.Reply;
 import io.cairn.replication.core.command.Reply.Problem;
-import io.cairn.replication.core.command.Stage;
+import io.cairn.replication.core.command.CommandPhase;
 import io.cairn.replication.core.command.WriteId;
-import io.cairn.replication.core.command.Written;
+import io.cairn.replication.core.command.CommittedOperations;
 import io.cairn.replication.core.commit.DistributedCommand;
 import io.cairn.replication.core.commit.Outcome;
 import io.cairn.replication.core.metadata.NodeMetadata;
@@ -64,12 +64,12 @@ public final class Commits implements AutoCloseable {
 
   private final NodeThread thread;
   private final Inbox inbox;
-  private final Surroundings around;
+  private final CallContext callContext;
   private final DiskReads diskReads;
   private final CommitLinks links;
   private final CommitCalls calls;
   private final SlowCalls slowCalls;
-  private final Checks checks;
+  private final RequestValidator checks;
   private final int maxTransactionBytes;
   private final Limits limits;
   private final ReplyLane lane;
@@ -77,44 +77,44 @@ public final class Commits implements AutoCloseable {
   private int nodeId;
 
   /** The layout of a table of shards. */
-  private record KnownLayout(ShardTable table, Layout layout) {}
+  private record KnownLayout(ShardTable table, ShardLayout layout) {}
 
   private volatile @Nullable KnownLayout known;
 
   public Commits(
-      Surroundings around,
+      CallContext callContext,
       ReadPool pool,
       NodeConfig config,
       CommitLinks links,
       SlowCalls slowCalls) {
-    this.around = around;
+    this.callContext = callContext;
     this.links = links;
     this.slowCalls = slowCalls;
     diskReads = pool.diskReads();
-    checks = new Checks(config.limits());
+    checks = new RequestValidator(config.limits());
     maxTransactionBytes = config.maxTransactionBytes();
     // A part logs the keys that it depends on, too.
     limits =
         new Limits(
             config.limits().maxMessageBytes(), maxTransactionBytes + maxTransactionBytes / 2);
-    thread = new NodeThread("cairn-commit", around.shards().failStop());
-    Round.eachPassOf(thread, around.shards().failStop());
+    thread = new NodeThread("cairn-commit", callContext.shards().failStop());
+    Round.eachPassOf(thread, callContext.shards().failStop());
     inbox = new Inbox(thread);
     calls = new CommitCalls(links, thread);
-    lane = around.lanes().addThread(thread, thread::isCurrent);
-    around.shards().whenHeld(this::onHeld);
-    around.shards().onTick(this::tick);
+    lane = callContext.lanes().addThread(thread, thread::isCurrent);
+    callContext.shards().whenHeld(this::onHeld);
+    callContext.shards().onTick(this::tick);
   }
 
   private void onHeld(Shard shard) {
     nodeId = shard.nodeId();
     shards.computeIfAbsent(
-        shard.number(), _ -> new ShardCommit(shard, around.shards(), diskReads, lane, this));
+        shard.number(), _ -> new ShardCommit(shard, callContext.shards(), diskReads, lane, this));
   }
 
   private void tick() {
-    boolean hadSeveral = around.shards().table().metadata().nextNumber() > 1;
-    if (hadSeveral && !around.shards().rest().isResting()) {
+    boolean hadSeveral = callContext.shards().table().metadata().nextNumber() > 1;
+    if (hadSeveral && !callContext.shards().rest().isResting()) {
       thread.execute(this::onTick);
     }
   }
@@ -124,7 +124,7 @@ public final class Commits implements AutoCloseable {
     for (ShardCommit commit : shards.values()) {
       commit.onTick();
       if (commit.hasOpenTransactions()) {
-        around.shards().rest().disturb();
+        callContext.shards().rest().disturb();
       }
     }
     shards.values().removeIf(this::isGone);
@@ -137,7 +137,7 @@ public final class Commits implements AutoCloseable {
 
   /** Runs a task on the commit thread. No task reads a store there without catching its failure. */
   void run(Runnable task) {
-    around.shards().rest().disturb();
+    callContext.shards().rest().disturb();
     inbox.execute(task);
   }
 
@@ -146,11 +146,11 @@ public final class Commits implements AutoCloseable {
   }
 
   /** Returns the keys of the shards, as requests are routed now. Any thread. */
-  Layout layout() {
-    ShardTable table = around.shards().table();
+  ShardLayout layout() {
+    ShardTable table = callContext.shards().table();
     KnownLayout last = known;
     if (last == null || !last.table.equals(table)) {
-      last = new KnownLayout(table, new Layout(table.metadata()));
+      last = new KnownLayout(table, new ShardLayout(table.metadata()));
       known = last;
     }
     return last.layout;
@@ -160,7 +160,7 @@ public final class Commits implements AutoCloseable {
   void begin(
       Shard deciding,
       Command command,
-      Layout layout,
+      ShardLayout layout,
       WriteId id,
       Caller<?> caller,
       Consumer<Reply> then) {
@@ -196,11 +196,11 @@ public final class Commits implements AutoCloseable {
    */
   private final class WholeCommit extends Wait {
     private final Command command;
-    private final Layout layout;
+    private final ShardLayout layout;
     long beganNanos;
     long endedNanos;
 
-    WholeCommit(Command command, Layout layout) {
+    WholeCommit(Command command, ShardLayout layout) {
       this.command = command;
       this.layout = layout;
     }
@@ -208,7 +208,7 @@ public final class Commits implements AutoCloseable {
     @Override
     protected void explain(Breakdown time) {
       Set<Integer> peers = new HashSet<>();
-      for (int number : new Parts(command, layout).others().keySet()) {
+      for (int number : new CommandParts(command, layout).others().keySet()) {
         int leader = links.leaderOf(number);
         ShardCommit own = shards.get(number);
         if (leader != nodeId) {
@@ -228,7 +228,7 @@ public final class Commits implements AutoCloseable {
     private final Trace trace;
 
     CallerHost(Shard shard, String principal, Trace trace) {
-      super(shard, around.shards(), diskReads, lane, trace);
+      super(shard, callContext.shards(), diskReads, lane, trace);
       this.principal = principal;
       this.trace = trace;
     }
@@ -277,8 +277,8 @@ public final class Commits implements AutoCloseable {
       answer.accept(Problem.ofPart(shard, Refusal.NOT_LEADER));
     } else {
       Consumer<Reply> vote = reply -> answer.accept(unlessHandedOver(reply, own.shard));
-      ShardHost host = new ShardHost(own.shard, around.shards(), diskReads, lane, trace);
-      new CommandRun(host, part, new Stage.Prepare(id), limits, vote).begin();
+      ShardHost host = new ShardHost(own.shard, callContext.shards(), diskReads, lane, trace);
+      new CommandRun(host, part, new CommandPhase.Prepare(id), limits, vote).begin();
     }
   }
 
@@ -299,13 +299,13 @@ public final class Commits implements AutoCloseable {
    * transaction, and no decision that other shards still need.
    */
   private boolean isMerged(int shard) {
-    return around.shards().table().metadata().isMerged(shard);
+    return callContext.shards().table().metadata().isMerged(shard);
   }
 
-  void end(int shard, TransactionId id, boolean commit, Consumer<Written> done) {
+  void end(int shard, TransactionId id, boolean commit, Consumer<CommittedOperations> done) {
     int leader = links.leaderOf(shard);
     if (isMerged(shard)) {
-      done.accept(Written.UNKNOWN);
+      done.accept(CommittedOperations.UNKNOWN);
     } else if (leader == nodeId) {
       maybeWith(shard, own -> own.participant.end(id, commit, done));
     } else if (leader != NodeMetadata.NONE) {
@@ -340,7 +340,7 @@ public final class Commits implements AutoCloseable {
     }
   }
 
-  private static io.cairn.peer.v1.Written.Builder toWire(Written written) {
+  private static io.cairn.peer.v1.Written.Builder toWire(CommittedOperations written) {
     return io.cairn.peer.v1.Written.newBuilder()
         .setShard(written.shard())
         .setEpoch(written.epoch())
@@ -348,8 +348,8 @@ public final class Commits implements AutoCloseable {
         .addAllOperations(written.withoutValues().stream().map(ByteString::copyFrom).toList());
   }
 
-  private static Written fromWire(io.cairn.peer.v1.Written written) {
-    return new Written(
+  private static CommittedOperations fromWire(io.cairn.peer.v1.Written written) {
+    return new CommittedOperations(
         written.getShard(),
         written.getEpoch(),
         written.getOffset(),
@@ -410,11 +410,11 @@ public final class Commits implements AutoCloseable {
     FailureStatus denied = links.refusalOrNull(from, request);
     FailureStatus invalid =
         denied != null ? denied : checks.txn(request.getPrepare(), maxTransactionBytes);
-    Failure refused = invalid == null ? around.admission().enterOrRefuse(bytes) : null;
+    Failure refused = invalid == null ? callContext.admission().enterOrRefuse(bytes) : null;
     if (invalid != null) {
       refuse(from, request, invalid);
     } else if (refused != null) {
-      refuse(from, request, around.answers().notAdmitted(refused));
+      refuse(from, request, callContext.answers().notAdmitted(refused));
     } else {
       long arrivedNanos = System.nanoTime();
       Trace trace = new Trace();
@@ -425,7 +425,7 @@ public final class Commits implements AutoCloseable {
               CommandCodec.command(request.getPrepare()),
               trace,
               reply -> {
-                around.admission().leave(bytes);
+                callContext.admission().leave(bytes);
                 vote(from, request, reply);
                 if (slowCalls.isSlow(System.nanoTime() - arrivedNanos)) {
                   Code code = reply instanceof Reply.Answer ? Code.OK : Code.ABORTED;
@@ -440,11 +440,11 @@ public final class Commits implements AutoCloseable {
     ShardCommit own = shards.get(request.getShard());
     switch (reply) {
       case Reply.Answer answer when own != null -> {
-        ResponseHeader header = around.answers().header(own.shard);
+        ResponseHeader header = callContext.answers().header(own.shard);
         calls.answer(
             to, answerTo(request).setPrepared(CommandCodec.toWire(answer, header, 0)).build());
       }
-      case Reply.Broken broken -> refuse(to, request, around.answers().ofUnread(broken.cause()));
+      case Reply.Broken broken -> refuse(to, request, callContext.answers().ofUnread(broken.cause()));
       case Problem known -> refuse(to, request, CommandCodec.toWire(known));
       case Reply.Answer _, Reply.Unconfirmed _ -> {
         Problem silent = Problem.ofPart(request.getShard(), Refusal.NOT_SERVING);
@@ -461,7 +461,7 @@ public final class Commits implements AutoCloseable {
   private void end(int from, CommitRequest request) {
     Outcome wanted = request.getEnd() ? Outcome.COMMITTED : Outcome.ABORTED;
     CommitAnswer.Builder answer = answerTo(request).setOutcome(toWire(wanted));
-    Consumer<Written> done =
+    Consumer<CommittedOperations> done =
         written -> calls.answer(from, answer.setWritten(toWire(written)).build());
     TransactionId id = fromWire(request.getTransaction());
     maybeWith(request.getShard(), own -> own.participant.end(id, request.getEnd(), done));

@@ -5,7 +5,7 @@ import io.cairn.node.shard.ReplyLane;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
 import io.cairn.node.trace.Trace;
-import io.cairn.replication.core.command.Written;
+import io.cairn.replication.core.command.CommittedOperations;
 import io.cairn.replication.core.commit.CommitNode;
 import io.cairn.replication.core.commit.Coordinator;
 import io.cairn.replication.core.commit.Outcome;
@@ -49,21 +49,21 @@ final class ShardCommit extends ShardHost implements CommitNode {
   }
 
   @Override
-  public void recall(long offset, Consumer<Written> answer) {
+  public void recall(long offset, Consumer<CommittedOperations> answer) {
     readLater(
         List.of(),
         () -> {
           try {
-            Written written = Written.recall(this, offset);
+            CommittedOperations written = CommittedOperations.recall(this, offset);
             commits.run(() -> answer.accept(written));
           } catch (RuntimeException unreadable) { // the part has ended all the same
-            commits.run(() -> answer.accept(Written.UNKNOWN));
+            commits.run(() -> answer.accept(CommittedOperations.UNKNOWN));
           }
         });
   }
 
   @Override
-  public void end(int other, TransactionId id, boolean commit, Consumer<Written> done) {
+  public void end(int other, TransactionId id, boolean commit, Consumer<CommittedOperations> done) {
     commits.end(other, id, commit, done);
   }
 

@@ -15,7 +15,7 @@ import io.cairn.replication.core.command.WriteId;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.record.Key;
-import io.cairn.replication.core.replica.Guard;
+import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.core.replica.PendingTail;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.ShardClock;
@@ -151,7 +151,7 @@ class ShardHost implements CommandHost {
   }
 
   @Override
-  public void propose(Guard guard, WriteId id, Consumer<WriteResult> result) {
+  public void propose(WriteGuard guard, WriteId id, Consumer<WriteResult> result) {
     OwnWrite write = new OwnWrite(lane, beganNanos(), deadlineNanos(), result, this::flush);
     shard.propose(id.proposal(guard, trace.add(write)), lane);
   }

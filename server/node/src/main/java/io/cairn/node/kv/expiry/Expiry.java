@@ -2,7 +2,7 @@ package io.cairn.node.kv.expiry;
 
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.shard.ReplyLane;
-import io.cairn.node.shard.Rest;
+import io.cairn.node.shard.IdleTimers;
 import io.cairn.node.shard.Shards;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.storage.StoreClosedException;
@@ -25,7 +25,7 @@ public final class Expiry implements AutoCloseable {
   private static final long NOTICE_MILLIS = 2 * PERIODS_AT_REST * PERIOD_MILLIS;
 
   private final NodeThread thread;
-  private final Rest nodeRest;
+  private final IdleTimers nodeRest;
   private final Set<ShardExpiry> hurried = new HashSet<>(); // used by the thread alone
 
   /** By shard. Used by the thread alone. */

@@ -7,8 +7,8 @@ import io.cairn.node.shard.ReplyLane;
 import io.cairn.node.shard.Shard;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.replica.ExpirySweep;
-import io.cairn.replication.core.replica.Guard;
-import io.cairn.replication.core.replica.Look;
+import io.cairn.replication.core.replica.WriteGuard;
+import io.cairn.replication.core.replica.KeyLookup;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.WriteResult;
 import io.cairn.storage.Deadline;
@@ -126,12 +126,12 @@ final class ShardExpiry implements ExpirySweep.Node {
   }
 
   @Override
-  public Look look(Key key) {
+  public KeyLookup look(Key key) {
     return Lookup.withoutValues(shard, key);
   }
 
   @Override
-  public void propose(Guard guard, Consumer<WriteResult> answer) {
+  public void propose(WriteGuard guard, Consumer<WriteResult> answer) {
     OwnWrite.propose(shard, lane, guard, answer);
   }
 

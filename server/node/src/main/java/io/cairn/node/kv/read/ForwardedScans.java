@@ -8,9 +8,9 @@ import io.cairn.node.flow.Share;
 import io.cairn.node.forward.Forwarder;
 import io.cairn.node.forward.Forwards;
 import io.cairn.node.forward.Routing;
-import io.cairn.node.request.Call;
+import io.cairn.node.request.CallDefinition;
 import io.cairn.node.request.ScanQuery;
-import io.cairn.node.request.Surroundings;
+import io.cairn.node.request.CallContext;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
 
@@ -21,7 +21,7 @@ import java.util.concurrent.Semaphore;
 public final class ForwardedScans {
 
   private final Forwarder forwarder;
-  private final Surroundings around;
+  private final CallContext callContext;
   private final OpenScans slots;
 
   /** A scan is charged only from its first message on, so few may wait for that at once. */
@@ -29,12 +29,12 @@ public final class ForwardedScans {
 
   public ForwardedScans(Forwarder forwarder, int maxScans) {
     this.forwarder = forwarder;
-    around = forwarder.around();
-    slots = new OpenScans(maxScans, around.admission(), System::nanoTime);
+    callContext = forwarder.callContext();
+    slots = new OpenScans(maxScans, callContext.admission(), System::nanoTime);
   }
 
   /** Returns a call whose scans begin on this node, and are passed on if they fail here. */
-  public Call<ScanQuery, ScanSink<?>> addTo(Call<ScanQuery, ScanSink<?>> own, Forwards via) {
+  public CallDefinition<ScanQuery, ScanSink<?>> addTo(CallDefinition<ScanQuery, ScanSink<?>> own, Forwards via) {
     return own.withAction((query, bytes, sink) -> {
       if (query.moment() == 0 && via.routing().forwards(query.partial())) {
         String principal = Principals.current();
@@ -52,22 +52,22 @@ public final class ForwardedScans {
     if (relay == null) {
       return false;
     }
-    Share share = new Share(around.admission(), 0);
+    Share share = new Share(callContext.admission(), 0);
     if (!share.tryGrow(2 * bytes)) { // the relay reads two messages ahead
-      around.answers().refuseRead(sink, around.answers().notAdmitted(Failure.OVERLOADED));
+      callContext.answers().refuseRead(sink, callContext.answers().notAdmitted(Failure.OVERLOADED));
       return true;
     }
     OpenScans.Place place = slots.takeOrNull();
     if (place == null) {
       share.end();
-      around.answers().refuseRead(sink, slots.tooMany());
+      callContext.answers().refuseRead(sink, slots.tooMany());
       return true;
     }
     place.holds(share);
     try {
       forwarder
           .threads()
-          .execute(new ForwardedScan(relay, query, sink, around.answers(), share, place, starts));
+          .execute(new ForwardedScan(relay, query, sink, callContext.answers(), share, place, starts));
       return true;
     } catch (RejectedExecutionException stopped) {
       share.end();

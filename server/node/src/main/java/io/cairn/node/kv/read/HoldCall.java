@@ -4,8 +4,8 @@ import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.api.Positions;
 import io.cairn.node.request.Answers;
-import io.cairn.node.request.Checks;
-import io.cairn.node.request.Surroundings;
+import io.cairn.node.request.RequestValidator;
+import io.cairn.node.request.CallContext;
 import io.cairn.node.shard.LeaderPause;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.ShardTable;
@@ -30,11 +30,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * A leader's part of a snapshot read: one call of {@code Moments/Hold}. It briefly pauses the writes of the range's shards that this node leads, and opens a cursor at the end of each log (its <i>bound</i>). However the call ends, the writes resume and unread cursors are closed.
  */
-final class HoldCall implements StreamObserver<HoldRequest>, PauseTurns.Waiter {
+final class HoldCall implements StreamObserver<HoldRequest>, WritePauseLimiter.Waiter {
 
   /** The state that all these calls of a node share. */
   record Shared(
-      Surroundings around, Checks checks, PauseTurns turns, HeldCursors cursors, Timer pauses) {}
+      CallContext callContext, RequestValidator checks, WritePauseLimiter turns, HeldCursors cursors, Timer pauses) {}
 
   /** The step that was asked for last. */
   private enum Step {
@@ -74,7 +74,7 @@ final class HoldCall implements StreamObserver<HoldRequest>, PauseTurns.Waiter {
     this.node = node;
     this.caller = caller;
     events = new SynchronizationContext((thread, failed) -> fail(Answers.of(failed)));
-    leaders = new LeaderPause(cut, node.around.lanes().current(), node.pauses, events, this::drop);
+    leaders = new LeaderPause(cut, node.callContext.lanes().current(), node.pauses, events, this::drop);
     caller.setOnCancelHandler(() -> events.execute(this::end));
   }
 
@@ -111,13 +111,13 @@ final class HoldCall implements StreamObserver<HoldRequest>, PauseTurns.Waiter {
 
   @Override
   public void onOverdue() {
-    events.execute(() -> fail(MomentCall.obstacle("Another node is too slow")));
+    events.execute(() -> fail(SnapshotReadCall.obstacle("Another node is too slow")));
   }
 
   private void pauseAll() {
     ScanRange range = Ranges.of(request.getScan());
     leaders.pause(
-        node.around.shards().table().parts(range).stream().map(ShardTable.Part::shard).toList(),
+        node.callContext.shards().table().parts(range).stream().map(ShardTable.Part::shard).toList(),
         (shard, end) -> onBound(shard, range, end));
     begin(Step.PAUSE, leaders.size());
   }
@@ -185,7 +185,7 @@ final class HoldCall implements StreamObserver<HoldRequest>, PauseTurns.Waiter {
     if (awaited == 0 && step != Step.END) {
       caller.onNext(
           HoldResponse.newBuilder()
-              .setHeader(node.around.answers().header(List.of()))
+              .setHeader(node.callContext.answers().header(List.of()))
               .addAllBounds(bounds)
               .build());
       bounds.clear();
@@ -193,7 +193,7 @@ final class HoldCall implements StreamObserver<HoldRequest>, PauseTurns.Waiter {
   }
 
   private void drop(Shard shard, String why) {
-    fail(MomentCall.obstacle("Shard " + shard.number() + " " + why));
+    fail(SnapshotReadCall.obstacle("Shard " + shard.number() + " " + why));
   }
 
   private void fail(FailureStatus failure) {

@@ -5,7 +5,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.cairn.node.shard.Shard;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
-import io.cairn.replication.core.replica.Look;
+import io.cairn.replication.core.replica.KeyLookup;
 import io.cairn.replication.core.replica.PendingTail;
 import io.cairn.replication.core.replica.ShardClock;
 import io.cairn.storage.StoredRecord;
@@ -76,12 +76,12 @@ public final class Lookup {
   }
 
   /** Reads the newest versions and expiry times of keys. May wait for the disk. */
-  public static Look withoutValues(Shard shard, Key... keys) {
-    Look look = Look.at(shard.status(), shard.pendingTail(), keys);
+  public static KeyLookup withoutValues(Shard shard, Key... keys) {
+    KeyLookup lookup = KeyLookup.at(shard.status(), shard.pendingTail(), keys);
     for (int i = 0; i < keys.length; i++) {
-      StoredRecord stored = look.found(i) == null ? shard.store().get(keys[i].toByteArray()) : null;
+      StoredRecord stored = lookup.found(i) == null ? shard.store().get(keys[i].toByteArray()) : null;
       if (stored != null) {
-        look.inStore(
+        lookup.inStore(
             i,
             new PendingTail.Entry(
                 stored.version(),
@@ -91,7 +91,7 @@ public final class Lookup {
                 Key.EMPTY));
       }
     }
-    return look;
+    return lookup;
   }
 
   /** Selects one key. */

@@ -6,8 +6,8 @@ import io.cairn.node.flow.Limit;
 import io.cairn.node.flow.Share;
 import io.cairn.node.request.Answers;
 import io.cairn.node.request.Caller;
-import io.cairn.node.request.Checks;
-import io.cairn.node.request.Surroundings;
+import io.cairn.node.request.RequestValidator;
+import io.cairn.node.request.CallContext;
 import io.cairn.node.shard.PendingRead;
 import io.cairn.node.shard.ReplyLane;
 import io.cairn.node.shard.Shard;
@@ -108,21 +108,21 @@ public final class MultiGetCall {
   private long valueBytes;
 
   public MultiGetCall(
-      Surroundings around,
+      CallContext callContext,
       MultiGetRequest request,
       long bytes,
       Caller<MultiGetResponse> caller,
       int maxAnswerBytes) {
     this.request = request;
     this.caller = caller;
-    this.lane = around.lanes().current();
-    this.share = new Share(around.admission(), bytes);
-    this.answers = around.answers();
+    this.lane = callContext.lanes().current();
+    this.share = new Share(callContext.admission(), bytes);
+    this.answers = callContext.answers();
     this.maxAnswerBytes = maxAnswerBytes;
-    level = Checks.level(request.getConsistency());
+    level = RequestValidator.level(request.getConsistency());
     keys = new byte[request.getKeysCount()][];
     values = new Value[keys.length];
-    shards = around.shards();
+    shards = callContext.shards();
     ShardTable table = shards.table();
     for (int i = 0; i < values.length; i++) {
       keys[i] = request.getKeys(i).toByteArray();

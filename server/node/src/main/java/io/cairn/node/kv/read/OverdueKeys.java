@@ -8,8 +8,8 @@ import io.cairn.node.shard.ReplyLane;
 import io.cairn.node.shard.Shard;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.Operation;
-import io.cairn.replication.core.replica.Guard;
-import io.cairn.replication.core.replica.Look;
+import io.cairn.replication.core.replica.WriteGuard;
+import io.cairn.replication.core.replica.KeyLookup;
 import io.cairn.replication.core.replica.PendingTail;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.WriteResult;
@@ -81,15 +81,15 @@ record OverdueKeys(Shard shard, ReplyLane lane, Executor readers, Answers answer
 
   private void propose(
       List<Key> keys, ReplicaStatus.Due overdue, Consumer<@Nullable FailureStatus> then) {
-    Look look;
+    KeyLookup lookup;
     try {
-      look = Lookup.withoutValues(shard, keys.toArray(Key[]::new));
+      lookup = Lookup.withoutValues(shard, keys.toArray(Key[]::new));
     } catch (RuntimeException failed) {
       then.accept(answers.ofUnread(failed));
       return;
     }
     // The replica deletes each key that was due at its last tick before it lets a guard decide.
-    Guard guard = new Guard(look, List.of(Operation.expire(keys.get(0))), newest -> null);
+    WriteGuard guard = new WriteGuard(lookup, List.of(Operation.expire(keys.get(0))), newest -> null);
     OwnWrite.propose(
         shard,
         lane,
@@ -98,8 +98,8 @@ record OverdueKeys(Shard shard, ReplyLane lane, Executor readers, Answers answer
           switch (result) {
             case WriteResult.NotMet decided when decided.epoch() == overdue.epoch() -> {
               List<PendingTail.Entry> left =
-                  IntStream.range(0, look.count())
-                      .mapToObj(look::found)
+                  IntStream.range(0, lookup.count())
+                      .mapToObj(lookup::found)
                       .filter(Objects::nonNull)
                       .toList();
               if (left.stream().anyMatch(entry -> entry.isDue(overdue.millis()))) {

@@ -6,8 +6,8 @@ import io.cairn.node.flow.Limit;
 import io.cairn.node.flow.Share;
 import io.cairn.node.request.Answers;
 import io.cairn.node.request.Caller;
-import io.cairn.node.request.Checks;
-import io.cairn.node.request.Surroundings;
+import io.cairn.node.request.RequestValidator;
+import io.cairn.node.request.CallContext;
 import io.cairn.node.shard.PendingRead;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
@@ -70,7 +70,7 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
   private @Nullable Value found;
 
   private ReadCall(
-      Surroundings around,
+      CallContext callContext,
       DiskReads diskReads,
       byte[] key,
       io.cairn.v1.Consistency level,
@@ -78,30 +78,30 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
       int maxStalenessMillis,
       long bytes,
       Caller<R> caller) {
-    super(around.lanes().current(), caller.arrivedNanos());
-    this.answers = around.answers();
+    super(callContext.lanes().current(), caller.arrivedNanos());
+    this.answers = callContext.answers();
     this.diskReads = diskReads;
-    this.shards = around.shards();
+    this.shards = callContext.shards();
     this.shard = shards.of(key);
     this.status = shard.status();
     this.key = key;
-    this.level = Checks.level(level);
+    this.level = RequestValidator.level(level);
     this.seen = level == io.cairn.v1.Consistency.CONSISTENCY_SESSION ? allSeen : null;
     this.maxStalenessMillis = maxStalenessMillis;
-    this.share = new Share(around.admission(), bytes);
+    this.share = new Share(callContext.admission(), bytes);
     this.caller = caller;
   }
 
   /** Answers with the value. */
   public static final class Get extends ReadCall<GetResponse> {
     public Get(
-        Surroundings around,
+        CallContext callContext,
         DiskReads diskReads,
         GetRequest request,
         long bytes,
         Caller<GetResponse> caller) {
       super(
-          around,
+          callContext,
           diskReads,
           request.getKey().toByteArray(),
           request.getConsistency(),
@@ -129,13 +129,13 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
   /** Answers only whether the key exists. */
   public static final class Exists extends ReadCall<ExistsResponse> {
     public Exists(
-        Surroundings around,
+        CallContext callContext,
         DiskReads diskReads,
         ExistsRequest request,
         long bytes,
         Caller<ExistsResponse> caller) {
       super(
-          around,
+          callContext,
           diskReads,
           request.getKey().toByteArray(),
           request.getConsistency(),

@@ -3,10 +3,10 @@ package io.cairn.node.kv.read;
 import com.google.protobuf.ByteString;
 import io.cairn.api.FailureStatus;
 import io.cairn.api.Positions;
-import io.cairn.node.flow.Outflow;
+import io.cairn.node.flow.ResponseFlow;
 import io.cairn.node.flow.ScanMemory;
 import io.cairn.node.request.Refusable;
-import io.cairn.node.request.Wakeups;
+import io.cairn.node.request.StreamWakeups;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.v1.Entry;
 import io.cairn.v1.KeyRange;
@@ -34,7 +34,7 @@ public abstract class ScanSink<R> implements Refusable {
   private final Timer timer;
   private final int chunkBytes;
   private final long beganNanos = System.nanoTime();
-  private final Wakeups wakeups;
+  private final StreamWakeups wakeups;
   private long gatheredBytes;
   private ScanMemory.@Nullable Claim claim;
   private LongUnaryOperator heldBytes = LongUnaryOperator.identity();
@@ -59,7 +59,7 @@ public abstract class ScanSink<R> implements Refusable {
     this.observer = (ServerCallStreamObserver<R>) observer;
     this.timer = timer;
     this.chunkBytes = chunkBytes;
-    wakeups = new Wakeups(this.observer);
+    wakeups = new StreamWakeups(this.observer);
   }
 
   /**
@@ -68,7 +68,7 @@ public abstract class ScanSink<R> implements Refusable {
   final void chargeTo(ScanMemory memory) {
     ScanMemory.Claim opened =
         memory.open(
-            Outflow.ofCurrentCall(),
+            ResponseFlow.ofCurrentCall(),
             () -> wakeups.reset("Other scans need the memory of this one."));
     claim = opened;
     wakeups.whenCancelled(opened::end);
@@ -145,7 +145,7 @@ public abstract class ScanSink<R> implements Refusable {
         : failure;
   }
 
-  final Wakeups wakeups() {
+  final StreamWakeups wakeups() {
     return wakeups;
   }
 

@@ -6,7 +6,7 @@ import io.cairn.node.flow.Share;
 import io.cairn.node.forward.Forwarder;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.request.ScanQuery;
-import io.cairn.node.request.Surroundings;
+import io.cairn.node.request.CallContext;
 import io.cairn.node.shard.ShardTable;
 import io.cairn.v1.Consistency;
 import java.util.concurrent.Executor;
@@ -16,7 +16,7 @@ import java.util.concurrent.Executor;
  * runs on the scan threads.
  */
 public final class Scans {
-  private final Surroundings around;
+  private final CallContext callContext;
   private final Executor scanners;
   private final Executor readers;
   private final CurrentLeaders leaders;
@@ -26,15 +26,15 @@ public final class Scans {
   private final ScanMemory memory;
 
   public Scans(Forwarder forwarder, ReadPool pool, NodeMetrics metrics, int maxScans) {
-    around = forwarder.around();
+    callContext = forwarder.callContext();
     leaders = new CurrentLeaders(forwarder);
     scanners = pool.scanners();
     readers = pool.multiReaders();
     heldCursors = pool.heldCursors();
 
-    openScans = new OpenScans(maxScans, around.admission(), System::nanoTime);
-    memory = new ScanMemory(3 * around.admission().mostBytes(), System::nanoTime);
-    around.shards().onTick(memory::onTick);
+    openScans = new OpenScans(maxScans, callContext.admission(), System::nanoTime);
+    memory = new ScanMemory(3 * callContext.admission().mostBytes(), System::nanoTime);
+    callContext.shards().onTick(memory::onTick);
     metrics.gauge("cairn.scans.open", "", "Scans that are open", openScans::count);
   }
 
@@ -43,7 +43,7 @@ public final class Scans {
     if (query.consistency() == Consistency.CONSISTENCY_SESSION) {
       SessionBounds bounds =
           new SessionBounds(
-              around.shards().table().metadata(),
+              callContext.shards().table().metadata(),
               part.shard(),
               Ranges.keys(part.range()),
               query.seen(),
@@ -61,11 +61,11 @@ public final class Scans {
    */
   public void begin(ScanQuery query, long bytes, ScanSink<?> sink) {
     sink.chargeTo(memory);
-    Share share = new Share(around.admission(), bytes);
+    Share share = new Share(callContext.admission(), bytes);
     OpenScans.Place place = openScans.takeOrNull();
     if (place == null) {
       share.end();
-      around.answers().refuseRead(sink, openScans.tooMany());
+      callContext.answers().refuseRead(sink, openScans.tooMany());
       return;
     }
     place.holds(share);
@@ -77,11 +77,11 @@ public final class Scans {
             query.partial());
     ScanCall call =
         new ScanCall(
-            around.shards()::table,
+            callContext.shards()::table,
             selection,
-            around.lanes().current(),
+            callContext.lanes().current(),
             sink,
-            around.answers(),
+            callContext.answers(),
             scanners,
             readers,
             share,

@@ -6,8 +6,8 @@ import io.cairn.node.forward.Forwarder;
 import io.cairn.node.kv.read.Ranges;
 import io.cairn.node.request.Answers;
 import io.cairn.node.request.Caller;
-import io.cairn.node.request.Checks;
-import io.cairn.node.request.Surroundings;
+import io.cairn.node.request.RequestValidator;
+import io.cairn.node.request.CallContext;
 import io.cairn.node.shard.PendingWrite;
 import io.cairn.node.shard.ReplyLane;
 import io.cairn.node.shard.ShardTable;
@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * so only while the client waits, because a later attempt could delete the client's new writes.
  */
 public final class ClearCall {
-  private final Surroundings around;
+  private final CallContext callContext;
   private final Forwarder forwarder;
   private final ClearRequest request;
   private final long bytes;
@@ -52,7 +52,7 @@ public final class ClearCall {
 
   public ClearCall(
       Forwarder forwarder, ClearRequest request, long bytes, Caller<ClearResponse> caller) {
-    around = forwarder.around();
+    callContext = forwarder.callContext();
     this.forwarder = forwarder;
     this.request = request;
     this.bytes = bytes;
@@ -62,14 +62,14 @@ public final class ClearCall {
   public void begin() {
     caller.whenEnded(() -> stopFinishing.run());
     ScanRange whole = Ranges.of(request.getRange());
-    for (ShardTable.Part part : around.shards().table().parts(whole)) {
+    for (ShardTable.Part part : callContext.shards().table().parts(whole)) {
       WriteResult.Refusal refusal = part.shard().status().readRefusalOrNull(Consistency.STRONG);
       if (refusal != null && request.getPartial() && !parts.isEmpty()) {
         rest = Ranges.toWire(new ScanRange(part.range().start(), whole.end(), false, false));
         break;
       }
       if (refusal != null) {
-        fail(around.answers().of(refusal, part.shard()));
+        fail(callContext.answers().of(refusal, part.shard()));
         return;
       }
       parts.add(part);
@@ -79,7 +79,7 @@ public final class ClearCall {
       answer(List.of());
       return;
     }
-    ReplyLane lane = around.lanes().current();
+    ReplyLane lane = callContext.lanes().current();
     parts.forEach(part -> propose(part, lane));
   }
 
@@ -90,7 +90,7 @@ public final class ClearCall {
             new KeySource(ByteString.copyFrom(part.range().end())),
             Operation.NO_CLIENT,
             0);
-    Consistency level = Checks.level(request.getConsistency());
+    Consistency level = RequestValidator.level(request.getConsistency());
     if (level == Consistency.EVENTUAL) {
       Operation.markOfferable(operation);
     }
@@ -121,7 +121,7 @@ public final class ClearCall {
       switch (result) {
         case WriteResult.Confirmed _ -> mayHaveChanged = true;
         case WriteResult.Refused refused -> {
-          failure = around.answers().of(refused.reason(), part.shard());
+          failure = callContext.answers().of(refused.reason(), part.shard());
           mayFinish &= forwarder.mayOvercome(failure);
           refusedParts.add(part);
         }
@@ -189,7 +189,7 @@ public final class ClearCall {
     ClearResponse.Builder response =
         ClearResponse.newBuilder()
             .setHeader(
-                around
+                callContext
                     .answers()
                     .header(
                         finished.isEmpty()
@@ -198,11 +198,11 @@ public final class ClearCall {
     parts.forEach(part -> response.addSeen(Answers.seen(part.shard(), Ranges.keys(part.range()))));
     response.addAllSeen(finished);
     caller.answer((rest == null ? response : response.setRest(rest)).build());
-    around.admission().leave(bytes);
+    callContext.admission().leave(bytes);
   }
 
   private void fail(FailureStatus status) {
-    around
+    callContext
         .answers()
         .refuseRead(
             caller,
@@ -210,6 +210,6 @@ public final class ClearCall {
                 mayHaveChanged
                     ? WriteOutcome.WRITE_OUTCOME_UNKNOWN
                     : WriteOutcome.WRITE_OUTCOME_NOT_APPLIED));
-    around.admission().leave(bytes);
+    callContext.admission().leave(bytes);
   }
 }

@@ -6,13 +6,13 @@ import io.cairn.api.FailureStatus;
 import io.cairn.node.kv.read.DiskReads;
 import io.cairn.node.request.Answers;
 import io.cairn.node.request.Caller;
-import io.cairn.node.request.Checks;
-import io.cairn.node.request.Surroundings;
+import io.cairn.node.request.RequestValidator;
+import io.cairn.node.request.CallContext;
 import io.cairn.node.shard.PendingWrite;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
 import io.cairn.replication.core.command.Reply;
-import io.cairn.replication.core.command.Written;
+import io.cairn.replication.core.command.CommittedOperations;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.replica.Consistency;
 import io.cairn.replication.core.replica.Proposal;
@@ -36,7 +36,7 @@ public abstract class WriteCall<R> extends PendingWrite {
   private static final WriteId NO_ID = WriteId.getDefaultInstance();
   private static final byte[] NOT_PROPOSED = new byte[0];
 
-  private final Surroundings around;
+  private final CallContext callContext;
   private final DiskReads diskReads;
   private final Shard shard;
   private final long bytes;
@@ -44,9 +44,9 @@ public abstract class WriteCall<R> extends PendingWrite {
   private byte[] operation = NOT_PROPOSED;
 
   private WriteCall(
-      Surroundings around, DiskReads diskReads, Shard shard, long bytes, Caller<R> caller) {
-    super(around.lanes().current(), caller.arrivedNanos());
-    this.around = around;
+      CallContext callContext, DiskReads diskReads, Shard shard, long bytes, Caller<R> caller) {
+    super(callContext.lanes().current(), caller.arrivedNanos());
+    this.callContext = callContext;
     this.diskReads = diskReads;
     this.shard = shard;
     this.bytes = bytes;
@@ -54,7 +54,7 @@ public abstract class WriteCall<R> extends PendingWrite {
   }
 
   public static void put(
-      Surroundings around,
+      CallContext callContext,
       DiskReads diskReads,
       PutRequest request,
       long bytes,
@@ -67,13 +67,13 @@ public abstract class WriteCall<R> extends PendingWrite {
             Operation.expiresAfter(request.getTtlMillis()),
             id.getClientId(),
             id.getSequence());
-    Shard shard = shardOf(around, operation, request.getKey(), request.getValue());
-    new Put(around, diskReads, shard, bytes, caller)
-        .propose(operation, Checks.level(request.getConsistency()), id);
+    Shard shard = shardOf(callContext, operation, request.getKey(), request.getValue());
+    new Put(callContext, diskReads, shard, bytes, caller)
+        .propose(operation, RequestValidator.level(request.getConsistency()), id);
   }
 
   public static void delete(
-      Surroundings around,
+      CallContext callContext,
       DiskReads diskReads,
       DeleteRequest request,
       long bytes,
@@ -81,19 +81,19 @@ public abstract class WriteCall<R> extends PendingWrite {
     WriteId id = request.hasWriteId() ? request.getWriteId() : NO_ID;
     byte[] operation =
         Operation.delete(new KeySource(request.getKey()), id.getClientId(), id.getSequence());
-    Shard shard = shardOf(around, operation, request.getKey(), ByteString.EMPTY);
-    new Delete(around, diskReads, shard, bytes, caller)
-        .propose(operation, Checks.level(request.getConsistency()), id);
+    Shard shard = shardOf(callContext, operation, request.getKey(), ByteString.EMPTY);
+    new Delete(callContext, diskReads, shard, bytes, caller)
+        .propose(operation, RequestValidator.level(request.getConsistency()), id);
   }
 
   private static final class Put extends WriteCall<PutResponse> {
     Put(
-        Surroundings around,
+        CallContext callContext,
         DiskReads diskReads,
         Shard shard,
         long bytes,
         Caller<PutResponse> caller) {
-      super(around, diskReads, shard, bytes, caller);
+      super(callContext, diskReads, shard, bytes, caller);
     }
 
     @Override
@@ -104,12 +104,12 @@ public abstract class WriteCall<R> extends PendingWrite {
 
   private static final class Delete extends WriteCall<DeleteResponse> {
     Delete(
-        Surroundings around,
+        CallContext callContext,
         DiskReads diskReads,
         Shard shard,
         long bytes,
         Caller<DeleteResponse> caller) {
-      super(around, diskReads, shard, bytes, caller);
+      super(callContext, diskReads, shard, bytes, caller);
     }
 
     @Override
@@ -122,9 +122,9 @@ public abstract class WriteCall<R> extends PendingWrite {
 
   /** Finds the shard by the key in the encoded operation, which ends with the key and the value. */
   private static Shard shardOf(
-      Surroundings around, byte[] operation, ByteString key, ByteString value) {
+      CallContext callContext, byte[] operation, ByteString key, ByteString value) {
     int position = operation.length - value.size() - key.size();
-    return around.shards().of(operation, position, key.size());
+    return callContext.shards().of(operation, position, key.size());
   }
 
   final void propose(byte[] operation, Consistency level, WriteId id) {
@@ -148,7 +148,7 @@ public abstract class WriteCall<R> extends PendingWrite {
   protected final void onWriteResult(WriteResult result) {
     switch (result) {
       case WriteResult.Confirmed confirmed -> onConfirmed(confirmed);
-      case WriteResult.Refused refused -> fail(around.answers().of(refused.reason(), shard));
+      case WriteResult.Refused refused -> fail(callContext.answers().of(refused.reason(), shard));
       case WriteResult.BelowLevel below -> fail(Answers.belowLevel(shard, below.offset()));
       case WriteResult.Unknown unknown -> fail(Answers.of(unknown.reason()));
       case WriteResult.NotMet _, WriteResult.LookAgain _ ->
@@ -178,13 +178,13 @@ public abstract class WriteCall<R> extends PendingWrite {
 
     @Override
     public void read() {
-      Shards shards = around.shards();
-      Written earlier;
+      Shards shards = callContext.shards();
+      CommittedOperations earlier;
       try {
         earlier =
-            Written.recall(shards.table().metadata(), shard.number(), shards::logOrNull, offset);
+            CommittedOperations.recall(shards.table().metadata(), shard.number(), shards::logOrNull, offset);
       } catch (RuntimeException failed) {
-        fail(around.answers().ofUnread(failed));
+        fail(callContext.answers().ofUnread(failed));
         return;
       }
       if (earlier.isOf(Operation.clientId(operation), Operation.sequence(operation))
@@ -203,17 +203,17 @@ public abstract class WriteCall<R> extends PendingWrite {
 
   private void succeed(long version) {
     try {
-      caller.answer(response(around.answers().header(shard), version));
+      caller.answer(response(callContext.answers().header(shard), version));
     } finally {
-      around.admission().leave(bytes);
+      callContext.admission().leave(bytes);
     }
   }
 
   private void fail(FailureStatus status) {
     try {
-      around.answers().refuseWrite(caller, status);
+      callContext.answers().refuseWrite(caller, status);
     } finally {
-      around.admission().leave(bytes);
+      callContext.admission().leave(bytes);
     }
   }
 

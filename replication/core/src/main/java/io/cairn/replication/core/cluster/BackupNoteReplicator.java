@@ -1,0 +1,162 @@
+package io.cairn.replication.core.cluster;
+
+import io.cairn.replication.core.Scheduler;
+import io.cairn.replication.core.metadata.QuorumView;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.IntConsumer;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
+
+/**
+ * Replicates the cluster's backup notes (the last restore point, and unfinished restores) to all nodes, and decides when a node may rely on them. A request first collects the notes of the other nodes, and then sends its change to all. Both rounds need
+ * a majority of the members. A node that was down catches up through a periodic exchange.
+ *
+ * <p>The note of a restore is also its lease. A node honours it only for a short time after it has
+ * gathered the notes of a majority. So a revoked lease is dead once all nodes have the new note, or
+ * that time has passed.
+ *
+ * <p>Used by the thread of its timer, except for {@link #isTrusted}.
+ */
+public final class BackupNoteReplicator {
+  /** The period of {@link #exchangeWithNext}. */
+  public static final long EXCHANGE_EVERY_MILLIS = 2_000;
+
+  /** The time that a round waits for the other nodes once it has its majority. */
+  private static final long STRAGGLER_MILLIS = 300;
+
+  /** How long a node honours leases after the start of its last round that had a majority. */
+  private static final long TRUST_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  /** The same period as measured on another machine, whose clock may run faster by an eighth. */
+  private static final int REVOCATION_MILLIS =
+      (int) TimeUnit.NANOSECONDS.toMillis(TRUST_NANOS * 9 / 8);
+
+  /** The node's calls. */
+  @FunctionalInterface
+  public interface Host {
+    /**
+     * Sends this node's notes to another node, and merges those of its answer.
+     *
+     * @param needsDisk true if only a node that has saved the notes counts
+     * @param then gets true if the node counts
+     */
+    void exchange(int nodeId, boolean needsDisk, Consumer<Boolean> then);
+  }
+
+  private final int self;
+  private final QuorumView quorum;
+  private final LongSupplier clockNanos;
+  private final Scheduler timer;
+  private final Host host;
+  private final AtomicBoolean isRefreshing = new AtomicBoolean();
+  private volatile long trustedUntilNanos;
+  private int turn;
+
+  public BackupNoteReplicator(
+      int self, QuorumView quorum, LongSupplier clockNanos, Scheduler timer, Host host) {
+    this.self = self;
+    this.quorum = quorum;
+    this.clockNanos = clockNanos;
+    this.timer = timer;
+    this.host = host;
+    trustedUntilNanos = clockNanos.getAsLong();
+  }
+
+  /**
+   * True if a lease that the notes show from now on is surely held. Never waits: notes that are
+   * getting old are refreshed in the background.
+   */
+  public boolean isTrusted() {
+    long leftNanos = trustedUntilNanos - clockNanos.getAsLong();
+    if (leftNanos < TRUST_NANOS * 3 / 4 && isRefreshing.compareAndSet(false, true)) {
+      timer.after(0, () -> gather(_ -> isRefreshing.set(false), () -> isRefreshing.set(false)));
+    }
+    return leftNanos > 0;
+  }
+
+  /**
+   * Exchanges the notes with all nodes, and calls one of the two callbacks.
+   *
+   * @param then gets the milliseconds for which some node may still honour a revoked lease
+   * @param otherwise runs if no majority has answered
+   */
+  public void gather(IntConsumer then, Runnable otherwise) {
+    new Round(then, otherwise).begin(true, false);
+  }
+
+  /** Like {@link #gather}, but counts only the nodes that have the notes on disk. */
+  public void persist(boolean isSavedHere, IntConsumer then, Runnable otherwise) {
+    new Round(then, otherwise).begin(isSavedHere, true);
+  }
+
+  public void exchangeWithNext(Runnable then) {
+    List<Integer> others = others();
+    if (!others.isEmpty()) {
+      host.exchange(others.get(Math.floorMod(turn++, others.size())), false, _ -> then.run());
+    }
+  }
+
+  private List<Integer> others() {
+    return Stream.concat(quorum.current().nodes().keySet().stream(), quorum.memberIds().stream())
+        .distinct()
+        .filter(nodeId -> nodeId != self)
+        .toList();
+  }
+
+  /** One exchange with all other nodes. */
+  private final class Round {
+    private final long beganNanos = clockNanos.getAsLong();
+    private final IntConsumer then;
+    private final Runnable otherwise;
+    private boolean hasMajority;
+    private int silent;
+    private boolean hasMissedAny;
+    private boolean hasEnded;
+
+    Round(IntConsumer then, Runnable otherwise) {
+      this.then = then;
+      this.otherwise = otherwise;
+    }
+
+    void begin(boolean countsItself, boolean needsDisk) {
+      List<Integer> others = others();
+      silent = others.size() + 1;
+      MemberPoll poll = new MemberPoll(Set.copyOf(quorum.memberIds()), this::onMajority, this::end);
+      others.forEach(
+          nodeId -> host.exchange(nodeId, needsDisk, counts -> onAnswer(poll, nodeId, counts)));
+      onAnswer(poll, self, countsItself);
+    }
+
+    private void onAnswer(MemberPoll poll, int nodeId, boolean counts) {
+      hasMissedAny |= !counts;
+      poll.onVote(nodeId, counts);
+      if (--silent == 0) {
+        end();
+      }
+    }
+
+    private void onMajority() {
+      hasMajority = true;
+      if (beganNanos + TRUST_NANOS - trustedUntilNanos > 0) {
+        trustedUntilNanos = beganNanos + TRUST_NANOS;
+      }
+      timer.after(STRAGGLER_MILLIS, this::end);
+    }
+
+    private void end() {
+      if (hasEnded) {
+        return;
+      }
+      hasEnded = true;
+      if (hasMajority) {
+        then.accept(silent == 0 && !hasMissedAny ? 0 : REVOCATION_MILLIS);
+      } else {
+        otherwise.run();
+      }
+    }
+  }
+}

@@ -1,0 +1,378 @@
+package io.cairn.replication.core.feed;
+
+import io.cairn.replication.core.log.EpochHistory;
+import io.cairn.replication.core.log.ReplicaLog;
+import io.cairn.replication.core.log.ReplicaLog.EpochStart;
+import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.MergedShard;
+import io.cairn.replication.core.metadata.ShardKeys.Origin;
+import io.cairn.replication.core.metadata.ShardMetadata;
+import io.cairn.replication.core.position.Bound;
+import io.cairn.replication.core.position.Cursor;
+import io.cairn.replication.core.position.Frontier;
+import io.cairn.replication.core.position.FeedPosition;
+import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.KeySelection;
+import io.cairn.replication.core.record.KeySelection.Range;
+import io.cairn.replication.core.record.LogRecord;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Resolves where the change feeds of one request start or resume on this node. Create one instance for each request. <p>A {@code FeedPosition}, the feed's position in one key range, follows its keys. The feed reads the log of its shard up to a split, where the place becomes two. A merged shard's log is gone, so only a place at its very end continues. That place waits
+ * until the neighbour's place has reached the merge, and then the two become one. Whatever these
+ * rules cannot follow is refused.
+ */
+public final class FeedResolver {
+  private final ClusterMetadata metadata;
+  private final ShardLineage lineage;
+  private final int nodeId;
+  private final IntFunction<@Nullable FeedSource> replicas;
+  private final KeySelection watched;
+  private final SortedSet<Integer> named;
+
+  /** The cursor's places that have watched keys, by shard. Other streams may serve some. */
+  private final SortedMap<Integer, FeedPosition> all = new TreeMap<>();
+
+  /** The places that this stream serves. */
+  private final SortedMap<Integer, FeedPosition> own = new TreeMap<>();
+
+  private final List<ShardFeed> feeds = new ArrayList<>();
+  private final List<FeedPosition> waiting = new ArrayList<>();
+
+  /**
+   * @param metadata has every split and merge of which a replica's log knows
+   * @param replicas returns the replica of a shard; null unless it serves feeds on this node
+   * @param shards the shards that the request names; none for all
+   */
+  public FeedResolver(
+      ClusterMetadata metadata,
+      int nodeId,
+      IntFunction<@Nullable FeedSource> replicas,
+      KeySelection watched,
+      Collection<Integer> shards) {
+    this.metadata = metadata;
+    this.nodeId = nodeId;
+    this.replicas = replicas;
+    this.watched = watched;
+    lineage = new ShardLineage(metadata);
+    named = new TreeSet<>(shards);
+  }
+
+  /**
+   * Begins with what is committed from now on.
+   *
+   * @param withSnapshot true to copy the entries of the stores first
+   */
+  public FeedOpenResult begin(boolean withSnapshot) {
+    for (ShardMetadata agreed : metadata.shards().values()) {
+      int shard = agreed.shard();
+      Range keys = lineage.latestKeys(shard);
+      if (!isNamed(shard) || watchedOf(keys).isEmpty()) {
+        continue;
+      }
+      FeedSource source = replicas.apply(shard);
+      if (source == null) {
+        return FeedRefusal.noReplica(shard);
+      }
+      long offset = source.highWatermark();
+      Bound now = new Bound(shard, EpochHistory.epochBefore(source.epochHistory(), offset), offset);
+      boolean isBehindSplit = lineage.isSplitAt(now);
+      if (now.epoch() < agreed.keys().mergedEpoch()
+          || !lineage.keysAt(shard, now.epoch(), isBehindSplit).equals(keys)) {
+        return FeedRefusal.behind(shard);
+      }
+      FeedPosition place = new FeedPosition(keys, now, 0, withSnapshot ? Key.EMPTY : null, isBehindSplit);
+      ShardFeed feed = new ShardFeed(watched, place);
+      if (feed.attachOrNull(source) != null) {
+        return FeedRefusal.behind(shard); // its log was trimmed meanwhile
+      }
+      feeds.add(feed);
+    }
+    if (feeds.isEmpty()) {
+      return new FeedRefusal(
+          FeedRefusal.Reason.NO_KEYS,
+          FeedRefusal.NO_SHARD,
+          "No shard that the feed names has keys of its ranges.");
+    }
+    return metadata.shards().keySet().containsAll(named)
+        ? new FeedOpenResult.Accepted(feeds, waiting)
+        : FeedRefusal.notServing(
+            FeedRefusal.NO_SHARD, "This node does not know all shards that the feed names.");
+  }
+
+  /** Continues after a cursor, which may hold anything. */
+  public FeedOpenResult resume(Cursor cursor) {
+    FeedRefusal refusal = takeOrNull(cursor);
+    for (MergedShard merged : metadata.former().merged()) { // oldest first
+      FeedPosition end = own.remove(merged.shard());
+      if (refusal == null && end != null) {
+        refusal = followMergeOrNull(merged, end);
+      }
+    }
+    for (FeedPosition place : own.values()) {
+      refusal = refusal == null ? openOrNull(place) : refusal;
+    }
+    return refusal == null ? new FeedOpenResult.Accepted(feeds, waiting) : refusal;
+  }
+
+  /** Finds the keys of each place, and checks that the places fit the request. */
+  private @Nullable FeedRefusal takeOrNull(Cursor cursor) {
+    if (cursor.keyChanges() > metadata.keyChanges()) {
+      return isAlone() && metadata.shards().keySet().stream().allMatch(this::isServed)
+          ? FeedRefusal.diverged(FeedRefusal.NO_SHARD)
+          : FeedRefusal.notServing(
+              FeedRefusal.NO_SHARD,
+              "This node does not know yet which shard has which keys: try again, or ask another"
+                  + " node.");
+    }
+    for (FeedPosition saved : cursor.places()) {
+      int shard = saved.shard();
+      if (!metadata.shards().containsKey(shard) && !metadata.isMerged(shard)) {
+        return FeedRefusal.invalid("The cursor names a shard that the cluster has never had.");
+      }
+      Range keys = saved.namesKeys() ? saved.keys() : lineage.keysOrNull(saved);
+      if (keys == null && isNamed(shard)) {
+        return FeedRefusal.gone(shard);
+      }
+      if (keys != null && !watchedOf(keys).isEmpty()) {
+        all.put(shard, saved.withKeys(keys));
+      }
+    }
+    if (!cursor.namesKeys() && !lineage.isComplete() && cursor.places().size() > named.size()) {
+      // This is the whole cursor. Keys without a place may have left with a forgotten shard.
+      KeySelection placed = KeySelection.of(all.values().stream().map(FeedPosition::keys).toList());
+      if (!placed.containsAll(watched)) {
+        return FeedRefusal.gone(FeedRefusal.NO_SHARD);
+      }
+    }
+    all.values().stream().filter(p -> isNamed(p.shard())).forEach(p -> own.put(p.shard(), p));
+    Frontier frontier = new Cursor(0, List.copyOf(own.values())).frontierOrNull(watched);
+    if (frontier == null) {
+      // Release 0.2 let a place pass a merge that brought watched keys.
+      return cursor.namesKeys() || own.keySet().stream().noneMatch(metadata::isMerged)
+          ? FeedRefusal.invalid("The cursor has two places for some of the keys.")
+          : FeedRefusal.gone(own.firstKey());
+    }
+    boolean isWhole =
+        named.isEmpty()
+            ? frontier.keys().containsAll(watched)
+            : cursor.places().stream().filter(p -> isNamed(p.shard())).count() == named.size();
+    return isWhole && !own.isEmpty()
+        ? null
+        : FeedRefusal.invalid(
+            "The cursor has no place for a part of the keys: give the ranges that it was made for.");
+  }
+
+  private @Nullable FeedRefusal openOrNull(FeedPosition place) {
+    int shard = place.shard();
+    if (metadata.isMerged(shard)) {
+      return FeedRefusal.gone(shard); // so long ago that it is forgotten
+    }
+    FeedSource source = replicas.apply(shard);
+    if (source == null) {
+      return FeedRefusal.noReplica(shard);
+    }
+    ShardFeed feed = new ShardFeed(watched, place);
+    FeedRefusal refusal = attachOrNull(feed, source);
+    if (refusal != null) {
+      return refusal;
+    }
+    feeds.add(feed);
+    KeySelection had =
+        watchedOf(lineage.keysAt(shard, place.bound().epoch(), place.isBehindSplit()));
+    if (lineage.isComplete() && !had.isSameAs(feed.keys())) {
+      return had.containsAll(feed.keys())
+          ? FeedRefusal.gone(shard) // it has passed a merge without watching the merged keys
+          : FeedRefusal.invalid("The cursor names keys that shard " + shard + " did not have.");
+    }
+    // A stream that would end at once must not begin: its client would open it again and again.
+    LogRecord next = epochStartOrNull(source, place.bound().offset());
+    Range kept = next == null ? null : KeySelection.keptOrNull(next);
+    FeedStopReason obstacle = kept == null ? null : feed.obstacleOrNull(kept);
+    if (kept != null && obstacle == FeedStopReason.MERGED) {
+      return lacking(watchedOf(kept).without(feed.keys()), shard, place.bound().epoch());
+    }
+    return kept != null && obstacle == FeedStopReason.SPLIT && lineage.split(place, kept).size() == 1
+        ? FeedRefusal.gone(shard)
+        : null;
+  }
+
+  private @Nullable FeedRefusal attachOrNull(ShardFeed feed, FeedSource source) {
+    Bound at = feed.place().bound();
+    FeedStopReason obstacle = feed.attachOrNull(source);
+    if (obstacle == FeedStopReason.AHEAD && isBeyondLeader(at, source)) {
+      return FeedRefusal.diverged(at.shard());
+    }
+    return obstacle == null ? null : FeedRefusal.of(obstacle, at);
+  }
+
+  /**
+   * True if this log lacks the bound, although a leader has all records of its own epoch. Those of
+   * an earlier epoch may be committed by a later leader, of which this node has not heard.
+   */
+  private boolean isBeyondLeader(Bound at, FeedSource source) {
+    ShardMetadata agreed = metadata.shards().get(at.shard());
+    if (agreed == null
+        || agreed.leader() != nodeId
+        || (at.epoch() != agreed.epoch() && !isAlone())) {
+      return false;
+    }
+    try {
+      source.read(at.offset()).close();
+      return false;
+    } catch (ReplicaLog.OffsetOutOfRangeException lacks) {
+      return at.offset() > source.highWatermark(); // and not trimmed meanwhile
+    }
+  }
+
+  // Merges
+
+  /** Joins the place at the end of a merged shard with that of its neighbour, or lets it wait. */
+  private @Nullable FeedRefusal followMergeOrNull(MergedShard merged, FeedPosition end) {
+    int into = merged.into();
+    ShardMetadata heir = metadata.shards().get(into);
+    if (end.bound().offset() > merged.endOffset()) {
+      return FeedRefusal.diverged(end.shard());
+    }
+    if (heir == null
+        || !end.bound().equals(new Bound(merged.shard(), merged.lastEpoch(), merged.endOffset()))
+        || !watchedOf(merged.keys()).isSameAs(end.keysOf(watched))) {
+      return FeedRefusal.gone(end.shard());
+    }
+    FeedPosition there = own.get(into);
+    if (there == null && all.keySet().stream().anyMatch(s -> !isNamed(s) && heirOf(s) == into)) {
+      return FeedRefusal.apart(into); // or the shard would have places in two streams
+    }
+    if (there == null && isOnItsWayTo(heir)) {
+      waiting.add(end);
+      return null;
+    }
+    KeySelection earlier = watchedOf(lineage.keysAt(into, merged.sinceEpoch() - 1, true));
+    if (there == null && !earlier.isEmpty()) {
+      return lacking(earlier, into, merged.sinceEpoch() - 1);
+    }
+    FeedSource source = replicas.apply(into);
+    if (source == null) {
+      return FeedRefusal.noReplica(into);
+    }
+    List<EpochStart> history = source.epochHistory();
+    int index = 0;
+    while (index < history.size() && history.get(index).epoch() < merged.sinceEpoch()) {
+      index++;
+    }
+    if (index == 0 || (there != null && there.bound().epoch() >= merged.sinceEpoch())) {
+      return FeedRefusal.gone(end.shard()); // the log begins, or the place is, after the merge
+    }
+    long offset = index == history.size() ? Long.MAX_VALUE : history.get(index).startOffset();
+    LogRecord first = epochStartOrNull(source, offset);
+    Range kept = first == null ? null : KeySelection.keptOrNull(first);
+    boolean hasArrived =
+        there == null
+            || (there.bound().offset() == offset
+                && (kept == null || watchedOf(kept).containsAll(there.keysOf(watched))));
+    if (!hasArrived) {
+      waiting.add(end);
+      return null;
+    }
+    if (first == null || kept == null) {
+      return FeedRefusal.behind(into);
+    }
+    if (first.epoch() > merged.sinceEpoch() && heir.forcedEpoch() > merged.sinceEpoch()) {
+      return FeedRefusal.diverged(into); // a forced leader may have lacked the copy of the keys
+    }
+    FeedRefusal refusal =
+        there == null ? null : attachOrNull(new ShardFeed(watched, there), source);
+    return refusal == null ? joinOrNull(end, there, into, first, kept) : refusal;
+  }
+
+  /** True if the cursor has a place from which the shard's first place has yet to be split off. */
+  private boolean isOnItsWayTo(ShardMetadata shard) {
+    Origin origin = shard.keys().origin();
+    if (origin == null) {
+      return false;
+    }
+    KeySelection first = watchedOf(lineage.keysAt(shard.shard(), origin.epoch(), false));
+    return all.values().stream()
+        .anyMatch(p -> p.bound().offset() <= origin.endOffset() && !p.keysOf(first).isEmpty());
+  }
+
+  /** Makes one place, behind the record of the merge. That record changes no key. */
+  private @Nullable FeedRefusal joinOrNull(
+      FeedPosition end, @Nullable FeedPosition there, int into, LogRecord first, Range kept) {
+    KeySelection keys = end.keysOf(watched);
+    KeySelection uncopied = keys.from(end.copyFrom());
+    if (there != null) {
+      keys = keys.or(there.keysOf(watched));
+      uncopied = uncopied.or(there.keysOf(watched).from(there.copyFrom()));
+    }
+    Key copyFrom = uncopied.isEmpty() ? null : uncopied.ranges().get(0).start();
+    if (!watchedOf(kept).isSameAs(keys)) {
+      return FeedRefusal.gone(end.shard());
+    }
+    if (!keys.from(copyFrom).isSameAs(uncopied)) {
+      return FeedRefusal.trimmed(
+          end.shard(), "Shard " + end.shard() + " was merged while its entries were copied");
+    }
+    Bound behind = new Bound(into, first.epoch(), first.endOffset());
+    FeedPosition joined = new FeedPosition(kept, behind, first.crc(), copyFrom, false);
+    own.put(into, joined);
+    all.put(into, joined);
+    all.remove(end.shard());
+    return null;
+  }
+
+  /**
+   * Returns the refusal for a merge at which this stream has no place for some of the keys. Another
+   * stream may bring it, unless the cursor shows that it has not even reached the merged shard.
+   */
+  private FeedRefusal lacking(KeySelection keys, int heir, long epoch) {
+    boolean isLate =
+        all.values().stream().anyMatch(p -> !p.keysOf(keys).isEmpty() && heirOf(p.shard()) != heir);
+    return !isLate && metadata.former().hasMergedInto(heir, epoch)
+        ? FeedRefusal.apart(heir)
+        : FeedRefusal.gone(heir);
+  }
+
+  private int heirOf(int shard) {
+    MergedShard merged = metadata.former().mergedOrNull(shard);
+    return merged == null ? shard : merged.into();
+  }
+
+  /** Returns the committed first record of an epoch that begins at the offset, or null. */
+  private static @Nullable LogRecord epochStartOrNull(FeedSource source, long offset) {
+    if (offset >= source.highWatermark()
+        || source.epochHistory().stream().noneMatch(start -> start.startOffset() == offset)) {
+      return null;
+    }
+    try (ReplicaLog.Reader reader = source.read(offset)) {
+      return reader.nextOrNull();
+    } catch (ReplicaLog.OffsetOutOfRangeException trimmedMeanwhile) {
+      return null;
+    }
+  }
+
+  private KeySelection watchedOf(Range keys) {
+    return watched.and(KeySelection.of(keys));
+  }
+
+  private boolean isNamed(int shard) {
+    return named.isEmpty() || named.contains(shard);
+  }
+
+  private boolean isServed(int shard) {
+    return replicas.apply(shard) != null;
+  }
+
+  /** True if the cluster has no other node, which could know more than this one. */
+  private boolean isAlone() {
+    return metadata.nodes().size() == 1;
+  }
+}

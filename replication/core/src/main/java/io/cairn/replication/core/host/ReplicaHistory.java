@@ -1,0 +1,197 @@
+package io.cairn.replication.core.host;
+
+import io.cairn.replication.core.log.ReplicaLog;
+import io.cairn.replication.core.log.ReplicaLog.EpochStart;
+import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.MergedShard;
+import io.cairn.replication.core.metadata.ShardMetadata;
+import io.cairn.replication.core.record.LogRecord;
+import io.cairn.replication.core.replica.CommitMark;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.StringJoiner;
+import java.util.TreeMap;
+
+/**
+ * The operations that a replica is known to have. Each epoch has had one leader, so two replicas
+ * with the same epoch have the same operations up to the smaller of its two ends. Offsets alone
+ * prove nothing: a leader on an old copy of its disk uses them again.
+ *
+ * @param epochEnds the end offset of each epoch that is known. Epoch 0 stands for an unknown one.
+ * @param startCrcs the CRC of each epoch's first record, if it is known. It reveals an epoch whose
+ *     number was given out again, because old disks have also taken the metadata back in time.
+ * @param doubtfulEpoch see {@link ShardMetadata#doubtfulEpoch}; not part of {@link #toText}
+ */
+public record ReplicaHistory(Map<Long, Long> epochEnds, Map<Long, Integer> startCrcs, long doubtfulEpoch) {
+  public static final ReplicaHistory NONE = new ReplicaHistory(Map.of(), Map.of(), 0);
+
+  /** The number of epochs that are remembered. A history must not grow for ever. */
+  private static final int REMEMBERED = 4096;
+
+  public ReplicaHistory {
+    epochEnds = Collections.unmodifiableMap(new TreeMap<>(epochEnds));
+    startCrcs = Collections.unmodifiableMap(new TreeMap<>(startCrcs));
+  }
+
+  /** Returns the epochs that a log still has. Reads the first record of each. */
+  public static ReplicaHistory of(ReplicaLog log) {
+    List<EpochStart> starts = log.epochHistory();
+    Map<Long, Integer> crcs = new TreeMap<>();
+    for (EpochStart start : starts) {
+      try (ReplicaLog.Reader reader = log.read(start.startOffset())) {
+        LogRecord first = reader.nextOrNull();
+        if (first != null && first.type() == LogRecord.Type.EPOCH_START) {
+          crcs.put(first.epoch(), first.crc());
+        }
+      } catch (ReplicaLog.OffsetOutOfRangeException
+          | ReplicaLog.LogFailedException
+          | ReplicaLog.LogClosedException unreadable) {
+        // Only the offsets of this epoch are compared then.
+      }
+    }
+    long lastEpoch = starts.isEmpty() ? 0 : starts.getLast().epoch();
+    return of(starts, lastEpoch, log.endOffset()).with(crcs, 0);
+  }
+
+  /**
+   * Returns the history of a copy of a store.
+   *
+   * @param starts of the source's log, which may have grown since; none from an earlier release
+   */
+  public static ReplicaHistory of(List<EpochStart> starts, long lastEpoch, long endOffset) {
+    Map<Long, Long> ends = new TreeMap<>();
+    for (int i = 0; i + 1 < starts.size() && starts.get(i).epoch() < lastEpoch; i++) {
+      ends.put(starts.get(i).epoch(), starts.get(i + 1).startOffset());
+    }
+    ends.put(lastEpoch, endOffset);
+    if (!starts.isEmpty() && starts.getFirst().startOffset() == 0) {
+      ends.put(0L, ends.getOrDefault(starts.getFirst().epoch(), 0L)); // no other epoch came before
+    }
+    return new ReplicaHistory(ends, Map.of(), 0);
+  }
+
+  /** Returns what the metadata says about a shard: its newest leader has all of its own epoch. */
+  public static ReplicaHistory of(ClusterMetadata metadata, int shard) {
+    ShardMetadata agreed = metadata.shards().get(shard);
+    if (agreed != null) {
+      return new ReplicaHistory(Map.of(agreed.epoch(), Long.MAX_VALUE), Map.of(), agreed.doubtfulEpoch());
+    }
+    MergedShard merged = metadata.former().mergedOrNull(shard);
+    return merged == null ? NONE : of(List.of(), merged.lastEpoch(), merged.endOffset());
+  }
+
+  /** Returns the history of a copy of the store, given that of its log. */
+  public ReplicaHistory upTo(long lastEpoch, long endOffset) {
+    return of(starts(), lastEpoch, endOffset).with(startCrcs, 0);
+  }
+
+  public ReplicaHistory with(Map<Long, Integer> crcs, long newDoubtfulEpoch) {
+    return new ReplicaHistory(epochEnds, crcs, newDoubtfulEpoch);
+  }
+
+  /**
+   * Returns the later history of a trimmed log, with the earlier epochs of this one before it. Two
+   * logs that share an epoch share all earlier ones. So if this history lacks the first epoch of
+   * the later one, as after an earlier release has trimmed the log, it tells nothing about it.
+   */
+  public ReplicaHistory continuedBy(ReplicaHistory later) {
+    long link = new TreeMap<>(later.epochEnds).firstKey();
+    if (link == 0 || !epochEnds.containsKey(link)) {
+      return later;
+    }
+    TreeMap<Long, Long> ends = new TreeMap<>(new TreeMap<>(epochEnds).headMap(link));
+    ends.putAll(later.epochEnds);
+    while (ends.size() > REMEMBERED) {
+      ends.pollFirstEntry();
+    }
+    Map<Long, Integer> crcs = new TreeMap<>(startCrcs);
+    crcs.putAll(later.startCrcs);
+    crcs.keySet().retainAll(ends.keySet());
+    return new ReplicaHistory(ends, crcs, later.doubtfulEpoch);
+  }
+
+  /** Returns the argument for {@link #of(List, long, long)}. An unknown first start is not 0. */
+  public List<EpochStart> starts() {
+    List<EpochStart> starts = new ArrayList<>();
+    long start = epochEnds.containsKey(0L) ? 0 : 1;
+    for (Map.Entry<Long, Long> end : new TreeMap<>(epochEnds).tailMap(1L).entrySet()) {
+      starts.add(new EpochStart(end.getKey(), start));
+      start = end.getValue();
+    }
+    return starts;
+  }
+
+  boolean beginsAfter(long epoch) {
+    return epochEnds.keySet().stream().allMatch(known -> known > epoch);
+  }
+
+  /** Returns 0 if no epoch is known. */
+  public long lastEpoch() {
+    return epochEnds.isEmpty() ? 0 : Collections.max(epochEnds.keySet());
+  }
+
+  /** Returns an offset below which the other history is known to have this one's operations. */
+  long commonEndOffset(ReplicaHistory other) {
+    long common = 0;
+    for (long epoch : epochEnds.keySet()) {
+      Long otherEnd = other.epochEnds.get(epoch);
+      Integer crc = startCrcs.get(epoch);
+      if (crc != null && !crc.equals(other.startCrcs.getOrDefault(epoch, crc))) {
+        break;
+      }
+      if (otherEnd != null) {
+        long end = epochEnds.getOrDefault(epoch, 0L);
+        common = Math.max(common, Math.min(end, otherEnd));
+        if (epoch > 0 && end > otherEnd) {
+          break; // later epochs can only share their numbers
+        }
+      }
+    }
+    return common;
+  }
+
+  /**
+   * True if this history is certain to lack the marked record. False if it has the record, or does
+   * not reach back far enough to tell.
+   */
+  public boolean lacks(CommitMark mark) {
+    TreeMap<Long, Long> ends = new TreeMap<>(epochEnds);
+    ends.remove(0L);
+    Map.Entry<Long, Long> last = ends.floorEntry(mark.epoch());
+    last = last == null ? ends.firstEntry() : last;
+    return last != null && (last.getKey() < mark.epoch() || last.getValue() < mark.endOffset());
+  }
+
+  /**
+   * True if this history may lack acknowledged records of a sound replica with this mark, so that
+   * {@link DamagedReplicaState} must judge its files before they are deleted.
+   */
+  public boolean mayLackWritesOf(CommitMark mark) {
+    return lacks(mark) || doubtfulEpoch > mark.epoch();
+  }
+
+  /** Returns "epoch:end" or "epoch:end:crc" for each epoch, with commas between them. */
+  public String toText() {
+    StringJoiner text = new StringJoiner(",");
+    epochEnds.forEach((epoch, end) ->
+        text.add(
+            epoch + ":" + end + (startCrcs.containsKey(epoch) ? ":" + startCrcs.get(epoch) : "")));
+    return text.toString();
+  }
+
+  /** Reads what {@link #toText} has written of at least one epoch. */
+  public static ReplicaHistory parse(String text) {
+    Map<Long, Long> ends = new TreeMap<>();
+    Map<Long, Integer> crcs = new TreeMap<>();
+    for (String epoch : text.split(",", -1)) {
+      String[] fields = epoch.split(":", -1);
+      ends.put(Long.valueOf(fields[0]), Long.valueOf(fields[1]));
+      if (fields.length > 2) {
+        crcs.put(Long.valueOf(fields[0]), Integer.valueOf(fields[2]));
+      }
+    }
+    return new ReplicaHistory(ends, crcs, 0);
+  }
+}

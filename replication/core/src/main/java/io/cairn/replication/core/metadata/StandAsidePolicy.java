@@ -1,0 +1,248 @@
+package io.cairn.replication.core.metadata;
+
+import io.cairn.replication.core.link.LinkView;
+import io.cairn.replication.core.metadata.IsrChange.AlterIsr;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which nodes <b>stand aside</b>, because their links or their disk would hold up the
+ * others. Such a node gives up its leaders and the controller's role. Unless a shard needs it, it
+ * counts as failed, and so leaves the in-sync replicas. It keeps following as well as it can.
+ *
+ * <p>Every node decides this from the same reports, because a controller that is at fault may be
+ * unable to. It is a matter of availability only: every choice is safe. Not thread-safe.
+ */
+public final class StandAsidePolicy {
+
+  /** The reason why a node stands aside. */
+  public enum Reason {
+    BROKEN_LINK,
+    SLOW_LINK,
+    SICK_DISK
+  }
+
+  /**
+   * The metadata quorum, as far as this node knows.
+   *
+   * @param controller {@link NodeMetadata#NONE} if it is unknown
+   */
+  public record Quorum(int controller, List<Integer> members) {}
+
+  /**
+   * For so many failure timeouts after a failure, a replica outside the ISR is expected to step in.
+   */
+  private static final int STEP_IN_TIMEOUTS = 7;
+
+  private final int timeoutTicks;
+  private final LinkView view = new LinkView();
+  private final SlowDiskDetector disks = new SlowDiskDetector();
+  private final BadLinkDetector links = new BadLinkDetector(view, disks);
+  private ClusterMetadata metadata = ClusterMetadata.empty();
+  private int patience = 1;
+  private Quorum quorum = new Quorum(NodeMetadata.NONE, List.of());
+
+  StandAsidePolicy(int timeoutTicks) {
+    this.timeoutTicks = timeoutTicks;
+  }
+
+  /** Returns the view to which the caller passes the nodes' reports about their links. */
+  public LinkView view() {
+    return view;
+  }
+
+  /** Returns the comparison of the disks, to which the caller passes reports and ticks. */
+  public SlowDiskDetector disks() {
+    return disks;
+  }
+
+  List<Integer> members() {
+    return quorum.members;
+  }
+
+  void onMetadata(ClusterMetadata newer) {
+    metadata = newer;
+    patience = newer.patience();
+  }
+
+  /** Returns the silence after which a link counts as broken. */
+  public int timeoutTicks() {
+    return patience * timeoutTicks;
+  }
+
+  /**
+   * Judges the links anew. Call it on every node.
+   *
+   * @param ticks the time that has passed, without pauses of this process
+   */
+  public void tick(int ticks, Quorum newest) {
+    quorum = newest;
+    view.tick(ticks);
+    links.tick(ticks, timeoutTicks(), metadata, newest);
+  }
+
+  /** Returns why the node should neither lead, nor be the controller, nor get replicas. */
+  public @Nullable Reason reasonOrNull(int nodeId) {
+    return disks.isAtFault(nodeId) ? Reason.SICK_DISK : links.faultOrNull(nodeId);
+  }
+
+  public boolean standsAside(int nodeId) {
+    return reasonOrNull(nodeId) != null;
+  }
+
+  /**
+   * True if the node runs, so that operators should hear why it stands aside. One that answers
+   * after a silence first gets the time to report that it was only paused.
+   */
+  public boolean isKnownToRun(int nodeId) {
+    boolean hasJustReported = view.hasReport(nodeId) && !view.isOverdue(nodeId);
+    return links.runningTicks(nodeId) > (hasJustReported ? 0 : 2L * timeoutTicks());
+  }
+
+  /** True if the node is at another site, and stays in sync however slow its links are. */
+  public boolean isDistant(int nodeId) {
+    return links.isDistant(nodeId);
+  }
+
+  /**
+   * True if the node should not lead, because nobody reaches its client port. It does not stand
+   * aside: it replicates as well as any node, and its address may open only once it is in sync.
+   */
+  public boolean isClosedToClients(int nodeId) {
+    return links.closedTicks(nodeId) >= timeoutTicks();
+  }
+
+  /**
+   * True if the node should leave the controller's role to another. A controller that still reaches
+   * the others first moves its shards: an election would delay those changes, and fail because of
+   * them.
+   */
+  public boolean yieldsControl(int nodeId) {
+    return disks.isAtFault(nodeId)
+        || isCutOff(nodeId)
+        || links.faultTicks(nodeId) >= 2L * timeoutTicks()
+        || links.closedTicks(nodeId) >= 3L * timeoutTicks();
+  }
+
+  /** True if the node stands aside, or will if its links stay as they are. */
+  boolean isSuspect(int nodeId) {
+    return standsAside(nodeId) || links.isOutside(nodeId);
+  }
+
+  /** True if the node stands aside because of a link that is still broken. */
+  public boolean isCutOff(int nodeId) {
+    return links.faultOrNull(nodeId) == Reason.BROKEN_LINK && links.isCutOff(nodeId);
+  }
+
+  /**
+   * Returns the member that should stand for election because the controller is cut off, which the
+   * controller itself may never notice. Otherwise returns {@link NodeMetadata#NONE}. The members
+   * take turns, because one that the controller does not reach has a stale log and cannot win. For
+   * the same reason, one that has stood aside until now comes last. A node that hears no majority
+   * names nobody, since it may be the one that is cut off.
+   */
+  int successorOrNone(int controller) {
+    long heard = quorum.members.stream().filter(view::hasReport).count();
+    if (!isCutOff(controller) || heard < ShardMetadata.majority(quorum.members.size())) {
+      return NodeMetadata.NONE;
+    }
+    List<Integer> fit =
+        quorum.members.stream()
+            .filter(member -> view.hasReport(member) && !isSuspect(member))
+            .sorted(
+                Comparator.comparing((Integer id) -> !metadata.isAlive(id)).thenComparing(id -> id))
+            .toList();
+    long turn = Math.max(0, links.outsideTicks(controller) / timeoutTicks() - 1);
+    return fit.isEmpty() ? NodeMetadata.NONE : fit.get((int) (turn % fit.size()));
+  }
+
+  /**
+   * Amends the proposal of a leader on this node, so that its own view of the network never takes
+   * the in-sync replicas below a majority. The leader may be the one that is cut off, and would
+   * then leave nobody to replace it. So one that reaches no majority drops no follower at all. If
+   * all followers are behind slow links, writes wait for them.
+   *
+   * @return null if nothing remains to be changed
+   */
+  public @Nullable AlterIsr keepMajorityOrNull(AlterIsr change) {
+    ShardMetadata shard = metadata.shards().get(change.shard());
+    if (shard == null
+        || (change.isr().size() >= ShardMetadata.majority(shard.replicas().size())
+            && reachesMajority(change.leader()))) {
+      return change;
+    }
+    boolean allowsWrites = change.isr().size() >= metadata.smallestIsr(shard);
+    boolean hasSpare =
+        !allowsWrites
+            && shard.replicas().stream()
+                .anyMatch(node ->
+                    shard.memberOrNull(node) == null && view.isConfirmed(change.leader(), node));
+    return change.keepingOrNull(
+        shard, member -> !mayDrop(change.leader(), member, allowsWrites, hasSpare));
+  }
+
+  private boolean mayDrop(int leader, IsrMember member, boolean allowsWrites, boolean hasSpare) {
+    int nodeId = member.nodeId();
+    NodeMetadata node = metadata.nodes().get(nodeId);
+    if (node == null || !node.holds(member) || (node.alive() && view.isClear(leader, nodeId))) {
+      return true; // the network is not the cause
+    }
+
+    if (hasSpare
+        && links.isOutside(nodeId)
+        && links.outsideTicks(nodeId) < (long) STEP_IN_TIMEOUTS * timeoutTicks()) {
+      return false; // writes wait for the spare replica, instead of failing with BELOW_LEVEL
+    }
+    return links.isConnected(leader)
+        && reachesMajority(leader)
+        && (node.alive() ? allowsWrites && standsAside(nodeId) : isSuspect(nodeId));
+  }
+
+  private boolean reachesMajority(int self) {
+    return quorum.members.stream().filter(id -> id == self || view.isConfirmed(self, id)).count()
+        >= ShardMetadata.majority(quorum.members.size());
+  }
+
+  /**
+   * True if a node that is alive should count as failed. Each shard in whose ISR it is must keep
+   * enough in-sync replicas for STRONG writes.
+   *
+   * @param isSound accepts the nodes that run, and neither stand aside nor have a full disk
+   */
+  boolean mustLeave(int nodeId, IntPredicate isSound) {
+    return standsAside(nodeId)
+        && isDispensable(nodeId)
+        && metadata.shards().values().stream()
+            .filter(shard -> shard.memberOrNull(nodeId) != null)
+            .allMatch(shard ->
+                shard.isr().stream()
+                        .filter(member -> metadata.isChecked(shard, member))
+                        .filter(member -> isSound.test(member.nodeId()))
+                        .count()
+                    >= metadata.minInsyncReplicas(shard.replicas().size()));
+  }
+
+  /** True if a node that counts as failed should not become ready yet. */
+  boolean mustStayAway(int nodeId) {
+    return isSuspect(nodeId) && isDispensable(nodeId);
+  }
+
+  /** True if no shard needs the node. A slow shard is better than none. */
+  private boolean isDispensable(int nodeId) {
+    return !metadata.shards().isEmpty()
+        && metadata.shards().values().stream().noneMatch(shard -> needs(shard, nodeId));
+  }
+
+  private boolean needs(ShardMetadata shard, int nodeId) {
+    long others =
+        metadata.nodes().values().stream()
+            .filter(node -> node.alive() && node.nodeId() != nodeId)
+            .filter(node -> shard.replicas().contains(node.nodeId()))
+            .count();
+    return (!shard.hasLeader() && shard.memberOrNull(nodeId) != null)
+        || (shard.replicas().contains(nodeId)
+            && others < metadata.minInsyncReplicas(shard.replicas().size()));
+  }
+}

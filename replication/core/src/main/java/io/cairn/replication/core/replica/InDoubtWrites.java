@@ -1,0 +1,176 @@
+package io.cairn.replication.core.replica;
+
+import io.cairn.replication.core.record.Key;
+import io.cairn.replication.core.record.KeySelection;
+import io.cairn.replication.core.record.Operation;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+
+/**
+ * Writes that were truncated from a log although they may have been acknowledged. That happens when a later leader was forced by an operator, or may have run on an old copy of its disk.
+ *
+ * <p>Nobody can tell whether the writes were committed. If they were not, their clients were told
+ * that the outcome is unknown. So a transaction is offered to the leader only if it would also be
+ * correct as a late attempt: it has read no keys but those that it writes, and the leader can check
+ * that these are unchanged. All other writes stay missing, and so do those that build on them.
+ *
+ * <p>Every write is offered, not only the newest of each key, because the leader needs all write
+ * ids to recognise retries.
+ */
+final class InDoubtWrites {
+  /** The transactions that are still to be offered, oldest first. */
+  private final Deque<List<OfferedWrite>> waiting = new ArrayDeque<>();
+
+  /**
+   * The keys of earlier offers that the leader has written again. The leader mistakes such a write for a newer one if its epoch differs from that of the next offered write, so these keys must not count as overwritten.
+   */
+  private final Set<Key> placedKeys = new TreeSet<>();
+
+  private final long firstEpoch;
+  private final long firstOffset;
+  private long cutOffset;
+  private long heapBytes;
+  private int writes;
+  private int placed;
+  private int overwritten;
+
+  /**
+   * @param cut all operations from the cut on, oldest first; at least one
+   * @param keys the keys of the shard
+   */
+  InDoubtWrites(List<OfferedWrite> cut, KeySelection keys) {
+    firstEpoch = cut.getFirst().epoch();
+    firstOffset = cut.getFirst().offset();
+    cutOffset = firstOffset;
+    waiting.addAll(OfferedWrite.transactions(cut));
+    List<byte[]> clears =
+        cut.stream().map(OfferedWrite::operation).filter(Operation::isRangeDelete).toList();
+    for (OfferedWrite write : cut) {
+      byte[] operation = write.operation();
+      boolean changesKeys =
+          Operation.changesOneKey(operation) || Operation.isRangeDelete(operation);
+      writes += changesKeys && !Operation.isOfExpiry(operation) ? 1 : 0;
+    }
+    giveUp(
+        write ->
+            !isRepeatable(write.operation())
+                || !keys.contains(write.key())
+                || clears.stream()
+                    .anyMatch(clear -> Operation.deletesRangeWith(clear, write.key())),
+        Set.of());
+  }
+
+  /** True if the transaction can safely be written again. A clear cannot, because it would now delete other keys, and neither can a step of a two-phase commit. */
+  private static boolean isRepeatable(byte[] operation) {
+    return Operation.changesOneKey(operation)
+        && !Operation.isOfExpiry(operation)
+        && Operation.Reads.of(operation) != Operation.Reads.OTHER_KEYS;
+  }
+
+  /**
+   * Drops the transactions that have an unfit write, and the later ones that may have read their
+   * results.
+   *
+   * @param lostKeys the keys of earlier writes that stay missing
+   */
+  private boolean giveUp(Predicate<OfferedWrite> isUnfit, Set<Key> lostKeys) {
+    Set<Key> lost = new TreeSet<>(lostKeys);
+    List<List<OfferedWrite>> before = List.copyOf(waiting);
+    waiting.clear();
+    heapBytes = 0;
+    for (List<OfferedWrite> transaction : before) {
+      if (transaction.stream().anyMatch(isUnfit.or(write -> mayHaveRead(write, lost)))) {
+        transaction.stream()
+            .filter(write -> Operation.changesOneKey(write.operation()))
+            .forEach(write -> lost.add(write.key()));
+      } else {
+        waiting.add(List.copyOf(transaction));
+        heapBytes += transaction.stream().mapToLong(OfferedWrite::memoryBytes).sum();
+      }
+    }
+    return waiting.size() < before.size();
+  }
+
+  private static boolean mayHaveRead(OfferedWrite write, Set<Key> keys) {
+    return write.isStrong() && keys.contains(write.key());
+  }
+
+  /** Gives up the writes of other keys. Returns true if there were any. */
+  boolean retain(KeySelection keys) {
+    return giveUp(write -> !keys.contains(write.key()), Set.of());
+  }
+
+  /** The log was cut again, so the leader must look for newer writes from that offset on. */
+  void onCut(long endOffset) {
+    cutOffset = Math.min(cutOffset, endOffset);
+  }
+
+  long cutOffset() {
+    return cutOffset;
+  }
+
+  long heapBytes() {
+    return heapBytes;
+  }
+
+  /** Returns the oldest transactions, at least one. */
+  List<OfferedWrite> next(long mostBytes) {
+    List<OfferedWrite> next = new ArrayList<>();
+    long bytes = 0;
+    for (List<OfferedWrite> transaction : waiting) {
+      bytes += transaction.stream().mapToLong(OfferedWrite::memoryBytes).sum();
+      if (!next.isEmpty() && bytes > mostBytes) {
+        break;
+      }
+      next.addAll(transaction);
+    }
+    return next;
+  }
+
+  /**
+   * @param offered the last result of {@link #next}
+   */
+  Effect.OfferSettled onAnswer(List<OfferedWrite> offered, PeerMessage.OfferAnswer answer) {
+    if (answer.outOfReach()) {
+      List<OfferedWrite> all = waiting.stream().flatMap(List::stream).toList();
+      waiting.clear();
+      return new Effect.OfferSettled(List.of(), List.of(), all);
+    }
+    Set<Long> placedOffsets = new TreeSet<>(answer.placedOffsets());
+    List<OfferedWrite> back = new ArrayList<>();
+    List<OfferedWrite> superseded = new ArrayList<>();
+    Set<Key> lostKeys = new TreeSet<>();
+    for (List<OfferedWrite> transaction : OfferedWrite.transactions(offered)) {
+      waiting.remove();
+      for (OfferedWrite write : transaction) {
+        if (placedOffsets.contains(write.offset())) {
+          back.add(write);
+        } else if (OfferedWrite.isIndivisible(transaction)
+            || mayHaveRead(write, lostKeys)
+            || placedKeys.contains(write.key())) {
+          lostKeys.add(write.key());
+        } else {
+          superseded.add(write);
+        }
+      }
+    }
+    back.forEach(write -> placedKeys.add(write.key()));
+    placed += back.size();
+    overwritten += superseded.size();
+    giveUp(write -> false, lostKeys);
+    return new Effect.OfferSettled(back, superseded, List.of());
+  }
+
+  boolean isSettled() {
+    return waiting.isEmpty();
+  }
+
+  Effect.InDoubt report() {
+    return new Effect.InDoubt(firstEpoch, firstOffset, writes, placed, overwritten);
+  }
+}

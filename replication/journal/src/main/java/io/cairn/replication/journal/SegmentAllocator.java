@@ -1,0 +1,450 @@
+package io.cairn.replication.journal;
+
+import io.cairn.files.DiskErrors;
+import io.cairn.files.DurableFiles;
+import io.cairn.replication.core.Invariant;
+import io.cairn.replication.core.log.ShardQuotas;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Does one log's background work: it preallocates segment files, prepares the next segment and deletes old ones. It runs in short turns on the shared threads of {@link LogMaintenance}.
+ */
+final class SegmentAllocator implements AutoCloseable {
+  /** A tick preallocates more space once the log has grown by this many bytes. */
+  private static final long TOP_UP_BYTES = 64 << 10;
+
+  private static final long LEAST_AHEAD_BYTES = 1 << 20;
+  private static final long STEP_BYTES = 4 << 20;
+
+  /** The minimum that all logs together preallocate. With many logs, each has less than {@link #LEAST_AHEAD_BYTES}. */
+  private static final long LEAST_AHEAD_OF_ALL_BYTES = 32 << 20;
+
+  /**
+   * How long after a segment becomes active the next one is filled. The delay keeps the disk free
+   * for a new epoch's first writes.
+   */
+  private static final long REST_NANOS = 1_000_000_000;
+
+  private final Path directory;
+
+  /** The sizes of the next segments. The log thread raises them when a record needs more. */
+  private volatile JournalOptions options;
+
+  private final Disk disk;
+  private final LogMaintenance shared;
+  private final LogDiskSpace room;
+  private final ShardQuotas.Share share;
+  private final RecentRecords recent;
+  private final LogFailure log;
+  private final PreallocationPolicy zeros = new PreallocationPolicy();
+  private final Queue<Task> tasks = new ConcurrentLinkedQueue<>();
+
+  private final AtomicBoolean isQueued = new AtomicBoolean();
+
+  /** This log's part of the space that the node's logs preallocate, beyond the minimum for two segments. */
+  private final AtomicLong claimedBytes = new AtomicLong();
+
+  private long appendedAtTick;
+
+  /** Held during a turn. */
+  private final Object working = new Object();
+
+  /** {@link #appendedSoFar} at the last turn. */
+  private volatile long lastAppended;
+
+  /** True if the last turn has left work for later. */
+  private volatile boolean isUnfinished;
+
+  /** True if more than the start of an epoch was appended since the log was opened or rested. */
+  private volatile boolean hasWrites;
+
+  private volatile boolean closing;
+
+  /** True if no segment is open and none is prepared, until the next one is needed. */
+  private volatile boolean resting;
+
+  private boolean failedWithRoom;
+  private volatile @Nullable ActiveSegment active;
+  private volatile long activeSinceNanos;
+  private volatile long wakeAtPosition;
+
+  private final Object preparing = new Object();
+  private volatile @Nullable ActiveSegment prepared;
+  private long preparedCount;
+
+  /**
+   * Bytes appended since the log was opened, except those in the active segment. Set by the log
+   * thread.
+   */
+  private volatile long appendedBytes;
+
+  /** {@link #appendedBytes} when the epoch began. */
+  private volatile long earlierEpochsBytes;
+
+  SegmentAllocator(
+      Path directory, JournalOptions options, Disk disk, LogMaintenance shared, LogFailure log) {
+    this.directory = directory;
+    this.options = options;
+    this.disk = disk;
+    this.log = log;
+    this.shared = shared;
+    room = new LogDiskSpace(directory, options.reserveBytes(), disk, shared);
+    share = shared.join();
+    recent = new RecentRecords(share.of(options.recentBytes()));
+  }
+
+  /** The log's newest records, which are kept within its share of the node's memory. */
+  RecentRecords recent() {
+    return recent;
+  }
+
+  /**
+   * Makes the template of segments in the background, unless the process has it. That loads
+   * Chronicle Queue, for which the first record would otherwise wait while its replica falls
+   * behind.
+   */
+  void start() {
+    later(() -> {
+      synchronized (preparing) {
+        try {
+          if (!closing && shared.usableBytes() >= LEAST_AHEAD_BYTES) {
+            SegmentTemplate.of(directory, options, disk);
+          }
+        } catch (IOException full) {
+          // The first append tries again, and reports it.
+        }
+      }
+    });
+  }
+
+  /**
+   * Takes the prepared segment, or creates one if none is ready. Log thread.
+   *
+   * @param recordBytes length of its first record. If that is too large for the current segments,
+   *     the next ones are made larger too, because similar records will follow.
+   * @param target the path to which the segment's directory is moved
+   */
+  ActiveSegment takeSegment(int recordBytes, Path target) throws IOException {
+    resting = false;
+    synchronized (preparing) {
+      if (!options.hold(recordBytes)) {
+        options = options.holding(recordBytes);
+        discardPrepared();
+      }
+      if (DurableFiles.hasWindowsRules()) {
+        return createInPlace(recordBytes, target);
+      }
+      prepare();
+      ActiveSegment segment = Invariant.checkPresent(prepared, "a segment is prepared");
+      segment.reserve(recordBytes);
+      segment.moveTo(target);
+      prepared = null;
+      return segment;
+    }
+  }
+
+  /** Windows cannot rename the folder of a mapped file, so no segment is prepared there. */
+  private ActiveSegment createInPlace(int recordBytes, Path target) throws IOException {
+    SegmentTemplate template = SegmentTemplate.of(directory, options, disk);
+    ActiveSegment segment = ActiveSegment.create(directory, target, template, options, disk);
+    try {
+      segment.reserve(recordBytes);
+      return segment;
+    } catch (IOException full) {
+      segment.close();
+      Directories.deleteQuietly(target);
+      throw full;
+    }
+  }
+
+  /** Sets the active segment, in which space is preallocated; null for none. Log thread. */
+  void active(@Nullable ActiveSegment segment) {
+    ActiveSegment before = active;
+    if (before != null) {
+      long total = appendedBytes + before.position();
+      appendedBytes = total;
+    }
+    activeSinceNanos = System.nanoTime();
+    active = segment;
+    wakeAtPosition = 0;
+    wake();
+  }
+
+  /**
+   * Starts a new epoch with little preallocated space. The epoch's first fsyncs would have to write all of it, while every client waits. No segment is active. Log thread.
+   */
+  void onNewEpoch() {
+    earlierEpochsBytes = appendedBytes;
+  }
+
+  /** Deletes the prepared segment. No segment is active. Log thread. */
+  void rest() {
+    resting = true;
+    hasWrites = false;
+    claim(0);
+    synchronized (preparing) {
+      discardPrepared();
+    }
+  }
+
+  /** Asks for a turn if more space must be preallocated. Log thread, after it appended data. */
+  void appended(long position) {
+    if (position >= wakeAtPosition || !hasWrites) {
+      hasWrites = true;
+      wakeAtPosition = Long.MAX_VALUE;
+      wake();
+    }
+  }
+
+  /** Called when a group of records has become durable. Log thread. */
+  void onDurable(long groupBytes) {
+    if (zeros.onGroup(groupBytes)) {
+      wake();
+    }
+  }
+
+  /** Work on a segment's files. */
+  interface Task {
+    void run() throws IOException;
+  }
+
+  /** Runs the task in the background, soon, and before {@link #close} returns. */
+  void later(Task task) {
+    tasks.add(task);
+    wake();
+  }
+
+  /** Asks for a turn if there is work. A quiet log gets none. */
+  void onTick() {
+    long appended = appendedSoFar();
+    share.onTick(appended - appendedAtTick);
+    appendedAtTick = appended;
+    recent.limit(share.of(options.recentBytes()));
+    if (isUnfinished || appended - lastAppended >= TOP_UP_BYTES) {
+      wake();
+    }
+  }
+
+  private void wake() {
+    if (!closing && isQueued.compareAndSet(false, true)) {
+      shared.execute(this::run);
+    }
+  }
+
+  LogDiskSpace room() {
+    return room;
+  }
+
+  /** Bytes on disk of the active and the prepared segment. */
+  long filledBytes() {
+    ActiveSegment current = active;
+    ActiveSegment next = prepared;
+    return (current == null ? 0 : current.ownedEnd()) + (next == null ? 0 : next.ownedEnd());
+  }
+
+  private void run() {
+    synchronized (working) {
+      isQueued.set(false);
+      if (!closing) {
+        orFail(this::turn);
+      }
+    }
+  }
+
+  private void orFail(Task work) {
+    ChronicleSetup.enter(log);
+    try {
+      work.run();
+    } catch (Throwable e) {
+      closing = true;
+      log.fail("the log's background work failed: " + e, e);
+    } finally {
+      ChronicleSetup.enter(null);
+    }
+  }
+
+  private long appendedSoFar() {
+    ActiveSegment segment = active;
+    return appendedBytes + (segment == null ? 0 : segment.position());
+  }
+
+  private void turn() throws IOException {
+    runTasks();
+    lastAppended = appendedSoFar();
+    isUnfinished = false;
+    // A log without writes needs nothing ahead, unless its next epoch may find the disk full.
+    if (resting || !(hasWrites || room.isShort())) {
+      return;
+    }
+    try {
+      fillAhead();
+      failedWithRoom = false;
+    } catch (IOException e) {
+      // A full disk is temporary, and what was filled stays filled. Space may have been freed since
+      // the error, so only the second error in a row with free space fails the log.
+      boolean hasRoom = !DiskErrors.SYSTEM.isFull(e, room, bytesToFill());
+      if (hasRoom && failedWithRoom) {
+        throw e;
+      }
+      failedWithRoom = hasRoom;
+      isUnfinished = true;
+    }
+  }
+
+  private void runTasks() throws IOException {
+    for (Task task = tasks.poll(); task != null; task = tasks.poll()) {
+      task.run();
+    }
+  }
+
+  private void fillAhead() throws IOException {
+    ActiveSegment segment = active;
+    if (segment == null) {
+      prepareNext();
+      return;
+    }
+    long ahead = aheadBytes(segment);
+    long filled = filledBytes() - segment.position();
+    claim(Math.max(0, Math.max(ahead, filled) - 2 * (leastAheadBytes() + ActiveSegment.OWN_BYTES)));
+    long wantedEnd = segment.position() + ahead;
+    long zerosAhead =
+        Math.min(ahead, zeros.limitBytes(leastAheadBytes() + ActiveSegment.OWN_BYTES));
+    long zerosEnd = wantedEnd - ahead + zerosAhead;
+    while (segment == active && mayExtend(segment, segment.filledEnd(), zerosEnd)) {
+      segment.fillTo(Math.min(segment.filledEnd() + STEP_BYTES, zerosEnd));
+    }
+    while (segment == active && mayExtend(segment, segment.ownedEnd(), wantedEnd)) {
+      segment.allocateTo(Math.min(segment.ownedEnd() + STEP_BYTES, wantedEnd));
+    }
+    if (wantedEnd > segment.segmentBytes() || System.nanoTime() - activeSinceNanos >= REST_NANOS) {
+      fillNext(wantedEnd - segment.segmentBytes(), zerosEnd - segment.segmentBytes());
+    } else {
+      isUnfinished = true;
+    }
+    if (segment == active) {
+      wakeAtPosition = segment.position() + (zerosAhead == 0 ? ahead : zerosAhead) / 2;
+    }
+  }
+
+  /**
+   * Prepares the next segment even while the active one is far from full. A new epoch needs a new
+   * segment, on the leader and then on its followers, and until then nobody can write.
+   */
+  private void fillNext(long wantedEnd, long zerosEnd) throws IOException {
+    prepareNext();
+    ActiveSegment next = prepared;
+    long end = Math.max(leastAheadBytes(), zerosEnd);
+    if (next != null && mayExtend(next, next.filledEnd(), end)) {
+      next.fillTo(end);
+      forceFilled(next);
+    }
+    if (next != null && mayExtend(next, next.ownedEnd(), wantedEnd)) {
+      long filledEnd = next.filledEnd();
+      next.allocateTo(wantedEnd);
+      if (next.filledEnd() > filledEnd) {
+        forceFilled(next);
+      }
+    }
+  }
+
+  /**
+   * Forces the preallocated pages, so that the first record need not wait for them. A failed force
+   * is final, because the state of the disk is then unknown.
+   */
+  private void forceFilled(ActiveSegment segment) {
+    try {
+      segment.forceFilled();
+    } catch (IOException e) {
+      log.fail("force of a segment ahead of its use failed: " + e, e);
+    }
+  }
+
+  /**
+   * Returns how many bytes to preallocate after the last record; fewer early in an epoch. While puts are refused it is the minimum, because otherwise deletes would take more space than they free.
+   */
+  private long aheadBytes(ActiveSegment segment) {
+    long inEpoch = appendedBytes - earlierEpochsBytes + segment.position();
+    long appended = shared.usableBytes() < options.reserveBytes() ? 0 : inEpoch;
+    long most = shared.roomAhead(options.inFlightBytes(), claimedBytes.get());
+    return Math.max(leastAheadBytes(), Math.min(appended, most)) + ActiveSegment.OWN_BYTES;
+  }
+
+  private long leastAheadBytes() {
+    return Math.min(LEAST_AHEAD_BYTES, share.of(LEAST_AHEAD_OF_ALL_BYTES));
+  }
+
+  private void claim(long bytes) {
+    shared.addAhead(bytes - claimedBytes.getAndSet(bytes));
+  }
+
+  private boolean mayPrepare() {
+    return nowOrLater(shared.measureSpace() >= LEAST_AHEAD_BYTES);
+  }
+
+  private boolean mayExtend(ActiveSegment segment, long end, long wantedEnd) {
+    return end < Math.min(wantedEnd, segment.segmentBytes())
+        && nowOrLater(room.usableBytes() >= bytesToFill());
+  }
+
+  private boolean nowOrLater(boolean hasRoom) {
+    if (!hasRoom) {
+      isUnfinished = true;
+    }
+    return hasRoom && !closing;
+  }
+
+  /** The free space that preallocation needs. */
+  private long bytesToFill() {
+    return room.acceptedBytes() + STEP_BYTES;
+  }
+
+  /**
+   * Creates the next segment even on a nearly full disk, because a leader change needs a new
+   * segment. It takes little space until it is filled.
+   */
+  private void prepareNext() throws IOException {
+    if (prepared == null && !DurableFiles.hasWindowsRules() && mayPrepare()) {
+      synchronized (preparing) {
+        if (!resting) {
+          prepare();
+        }
+      }
+    }
+  }
+
+  private void prepare() throws IOException {
+    if (prepared == null) {
+      SegmentTemplate template = SegmentTemplate.of(directory, options, disk);
+      preparedCount++;
+      Path path = directory.resolve(ChronicleLog.PREPARED_PREFIX + preparedCount);
+      prepared = ActiveSegment.create(directory, path, template, options, disk);
+    }
+  }
+
+  /** Waits for a running turn, runs the queued tasks, and deletes the prepared segment. */
+  @Override
+  public void close() {
+    closing = true;
+    synchronized (working) {
+      orFail(this::runTasks);
+    }
+    claim(0);
+    share.leave();
+    discardPrepared();
+  }
+
+  private void discardPrepared() {
+    ActiveSegment unused = prepared;
+    prepared = null;
+    if (unused != null) {
+      unused.close();
+      Directories.deleteQuietly(unused.directory());
+    }
+  }
+}

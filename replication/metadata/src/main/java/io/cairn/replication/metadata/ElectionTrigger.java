@@ -1,0 +1,178 @@
+package io.cairn.replication.metadata;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.reflect.Method;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.ServerRpcProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.DivisionInfo;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Starts Raft elections without waiting for a timeout (TimeoutNow; Ongaro, Consensus: Bridging Theory and Practice, 3.10). A leader with a bad disk or link asks a follower to campaign, which needs neither the leader's disk nor a lock of Ratis. It never simply steps down, because no other member may be able to lead.
+ */
+final class ElectionTrigger {
+  private static final Logger LOG = LoggerFactory.getLogger(ElectionTrigger.class);
+
+  private final RaftServer.Division division;
+  private final DivisionInfo info;
+  private final BooleanSupplier standsAside;
+  private final AtomicBoolean asking = new AtomicBoolean();
+
+  /** The term in which this member stays the controller until another takes over. */
+  private volatile long keptTerm = -1;
+
+  ElectionTrigger(RaftServer.Division division, BooleanSupplier standsAside) {
+    this.division = division;
+    this.standsAside = standsAside;
+    info = division.getInfo();
+  }
+
+  /** A member that is elected while it stands aside first offers the role to the others. */
+  boolean isController() {
+    long term = info.getCurrentTerm();
+    if (!info.isLeaderReady()) {
+      return false;
+    }
+    if (!standsAside.getAsBoolean()) {
+      keptTerm = term;
+    }
+    return keptTerm == term;
+  }
+
+  boolean needsSuccessor() {
+    return standsAside.getAsBoolean() && info.isLeader();
+  }
+
+  /** Asks one follower after the other until one campaigns. Waits for the network. */
+  void handOver() {
+    if (asking.compareAndSet(false, true)) {
+      try {
+        long term = info.getCurrentTerm();
+        if (successors().stream().noneMatch(peer -> needsSuccessor() && campaigns(peer, term))) {
+          keptTerm = term;
+        }
+      } finally {
+        asking.set(false);
+      }
+    }
+  }
+
+  /** Returns the followers that answer, the longest log first; none unless they are a majority. */
+  private List<RaftPeerId> successors() {
+    List<ServerRpcProto> followers = info.getRoleInfoProto().getLeaderInfo().getFollowerInfoList();
+    long[] matched = info.getFollowerMatchIndices();
+    if (matched == null || matched.length != followers.size()) {
+      return List.of();
+    }
+    int silentMillis = division.properties().maxRpcTimeoutMs();
+    List<RaftPeerId> answering =
+        IntStream.range(0, matched.length)
+            .filter(i -> followers.get(i).getLastRpcElapsedTimeMs() < silentMillis)
+            .boxed()
+            .sorted(Comparator.comparingLong(i -> -matched[i]))
+            .map(i -> RaftPeerId.valueOf(followers.get(i).getId().getId()))
+            .toList();
+    return 2 * answering.size() > followers.size() + 1 ? answering : List.of();
+  }
+
+  private boolean campaigns(RaftPeerId follower, long term) {
+    try {
+      return division
+          .getRaftServer()
+          .getServerRpc()
+          .startLeaderElection(request(division.getId(), follower, TermIndex.valueOf(term, 0)))
+          .getServerReply()
+          .getSuccess();
+    } catch (IOException | RuntimeException refused) {
+      LOG.debug("node {} does not take over as the controller: {}", follower, refused.toString());
+      return false;
+    }
+  }
+
+  /** Campaigns as if the known leader had asked for it. Waits until the own vote is on disk. */
+  void campaign() {
+    TermIndex lastEntry = division.getRaftLog().getLastEntryTermIndex();
+    RaftPeerId self = division.getId();
+    RaftPeerId leader = info.getLeaderId();
+    if (standsAside.getAsBoolean() || lastEntry == null || self.equals(leader)) {
+      return;
+    }
+    try {
+      division
+          .getRaftServer()
+          .startLeaderElection(request(leader == null ? self : leader, self, lastEntry));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /**
+   * Ends this member's election timeout if a candidate with a shorter log has not won. A candidate
+   * that was asked to campaign tries again and again without a pre-vote, and each attempt restarts
+   * the timeouts of the members that could win. {@link #campaign} would not do, because Ratis
+   * refuses it once the term is newer than the last entry.
+   */
+  void maybeOutbid(TermIndex lastOfCandidate) {
+    TermIndex lastEntry = division.getRaftLog().getLastEntryTermIndex();
+    if (standsAside.getAsBoolean()
+        || lastEntry == null
+        || lastEntry.compareTo(lastOfCandidate) <= 0) {
+      return;
+    }
+    synchronized (division) { // Ratis changes roles under this lock
+      if (info.isFollower() && info.isAlive() && info.getLeaderId() == null) {
+        beginPreVote();
+      }
+    }
+  }
+
+  private void beginPreVote() {
+    try {
+      Method begin = division.getClass().getDeclaredMethod("changeToCandidate", boolean.class);
+      begin.setAccessible(true);
+      begin.invoke(division, false);
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException("this version of Apache Ratis is not supported", e);
+    }
+  }
+
+  /** True if Ratis has ended its election, as it does for good when it cannot write its vote. */
+  boolean hasGivenUp() {
+    if (!info.isCandidate()) {
+      return false;
+    }
+    synchronized (division) { // Ratis starts an election under this lock
+      Thread[] threads = new Thread[2 * division.getThreadGroup().activeCount() + 1];
+      return info.isCandidate()
+          && info.isAlive()
+          && Arrays.stream(threads, 0, division.getThreadGroup().enumerate(threads))
+              .noneMatch(thread -> thread.getName().contains("LeaderElection"));
+    }
+  }
+
+  private StartLeaderElectionRequestProto request(RaftPeerId from, RaftPeerId to, TermIndex least) {
+    RaftGroupIdProto.Builder group =
+        RaftGroupIdProto.newBuilder().setId(division.getMemberId().getGroupId().toByteString());
+    return StartLeaderElectionRequestProto.newBuilder()
+        .setServerRequest(
+            RaftRpcRequestProto.newBuilder()
+                .setRequestorId(from.toByteString())
+                .setReplyId(to.toByteString())
+                .setRaftGroupId(group))
+        .setLeaderLastEntry(least.toProto())
+        .build();
+  }
+}

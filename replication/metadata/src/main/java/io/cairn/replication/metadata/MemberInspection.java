@@ -1,0 +1,170 @@
+package io.cairn.replication.metadata;
+
+import io.cairn.files.DurableFiles;
+import io.cairn.replication.metadata.RaftHardState.Mark;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A read-only check of all Raft files of a quorum member. The member is <i>whole</i> if the intact parts contain everything that its {@link RaftHardState} record. The rest can then be dropped, whether it is torn or damaged. If that record is missing, as after an earlier release, no part of the log may be dropped.
+ */
+final class MemberInspection {
+  private static final Pattern VOTE = Pattern.compile("(?m)^term=([0-9]{1,18})\r?\n");
+
+  private final MemberFolder folder;
+  private final DamageReport findings = new DamageReport();
+  private final SnapshotFiles snapshots;
+  private final LogFiles log;
+  private final @Nullable LogEntryProto members;
+  private final Mark found;
+  private final boolean isWhole;
+  private final boolean isUnforced;
+  private final boolean hasPromises;
+
+  MemberInspection(MemberFolder folder) throws IOException {
+    this.folder = folder;
+    Path markFile = folder.root().resolve(RaftHardState.MARK);
+    byte[] markBytes = findings.readOrNull(markFile); // first, because the log may be growing
+    Mark mark = markBytes == null ? null : Mark.parseOrNull(markBytes);
+    hasPromises = markBytes != null && !Mark.NONE.equals(mark);
+    snapshots = new SnapshotFiles(folder.group(), findings);
+    int beforeLog = findings.all().size();
+    log = new LogFiles(folder.log(), findings);
+    boolean isLogIntact = findings.all().size() == beforeLog;
+    long snapshotIndex = snapshots.end().getIndex();
+    long lastIndex = snapshotIndex + log.after(snapshotIndex).size();
+    long logTerm =
+        log.entries().values().stream()
+            .mapToLong(LogEntryProto::getTerm)
+            .reduce(snapshots.end().getTerm(), Math::max);
+    long votedTerm = readTerm(logTerm);
+    members = readMembers(snapshotIndex);
+
+    boolean hasEntries;
+    boolean hasTerm = true;
+    if (mark != null && mark.term() >= logTerm) { // else an earlier release has run since
+      hasEntries = lastIndex >= mark.lastIndex();
+    } else {
+      findings.add(markFile, "is missing, damaged or out of date");
+      boolean isNew = members == null && logTerm == 0 && !Files.exists(folder.vote());
+      boolean isAlone = members != null && members.getConfigurationEntry().getPeersCount() == 1;
+      hasEntries =
+          isLogIntact
+              && log.entries().higherKey(lastIndex) == null
+              && (lastIndex >= 0 || !Files.exists(folder.members()));
+      hasTerm = votedTerm >= logTerm || isNew || isAlone;
+    }
+    if (!hasEntries) {
+      findings.add(
+          folder.group(), "lacks the agreed changes from number " + (lastIndex + 1) + " on");
+    }
+    isUnforced = mark != null && lastIndex > mark.lastIndex();
+    isWhole = hasEntries && hasTerm && (members != null || snapshotIndex < 0);
+    found =
+        new Mark(Math.max(Math.max(votedTerm, logTerm), mark == null ? 0 : mark.term()), lastIndex);
+  }
+
+  /** Returns the term in Ratis' file, or -1. */
+  private long readTerm(long logTerm) throws IOException {
+    byte[] bytes = findings.readOrNull(folder.vote());
+    String text = bytes == null ? "" : new String(bytes, StandardCharsets.ISO_8859_1);
+    Matcher line = VOTE.matcher(text);
+    long term = line.find() ? Long.parseLong(line.group(1)) : -1;
+    if (term < logTerm || !text.contains("votedFor=")) {
+      findings.add(folder.vote(), "has lost the term and the vote");
+    }
+    return term;
+  }
+
+  /** Returns the configuration with which Ratis must start; the log may have later ones. */
+  private @Nullable LogEntryProto readMembers(long snapshotIndex) throws IOException {
+    Path copyFile = folder.root().resolve(RaftHardState.MEMBERS);
+    byte[] copyBytes = findings.readOrNull(copyFile);
+    LogEntryProto best = copyBytes == null ? null : parseOrNull(RaftHardState.contentOrNull(copyBytes));
+    if (best == null && (copyBytes != null || snapshotIndex >= 0)) {
+      findings.add(copyFile, "is missing or damaged");
+    }
+    for (LogEntryProto entry : log.entries().headMap(snapshotIndex, true).values()) {
+      if (entry.hasConfigurationEntry() && (best == null || entry.getIndex() > best.getIndex())) {
+        best = entry;
+      }
+    }
+    byte[] bytes = findings.readOrNull(folder.members());
+    LogEntryProto unchecked = bytes == null ? null : parseOrNull(ByteBuffer.wrap(bytes));
+    if (unchecked != null) {
+      LogEntryProto logged = log.entries().get(unchecked.getIndex());
+      if (unchecked.equals(logged)) {
+        return best != null && best.getIndex() > unchecked.getIndex() ? best : unchecked;
+      }
+      if (snapshotIndex >= 0 && (best == null || (logged == null && follows(unchecked, best)))) {
+        return unchecked;
+      }
+    }
+    if (!Objects.equals(unchecked, best) || (best == null && snapshotIndex >= 0)) {
+      findings.add(folder.members(), "is missing or damaged");
+    }
+    return best;
+  }
+
+  /**
+   * A later configuration differs in more than its index. An earlier release makes no copy of it.
+   */
+  private static boolean follows(LogEntryProto later, LogEntryProto earlier) {
+    return later.getIndex() > earlier.getIndex()
+        && !later.toBuilder().setIndex(earlier.getIndex()).build().equals(earlier);
+  }
+
+  private static @Nullable LogEntryProto parseOrNull(@Nullable ByteBuffer bytes) {
+    try {
+      LogEntryProto entry = bytes == null ? null : LogEntryProto.parseFrom(bytes);
+      return entry != null && entry.hasConfigurationEntry() ? entry : null;
+    } catch (IOException malformed) {
+      return null;
+    }
+  }
+
+  /** Returns a sentence for each damaged or missing file. */
+  List<String> findings() {
+    return findings.all();
+  }
+
+  /** False for a new member and after an earlier release. Some files are then expected to be missing. */
+  boolean hasPromises() {
+    return hasPromises;
+  }
+
+  boolean isWhole() {
+    return isWhole;
+  }
+
+  long snapshotIndex() {
+    return snapshots.end().getIndex();
+  }
+
+  /**
+   * Prepares the files of a whole member for Ratis. The member is still whole after a crash at any step. The vote has no checksum, so it is replaced by a vote for this member, and no other candidate gets one in that term.
+   */
+  void prepare(int nodeId, RaftHardState hardState) throws IOException {
+    DurableFiles.createDirectory(folder.log());
+    DurableFiles.write(folder.vote(), "term=" + found.term() + "\nvotedFor=" + nodeId + "\n");
+    if (members == null) {
+      DurableFiles.delete(folder.members());
+    } else {
+      DurableFiles.write(folder.members(), ByteBuffer.wrap(members.toByteArray()));
+    }
+    List<Path> unusable = new ArrayList<>(snapshots.prepare());
+    unusable.addAll(log.prepare(snapshotIndex(), isUnforced));
+    hardState.reset(found, members);
+    folder.setAside(unusable);
+  }
+}

@@ -1,0 +1,123 @@
+package io.cairn.replication.metadata;
+
+import io.cairn.files.ConnectionTable;
+import java.lang.reflect.Field;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.thirdparty.io.grpc.internal.ObjectPool;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
+import org.apache.ratis.thirdparty.io.netty.channel.Channel;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelFactory;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandlerContext;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelInboundHandlerAdapter;
+import org.apache.ratis.thirdparty.io.netty.channel.ServerChannel;
+import org.apache.ratis.thirdparty.io.netty.handler.codec.http2.Http2Connection;
+import org.apache.ratis.thirdparty.io.netty.handler.codec.http2.Http2ConnectionHandler;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Limits the connections of the metadata port. The node has a similar class for its other ports, but Ratis has its own copy of Netty.
+ */
+final class RatisConnectionLimit extends ChannelInboundHandlerAdapter {
+  /** Each other member needs three, and one more while it looks for a fault. */
+  private static final int MOST_CONNECTIONS = 64;
+
+  private static final long KEEP_ALIVE_SECONDS = 60;
+
+  private final ConnectionTable table;
+
+  private RatisConnectionLimit(ConnectionTable table) {
+    this.table = table;
+  }
+
+  private static ChannelFactory<ServerChannel> of(
+      ChannelFactory<? extends ServerChannel> unlimited, ConnectionTable table) {
+    return () -> {
+      ServerChannel listening = unlimited.newChannel();
+      listening.pipeline().addFirst(new RatisConnectionLimit(table));
+      return listening;
+    };
+  }
+
+  @Override
+  @SuppressWarnings("FutureReturnValueIgnored") // addListener returns the same future
+  public void channelRead(ChannelHandlerContext context, Object message) {
+    Accepted accepted = new Accepted(context.channel(), (Channel) message);
+    if (table.admit(accepted, System.nanoTime())) {
+      accepted.channel.closeFuture().addListener(closed -> table.onClosed(accepted));
+      context.fireChannelRead(message);
+    } else {
+      accepted.channel.unsafe().closeForcibly(); // close() needs an event loop, which it lacks yet
+    }
+  }
+
+  /** Reads the counters of another event loop. A stale value only makes the choice less exact. */
+  private record Accepted(Channel listening, Channel channel)
+      implements ConnectionTable.Connection {
+    @Override
+    public int lastCall() {
+      Http2Connection http2 = http2OrNull();
+      return http2 == null ? 0 : http2.remote().lastStreamCreated();
+    }
+
+    @Override
+    public boolean hasOpenCall() {
+      Http2Connection http2 = http2OrNull();
+      return http2 != null && http2.numActiveStreams() > 0;
+    }
+
+    private @Nullable Http2Connection http2OrNull() {
+      Http2ConnectionHandler handler = channel.pipeline().get(Http2ConnectionHandler.class);
+      return handler == null ? null : handler.connection();
+    }
+
+    /** Closes the connection below gRPC, which would wait for the caller. The port accepts no more connections until then. */
+    @Override
+    public void close() {
+      listening.config().setAutoRead(false);
+      channel
+          .eventLoop()
+          .execute(() -> {
+            channel.unsafe().close(channel.newPromise());
+            listening.config().setAutoRead(true);
+          });
+    }
+  }
+
+  /**
+   * Limits a server that uses the shared event loops of gRPC. Its builder takes another channel
+   * only together with other loops, so private fields are used to wrap all three.
+   */
+  @SuppressWarnings("unchecked")
+  static NettyServerBuilder addTo(NettyServerBuilder server) {
+    try {
+      for (String name : new String[] {"bossEventLoopGroupPool", "workerEventLoopGroupPool"}) {
+        field(name).set(server, new SamePool((ObjectPool<Object>) field(name).get(server)));
+      }
+      var unlimited = (ChannelFactory<ServerChannel>) field("channelFactory").get(server);
+      return server
+          .channelFactory(of(unlimited, new ConnectionTable(() -> MOST_CONNECTIONS)))
+          // Otherwise the calls of a member that has lost power would stay open for hours.
+          .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS);
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException("this version of Apache Ratis is not supported", e);
+    }
+  }
+
+  private static Field field(String name) throws NoSuchFieldException {
+    Field field = NettyServerBuilder.class.getDeclaredField(name);
+    field.setAccessible(true);
+    return field;
+  }
+
+  private record SamePool(ObjectPool<Object> shared) implements ObjectPool<Object> {
+    @Override
+    public Object getObject() {
+      return shared.getObject();
+    }
+
+    @Override
+    public Object returnObject(Object loops) {
+      return shared.returnObject(loops);
+    }
+  }
+}

@@ -1,0 +1,144 @@
+package io.cairn.cli.top;
+
+import com.google.protobuf.ByteString;
+import io.cairn.cli.rows.Notation;
+import io.cairn.v1.SampledCall;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.Stream;
+
+/** The busiest keys, prefixes, callers and connections among either the reads or the writes. */
+final class TopRanking {
+  /** The smallest share that is shown. A smaller one would rest on so few sampled calls that it could be chance. */
+  private static final double LEAST_SHARE = 0.01;
+
+  /** A prefix is left out if a longer prefix has this fraction of its traffic. */
+  private static final double NEARLY_ALL = 0.95;
+
+  private static final int MOST_PREFIXES_OF_A_KEY = 8;
+
+  enum Kind {
+    KEY,
+    PREFIX,
+    CALLER,
+    CONNECTION
+  }
+
+  /**
+   * @param text a key or prefix is escaped as by {@code cairn keys}
+   * @param isCut true if this is only the start of a key
+   * @param crc tells cut keys apart
+   */
+  record Name(String text, boolean isCut, int crc) {
+    Name(String text) {
+      this(text, false, 0);
+    }
+  }
+
+  /** Both numbers are per second. */
+  record Row(Name name, double calls, double bytes) {}
+
+  private final Map<Kind, Map<Name, Row>> rows = new EnumMap<>(Kind.class);
+  private final double calls;
+  private final double bytes;
+
+  /**
+   * @param delimiters the ASCII characters with which a prefix ends
+   */
+  TopRanking(List<SampledCall> sample, String delimiters) {
+    calls = sample.stream().mapToDouble(SampledCall::getCalls).sum();
+    bytes = sample.stream().mapToDouble(SampledCall::getBytes).sum();
+    for (SampledCall call : sample) {
+      ByteString key = call.getKey();
+      add(Kind.KEY, new Name(escaped(key), call.hasCutKeyCrc(), call.getCutKeyCrc()), call);
+      for (int i = 0, found = 0; i < key.size() && found < MOST_PREFIXES_OF_A_KEY; i++) {
+        if (delimiters.indexOf(key.byteAt(i) & 0xff) >= 0) {
+          found++;
+          add(Kind.PREFIX, new Name(escaped(key.substring(0, i + 1))), call);
+        }
+      }
+      String connection =
+          call.getUser().isEmpty()
+              ? call.getAddress()
+              : call.getUser() + " at " + call.getAddress();
+      add(Kind.CALLER, new Name(withoutPort(connection)), call);
+      add(Kind.CONNECTION, new Name(connection), call);
+    }
+  }
+
+  private static String escaped(ByteString key) {
+    return Notation.ESCAPED.text(key.toByteArray());
+  }
+
+  private static String withoutPort(String connection) {
+    int colon = connection.lastIndexOf(':');
+    return colon < 0 ? connection : connection.substring(0, colon);
+  }
+
+  private void add(Kind kind, Name name, SampledCall call) {
+    rows.computeIfAbsent(kind, _ -> new HashMap<>())
+        .merge(
+            name,
+            new Row(name, call.getCalls(), call.getBytes()),
+            (a, b) -> new Row(name, a.calls + b.calls, a.bytes + b.bytes));
+  }
+
+  double calls() {
+    return calls;
+  }
+
+  double bytes() {
+    return bytes;
+  }
+
+  double callShare(Row row) {
+    return calls == 0 ? 0 : row.calls / calls;
+  }
+
+  double byteShare(Row row) {
+    return bytes == 0 ? 0 : row.bytes / bytes;
+  }
+
+  /** Returns up to {@code limit} rows with the most calls, and as many with the most bytes. */
+  List<Row> busiest(Kind kind, int limit) {
+    List<Row> large =
+        rows.getOrDefault(kind, Map.of()).values().stream()
+            .filter(row -> share(row) >= LEAST_SHARE)
+            .toList();
+    List<Row> shown = new ArrayList<>(large);
+    if (kind == Kind.PREFIX) {
+      shown.removeIf(row -> large.stream().anyMatch(other -> explains(other, row)));
+    }
+    return Stream.concat(first(shown, this::callShare, limit), first(shown, this::byteShare, limit))
+        .distinct()
+        .sorted(descending(this::share))
+        .toList();
+  }
+
+  private double share(Row row) {
+    return Math.max(callShare(row), byteShare(row));
+  }
+
+  private static boolean explains(Row longer, Row prefix) {
+    return !longer.equals(prefix)
+        && longer.name.text.startsWith(prefix.name.text)
+        && longer.calls >= NEARLY_ALL * prefix.calls
+        && longer.bytes >= NEARLY_ALL * prefix.bytes;
+  }
+
+  private static Stream<Row> first(List<Row> rows, ToDoubleFunction<Row> share, int limit) {
+    return rows.stream()
+        .filter(row -> share.applyAsDouble(row) >= LEAST_SHARE)
+        .sorted(descending(share))
+        .limit(limit);
+  }
+
+  private static Comparator<Row> descending(ToDoubleFunction<Row> share) {
+    return Comparator.comparingDouble(share).reversed().thenComparing(row -> row.name.text);
+  }
+}

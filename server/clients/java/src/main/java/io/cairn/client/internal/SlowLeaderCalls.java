@@ -1,0 +1,122 @@
+package io.cairn.client.internal;
+
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * Tracks the attempts that keep waiting for a slow leader instead of timing out, because a retry would only add to its load, or could not recover the answer. That leader may be partitioned from the cluster, so after a second the client keeps fetching the shard map from the nodes in turn. It ends such an attempt if another node
+ * leads, or if its connection is silent and there is another path. Thread-safe.
+ */
+final class SlowLeaderCalls {
+  private static final long SLOW_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private static final class Attempt {
+    final Call<?, ?, ?> call;
+    final Node node;
+    final ConnectionLiveness pulse;
+    final long sentNanos;
+
+    /** True if the previous check found another path. The attempt ends only at the next check, by which time a node that was only paused has answered. */
+    volatile boolean hadOtherPath;
+
+    Attempt(Call<?, ?, ?> call, Node node, ConnectionLiveness pulse, long sentNanos) {
+      this.call = call;
+      this.node = node;
+      this.pulse = pulse;
+      this.sentNanos = sentNanos;
+    }
+
+    long waitedNanos() {
+      return System.nanoTime() - sentNanos;
+    }
+
+    /** A healthy node that forwards finds the next leader by itself. */
+    boolean needsMap() {
+      return waitedNanos() >= SLOW_NANOS
+          && (!node.forwards() || pulse.isDeadEnd() || !pulse.isBeating());
+    }
+  }
+
+  private final CallState client;
+  private final Map<Exchange, Attempt> attempts = new ConcurrentHashMap<>();
+
+  /** One check serves all calls: a timer for each would keep the requests of finished ones. */
+  private final AtomicBoolean isCheckPlanned = new AtomicBoolean();
+
+  SlowLeaderCalls(CallState client) {
+    this.client = client;
+  }
+
+  /** Watches an attempt until it is over. */
+  void add(Exchange exchange, Call<?, ?, ?> call, Node node, ConnectionLiveness pulse, long sentNanos) {
+    if (!attempts.containsKey(exchange)) {
+      attempts.put(exchange, new Attempt(call, node, pulse, sentNanos));
+      maybePlanCheck();
+    }
+  }
+
+  void remove(Exchange exchange) {
+    attempts.remove(exchange);
+  }
+
+  private void maybePlanCheck() {
+    if (!attempts.isEmpty() && isCheckPlanned.compareAndSet(false, true)) {
+      Deadlines.runLater(this::check, SLOW_NANOS / 4);
+    }
+  }
+
+  private void check() {
+    attempts.keySet().removeIf(Exchange::isOver);
+    isCheckPlanned.set(false);
+    maybePlanCheck();
+    attempts.forEach(this::checkPath);
+    Set<Node> slow = new HashSet<>();
+    attempts.values().stream().filter(Attempt::needsMap).forEach(each -> slow.add(each.node));
+    if (!slow.isEmpty()) {
+      slow.forEach(Node::onSlow);
+      slow.removeIf(node -> node.pulse().isBeating() && !node.pulse().isDeadEnd());
+      client.detours().addLost(slow);
+      client.nodes().leave(client.nodes().preferred(), slow);
+      client.cluster().refresh();
+    }
+  }
+
+  private void checkPath(Exchange exchange, Attempt attempt) {
+    long waitedNanos = attempt.waitedNanos();
+    if (waitedNanos >= SLOW_NANOS / 2) {
+      attempt.pulse.check();
+    }
+    if (!attempt.call.isPatient()) {
+      attempt.call.leaveSilentPath();
+      return;
+    }
+    if (Math.min(waitedNanos, attempt.pulse.silenceNanos()) < 2 * SLOW_NANOS
+        && !client.detours().isCutOff(attempt.node)) {
+      return;
+    }
+    Node origin = attempt.node.origin();
+    client.detours().onLost(attempt.node);
+    boolean hasOtherPath =
+        attempt.node.pulse().isBeating() || !client.detours().to(origin).equals(origin);
+    if (hasOtherPath && attempt.hadOtherPath) {
+      exchange.cancel("its connection is silent");
+    }
+    attempt.hadOtherPath = hasOtherPath;
+  }
+
+  /** Ends the slow attempts at nodes that no longer lead. Adds all silent nodes to the set. */
+  void onMap(ShardMap map, Set<Node> silent) {
+    attempts.forEach((exchange, attempt) -> {
+      if (!exchange.isOver() && attempt.needsMap()) {
+        if (!attempt.pulse.isBeating()) {
+          silent.add(attempt.node);
+        }
+        attempt.call.leaveFormerLeader(map);
+      }
+    });
+  }
+}

@@ -1,0 +1,90 @@
+package io.cairn.node.access;
+
+import static io.cairn.node.access.KeyPermissions.read;
+import static io.cairn.node.access.KeyPermissions.write;
+
+import io.cairn.node.access.KeyPermissions.Denial;
+import io.cairn.v1.ChangeFeedGrpc;
+import io.cairn.v1.ClusterGrpc;
+import io.cairn.v1.HoldRequest;
+import io.cairn.v1.KvGrpc;
+import io.cairn.v1.MomentsGrpc;
+import io.grpc.MethodDescriptor;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+
+/** The table of the rights that each call needs. */
+final class AccessRules {
+
+  /**
+   * @param privilege is checked when the call begins
+   * @param keys checks each request; see {@link KeyPermissions}
+   */
+  record Rule<Q>(Privilege privilege, BiFunction<User, Q, @Nullable Denial> keys) {}
+
+  private static final Map<String, Rule<?>> RULES = new HashMap<>();
+
+  static {
+    keys(KvGrpc.getGetMethod(), (user, request) -> read(user, request.getKey()));
+    keys(KvGrpc.getExistsMethod(), (user, request) -> read(user, request.getKey()));
+    keys(KvGrpc.getMultiGetMethod(), KeyPermissions::multiGet);
+    keys(KvGrpc.getScanMethod(), (user, request) -> read(user, request.getRange()));
+    keys(KvGrpc.getKeysMethod(), (user, request) -> read(user, request.getRange()));
+    keys(MomentsGrpc.getOpenMethod(), (user, request) -> read(user, request.getRange()));
+    keys(KvGrpc.getPutMethod(), (user, request) -> write(user, request.getKey()));
+    keys(KvGrpc.getDeleteMethod(), (user, request) -> write(user, request.getKey()));
+    keys(KvGrpc.getIncrementMethod(), (user, request) -> write(user, request.getKey()));
+    keys(KvGrpc.getSetExpiryMethod(), (user, request) -> write(user, request.getKey()));
+    keys(KvGrpc.getClearMethod(), (user, request) -> write(user, request.getRange()));
+    keys(KvGrpc.getTxnMethod(), KeyPermissions::txn);
+    keys(ChangeFeedGrpc.getWatchMethod(), KeyPermissions::watch);
+    keys(ClusterGrpc.getBackupsMethod(), KeyPermissions::backups);
+    privilege(KvGrpc.getPipelineMethod(), Privilege.USE); // the stream asks its Origin about each operation
+    privilege(ClusterGrpc.getDescribeMethod(), Privilege.USE);
+    privilege(ClusterGrpc.getStatusMethod(), Privilege.MONITOR);
+    privilege(ClusterGrpc.getChangeMethod(), Privilege.OPERATE);
+    privilege(ClusterGrpc.getDigestMethod(), Privilege.OPERATE);
+    privilege(ClusterGrpc.getSampleMethod(), Privilege.ADMINISTER); // it shows the keys of all users
+    privilege(ClusterGrpc.getCutMethod(), Privilege.BACK_UP);
+    privilege(MomentsGrpc.getHoldMethod(), Privilege.BACK_UP); // its caller decides how long writes pause
+  }
+
+  private static final Rule<HoldRequest> HOLD_FOR_SCAN =
+      new Rule<>(Privilege.USE, (user, request) -> read(user, request.getScan().getRange()));
+
+  private AccessRules() {}
+
+  private static <Q> void keys(
+      MethodDescriptor<Q, ?> method, BiFunction<User, Q, @Nullable Denial> keys) {
+    RULES.put(method.getFullMethodName(), new Rule<>(Privilege.USE, keys));
+  }
+
+  private static void privilege(MethodDescriptor<?, ?> method, Privilege privilege) {
+    RULES.put(method.getFullMethodName(), withoutKeys(privilege));
+  }
+
+  private static <Q> Rule<Q> withoutKeys(Privilege privilege) {
+    return new Rule<>(privilege, (user, request) -> null);
+  }
+
+  /** True for gRPC's health and reflection services, which anybody may call. */
+  static boolean isOpen(String service) {
+    return service.startsWith("grpc.health.") || service.startsWith("grpc.reflection.");
+  }
+
+  /** The rule for a call that a node makes for a user. The node decides how long a hold lasts. */
+  @SuppressWarnings("unchecked") // Q is HoldRequest
+  static <Q> Rule<Q> ofForwarded(MethodDescriptor<Q, ?> method) {
+    return method.getFullMethodName().equals(MomentsGrpc.getHoldMethod().getFullMethodName())
+        ? (Rule<Q>) HOLD_FOR_SCAN
+        : of(method);
+  }
+
+  /** A call that the table lacks is for administrators only. */
+  @SuppressWarnings("unchecked") // each rule was added with its own method
+  static <Q> Rule<Q> of(MethodDescriptor<Q, ?> method) {
+    return (Rule<Q>) RULES.getOrDefault(method.getFullMethodName(), withoutKeys(Privilege.ADMINISTER));
+  }
+}

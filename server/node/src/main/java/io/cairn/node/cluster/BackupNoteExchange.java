@@ -1,0 +1,194 @@
+package io.cairn.node.cluster;
+
+import io.cairn.api.Failure;
+import io.cairn.api.FailureStatus;
+import io.cairn.node.data.BackupNotes;
+import io.cairn.node.data.DataDirectory;
+import io.cairn.node.data.NodeIdentity;
+import io.cairn.node.peer.PeerCalls;
+import io.cairn.node.peer.PeerNetwork;
+import io.cairn.node.thread.NodeThread;
+import io.cairn.peer.v1.BackupNoteList;
+import io.cairn.replication.core.cluster.BackupNoteReplicator;
+import io.cairn.replication.core.metadata.MetadataQuorum;
+import io.cairn.replication.core.metadata.NodeMetadata;
+import io.cairn.v1.BackupStatus;
+import io.cairn.v1.BackupsRequest;
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.concurrent.Semaphore;
+import java.util.function.Consumer;
+import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Carries out the {@link BackupNoteReplicator} for this node's {@link BackupNotes}, and answers the requests
+ * about them.
+ *
+ * <p>The notes are no metadata, so that a cut each minute does not disturb the quorum. All work is
+ * done on a thread that may wait for the disk.
+ */
+public final class BackupNoteExchange {
+  private static final Logger LOG = LoggerFactory.getLogger(BackupNoteExchange.class);
+
+  private static final long TIMEOUT_MILLIS = 10_000;
+  private static final int MOST_WAITING = 1_000;
+
+  private static final FailureStatus BUSY =
+      FailureStatus.ofRead(
+          Failure.OVERLOADED, "Too many requests about backups wait: try again later.");
+  private static final FailureStatus NO_MAJORITY =
+      FailureStatus.ofRead(
+          Failure.METADATA_UNAVAILABLE,
+          "Too few nodes can keep the notes about backups: they are down, or cannot write. See cairn cluster status.");
+  private static final FailureStatus TOO_MANY =
+      FailureStatus.ofRead(
+          Failure.INVALID_OPERATION,
+          BackupNotes.MOST_RESTORES
+              + " restores are unfinished: repeat them, or run cairn backup dismiss restore.");
+
+  private final BackupNotes notes;
+  private final NodeIdentity self;
+  private final MetadataQuorum quorum;
+  private final @Nullable PeerNetwork network;
+  private final NodeThread thread;
+  private final BackupNoteReplicator rounds;
+  private final Semaphore places = new Semaphore(MOST_WAITING);
+
+  private boolean isSaved = true;
+
+  BackupNoteExchange(
+      DataDirectory directory,
+      MetadataQuorum quorum,
+      @Nullable PeerNetwork network,
+      NodeThread thread) {
+    notes = new BackupNotes(directory.path(), InstantSource.system());
+    self = directory.identity();
+    this.quorum = quorum;
+    this.network = network;
+    this.thread = thread;
+    rounds = new BackupNoteReplicator(self.nodeId(), quorum, System::nanoTime, thread, this::exchange);
+  }
+
+  void start() {
+    thread.every(BackupNoteReplicator.EXCHANGE_EVERY_MILLIS, this::exchangeWithNext);
+  }
+
+  private void exchangeWithNext() {
+    if (notes.all().isEmpty()) {
+      return; // a node that has notes will call
+    }
+    save();
+    rounds.exchangeWithNext(this::save);
+  }
+
+  /** Returns the notes that this node has. Never waits. */
+  public BackupStatus status() {
+    return notes.status();
+  }
+
+  /** True if a restore surely holds this lease now. Never waits. */
+  public boolean holdsLease(long lease) {
+    return (network == null || rounds.isTrusted()) && notes.holds(lease);
+  }
+
+  /** Handles a client's checked request, and calls one of the two callbacks. */
+  public void onRequest(
+      BackupsRequest request, Consumer<BackupStatus> then, Consumer<FailureStatus> otherwise) {
+    if (!places.tryAcquire()) {
+      otherwise.accept(BUSY);
+      return;
+    }
+    Consumer<FailureStatus> fail = otherwise.andThen(failure -> places.release());
+    Runnable noMajority = () -> fail.accept(NO_MAJORITY);
+    IntConsumer answer =
+        revocationMillis -> {
+          places.release();
+          long stamp = notes.newestStamp(); // first, so that the status has all notes up to it
+          then.accept(
+              notes.status().toBuilder()
+                  .setStamp(stamp)
+                  .setRevocationMillis(revocationMillis)
+                  .build());
+        };
+    IntConsumer change =
+        _ -> {
+          if (!notes.apply(request)) {
+            fail.accept(TOO_MANY);
+          } else if (request.hasStoredCut()) {
+            save(); // a full disk must not hold up a backup: the regular exchange saves it later
+            rounds.gather(answer, noMajority);
+          } else {
+            rounds.persist(save(), answer, noMajority);
+          }
+        };
+    boolean onlyReads = request.getChangeCase() == BackupsRequest.ChangeCase.CHANGE_NOT_SET;
+    thread.execute(() -> rounds.gather(onlyReads ? answer : change, noMajority));
+  }
+
+  /** Takes the notes of another node, and answers. The call then fails unless they are on disk. */
+  void onNotes(BackupNoteList theirs, StreamObserver<BackupNoteList> caller) {
+    if (!isTakenIn()) {
+      caller.onError(Status.UNAVAILABLE.asRuntimeException());
+      return;
+    }
+    notes.merge(theirs.getNotesList()); // at once, for the status of a node whose disk hangs
+    if (!places.tryAcquire()) {
+      caller.onError(BUSY.toException());
+      return;
+    }
+    thread.execute(() -> {
+      places.release();
+      caller.onNext(BackupNoteList.newBuilder().addAllNotes(notes.all()).build());
+      if (save()) {
+        caller.onCompleted();
+      } else {
+        caller.onError(Status.UNAVAILABLE.asRuntimeException());
+      }
+    });
+  }
+
+  /** A directory that the cluster refuses may have the notes of another cluster. */
+  private boolean isTakenIn() {
+    NodeMetadata own = quorum.current().nodes().get(self.nodeId());
+    return own != null && own.storeId().equals(self.storeUuid());
+  }
+
+  private boolean save() {
+    try {
+      notes.save();
+      isSaved = true;
+    } catch (IOException failed) {
+      if (isSaved) {
+        LOG.warn("The notes about backups cannot be written: {}", failed.toString());
+      }
+      isSaved = false;
+    }
+    return isSaved;
+  }
+
+  private void exchange(int nodeId, boolean needsDisk, Consumer<Boolean> then) {
+    if (!isTakenIn()) {
+      then.accept(false);
+      return;
+    }
+    BackupNoteList own =
+        BackupNoteList.newBuilder().setClusterId(self.clusterId()).addAllNotes(notes.all()).build();
+    PeerCalls.<BackupNoteList>call(
+        network,
+        nodeId,
+        TIMEOUT_MILLIS,
+        (stub, answer) -> stub.exchangeBackupNotes(own, answer),
+        (theirs, status) -> {
+          if (theirs != null) {
+            notes.merge(theirs.getNotesList());
+          }
+          boolean counts = theirs != null && (status.isOk() || !needsDisk);
+          thread.execute(() -> then.accept(counts));
+        });
+  }
+}

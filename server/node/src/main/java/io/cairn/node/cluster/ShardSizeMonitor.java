@@ -1,0 +1,113 @@
+package io.cairn.node.cluster;
+
+import io.cairn.node.shard.Shard;
+import io.cairn.node.shard.Shards;
+import io.cairn.node.upkeep.PeriodicTasks;
+import io.cairn.replication.core.cluster.NodeUsage;
+import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.MetadataChange;
+import io.cairn.replication.core.metadata.ShardMetadata;
+import io.cairn.replication.core.metadata.SplitChange;
+import io.cairn.replication.core.placement.SplitPlanner;
+import io.cairn.replication.core.record.Key;
+import io.cairn.storage.KeyValueStore;
+import io.cairn.storage.StoreClosedException;
+import io.cairn.storage.StoreException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Proposes a split of the shards that {@link SplitPlanner} finds too large, and reports those that lack the disk space for it. Used only by the thread that measures them.
+ */
+final class ShardSizeMonitor {
+  private static final Logger LOG = LoggerFactory.getLogger(ShardSizeMonitor.class);
+
+  private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  private final int nodeId;
+  private final Shards shards;
+  private final PeriodicTasks upkeep;
+  private final BiConsumer<Integer, MetadataChange> proposals;
+  private volatile List<String> problems = List.of();
+  private long lastNanos = System.nanoTime();
+
+  /**
+   * @param proposals proposes a change for a shard
+   */
+  ShardSizeMonitor(
+      int nodeId, Shards shards, PeriodicTasks upkeep, BiConsumer<Integer, MetadataChange> proposals) {
+    this.nodeId = nodeId;
+    this.shards = shards;
+    this.upkeep = upkeep;
+    this.proposals = proposals;
+  }
+
+  void check() {
+    long now = System.nanoTime();
+    if (now - lastNanos < PERIOD_NANOS) {
+      return;
+    }
+    lastNanos = now;
+    NodeUsage usage = upkeep.usage();
+    ClusterMetadata metadata = shards.table().metadata();
+    SplitPlanner splits = new SplitPlanner(metadata, nodeId, usage.disk(), gatheredBytes());
+    ToLongFunction<ShardMetadata> bytes = agreed -> usage.shard(agreed.shard()).bytes();
+    long owedBytes = owedBytes(usage);
+    problems = Stream.ofNullable(splits.problemOrNull(bytes, owedBytes)).toList();
+    ShardMetadata large = splits.nextOrNull(bytes, owedBytes);
+    if (large != null && !upkeep.isFull()) {
+      divide(metadata, large, bytes.applyAsLong(large));
+    }
+  }
+
+  /** See {@link SplitPlanner#problemOrNull}. Any thread. */
+  List<String> problems() {
+    return problems;
+  }
+
+  private Map<Integer, Long> gatheredBytes() {
+    Map<Integer, Long> bytes = new HashMap<>();
+    for (Shard shard : shards.held()) {
+      try {
+        bytes.put(shard.number(), shard.store().gatheredBytes());
+      } catch (StoreClosedException | StoreException failed) {
+        LOG.debug("Shard {} is not measured: {}", shard.number(), failed.getMessage());
+      }
+    }
+    return bytes;
+  }
+
+  /** A store that still has the files of a split's other part may have to rewrite its own keys. */
+  private long owedBytes(NodeUsage usage) {
+    long bytes = 0;
+    for (Shard shard : shards.held()) {
+      KeyValueStore store = shard.storeOrNull();
+      if (store != null) {
+        bytes += Math.min(usage.shard(shard.number()).bytes(), store.clearedBytes());
+      }
+    }
+    return bytes;
+  }
+
+  private void divide(ClusterMetadata metadata, ShardMetadata agreed, long bytes) {
+    Shard shard = shards.openOrNull(agreed.shard());
+    try {
+      byte[] middle =
+          shard == null ? null : shard.store().middleOrNull(Shards.rangeOf(metadata, agreed));
+      // Another replica may have proposed the same meanwhile.
+      if (middle != null && agreed.equals(shards.table().metadata().shards().get(agreed.shard()))) {
+        LOG.info("Shard {} has {} MiB, and is to be divided", agreed.shard(), bytes >> 20);
+        proposals.accept(agreed.shard(), new SplitChange.PlanSplit(agreed.shard(), Key.of(middle)));
+      }
+    } catch (StoreClosedException | StoreException failed) {
+      LOG.info("Shard {} is not divided now: {}", agreed.shard(), failed.getMessage());
+    }
+  }
+}

@@ -1,0 +1,187 @@
+package io.cairn.node.request;
+
+import static io.cairn.v1.WriteOutcome.WRITE_OUTCOME_NOT_APPLIED;
+import static io.cairn.v1.WriteOutcome.WRITE_OUTCOME_UNKNOWN;
+
+import io.cairn.api.FailureStatus;
+import io.cairn.node.flow.Limit;
+import io.cairn.node.flow.LimitCounts;
+import io.cairn.node.flow.OpenCalls;
+import io.cairn.node.flow.PartialRequests;
+import io.cairn.v1.WriteOutcome;
+import io.grpc.Context;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerStreamTracer;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The memory that one call of the client port holds: network buffers while a request arrives, and
+ * then heap, until the call ends or its service asks for the next request. Used by the event loop
+ * of the call's connection, except for the synchronized methods.
+ */
+public final class RequestMemory extends ServerStreamTracer {
+  private static final Context.Key<RequestMemory> CURRENT = Context.key("arrival");
+
+  /** A request up to this size is not counted in the network buffers. */
+  private static final long FREE_BYTES = 512;
+
+  private static final long SMALL_BYTES = 4 << 10;
+
+  /** The Java client's pipelined messages are smaller than this. */
+  private static final long BATCH_BYTES = 128 << 10;
+
+  /** The native memory of a compressed request that has not been read yet. */
+  private static final long INFLATER_BYTES = 8 << 10;
+
+  /** The heap of a request that {@link OpenCalls#CALL_BYTES} includes. */
+  private static final long INCLUDED_BYTES = 512;
+
+  private static final FailureStatus TOO_MANY_PARTS =
+      Limit.PARTIAL_REQUESTS.refusal(
+          "Too many large requests are arriving at once: try again later.");
+  private static final FailureStatus NO_HEAP =
+      Limit.OPEN_CALLS.refusal(
+          "The open calls and their requests take a quarter of this node's heap: try again later,"
+              + " or raise CAIRN_HEAP.");
+
+  private final PartialRequests partial;
+  private final OpenCalls open;
+  private final LimitCounts counts;
+  private @Nullable ServerCall<?, ?> call;
+  private long arrivedBytes;
+  private long countedBytes;
+  private boolean isRefused;
+  private long heldBytes; // guarded by this
+  private boolean isReleased; // guarded by this
+
+  RequestMemory(PartialRequests partial, OpenCalls open, LimitCounts counts) {
+    this.partial = partial;
+    this.open = open;
+    this.counts = counts;
+  }
+
+  static RequestMemory current() {
+    return Objects.requireNonNull(CURRENT.get());
+  }
+
+  /**
+   * Stops counting the current call, because its service has a budget of its own for it. Returns
+   * the heap of its request; 0 if the call did not come over the network.
+   */
+  public static long handOver() {
+    RequestMemory requestMemory = CURRENT.get();
+    return requestMemory == null ? 0 : Math.max(0, requestMemory.release() - OpenCalls.CALL_BYTES);
+  }
+
+  @Override
+  public Context filterContext(Context context) {
+    return context.withValue(CURRENT, this);
+  }
+
+  /** Returns false if the call was refused. */
+  boolean begin(ServerCall<?, ?> begun) {
+    call = begun;
+    return holdOrRefuse(0);
+  }
+
+  @Override
+  public void inboundWireSize(long more) {
+    arrivedBytes += more;
+    if (call != null && arrivedBytes > FREE_BYTES) {
+      // The first frame may be the whole request. A refusal ends a stream with all its operations.
+      count(more, arrivedBytes > more && arrivedBytes > (isStream() ? BATCH_BYTES : SMALL_BYTES));
+    }
+  }
+
+  /** gRPC keeps a single request in its buffers until the client has ended the call. */
+  @Override
+  public void inboundMessageRead(int number, long wireBytes, long plainBytes) {
+    if (plainBytes < 0 && call != null) {
+      count(INFLATER_BYTES, false);
+    }
+  }
+
+  private void count(long bytes, boolean isLarge) {
+    if (isRefused) {
+      return;
+    }
+    boolean fits = partial.add(bytes, countedBytes, isLarge);
+    countedBytes += bytes;
+    if (!fits) {
+      onLeftBuffers();
+      counts.onRefusal(Limit.PARTIAL_REQUESTS);
+      refuse(TOO_MANY_PARTS);
+    }
+  }
+
+  @Override
+  public void streamClosed(Status status) {
+    call = null;
+    onLeftBuffers();
+    release();
+  }
+
+  void onLeftBuffers() {
+    if (countedBytes > 0) {
+      partial.remove(countedBytes);
+    }
+    countedBytes = 0;
+    arrivedBytes = 0;
+  }
+
+  /** Reserves the heap of a request in place of the last one. Returns false if it was refused. */
+  boolean holdOrRefuse(long requestBytes) {
+    boolean fits = tryHold(requestBytes);
+    if (!fits) {
+      counts.onRefusal(Limit.OPEN_CALLS);
+      refuse(NO_HEAP);
+    }
+    return fits;
+  }
+
+  /** The service is done with the last request. */
+  void onRequestDone() {
+    tryHold(0);
+  }
+
+  private synchronized boolean tryHold(long requestBytes) {
+    long bytes = isReleased ? 0 : OpenCalls.CALL_BYTES + Math.max(0, requestBytes - INCLUDED_BYTES);
+    boolean fits = open.tryResize(heldBytes, bytes);
+    heldBytes = fits ? bytes : heldBytes;
+    return fits;
+  }
+
+  private synchronized long release() {
+    long held = heldBytes;
+    isReleased = true;
+    tryHold(0);
+    return held;
+  }
+
+  /** Ends the call. Its service gets no further request. */
+  void refuse(FailureStatus failure) {
+    // The earlier requests of a stream may have been applied.
+    WriteOutcome outcome = isStream() ? WRITE_OUTCOME_UNKNOWN : WRITE_OUTCOME_NOT_APPLIED;
+    refuse(failure.withWriteOutcome(outcome).toException());
+  }
+
+  void refuse(StatusRuntimeException failure) {
+    if (!isRefused && call != null) {
+      call.close(
+          failure.getStatus(), Objects.requireNonNullElseGet(failure.getTrailers(), Metadata::new));
+    }
+    isRefused = true;
+  }
+
+  private boolean isStream() {
+    return call != null && !call.getMethodDescriptor().getType().clientSendsOneMessage();
+  }
+
+  boolean isRefused() {
+    return isRefused;
+  }
+}

@@ -1,0 +1,120 @@
+package io.cairn.node.snapshot;
+
+import io.cairn.files.DurableFiles;
+import io.cairn.replication.core.host.ReplicaHistory;
+import io.cairn.replication.core.host.ReplicaRepairs;
+import io.cairn.replication.core.metadata.ClusterMetadata;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds disk space for the incoming copy of one shard. The old store normally stays until the copy is
+ * complete. It is deleted earlier only if all of this holds (I16):
+ *
+ * <ul>
+ *   <li>The copy does not fit beside it, and does fit in its place.
+ *   <li>The replica {@linkplain ReplicaRepairs#isDispensable is dispensable}.
+ *   <li>The history of the copy has every write that the replica may have acknowledged.
+ * </ul>
+ *
+ * A copy that still does not fit is refused, because it would fill the disk of all shards in vain.
+ */
+final class CopyDiskSpace {
+  /** Each request costs its source a flush, so a refused copy is seldom requested again. */
+  private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  private final int shard;
+  private final int nodeId;
+  private final Path store;
+  private final long reserveBytes;
+  private final SnapshotFetcher.Replicas replicas;
+
+  private volatile @Nullable String problem;
+  private long refusedBytes;
+  private long refusedNanos;
+
+  /**
+   * @param reserveBytes the free space below which the node refuses puts
+   */
+  CopyDiskSpace(
+      int shard, int nodeId, Path store, long reserveBytes, SnapshotFetcher.Replicas replicas) {
+    this.shard = shard;
+    this.nodeId = nodeId;
+    this.store = store;
+    this.reserveBytes = reserveBytes;
+    this.replicas = replicas;
+  }
+
+  /**
+   * Makes room for the bytes of a copy that have yet to arrive.
+   *
+   * @throws IOException if they do not fit
+   */
+  void make(long bytes, ReplicaHistory successor, ClusterMetadata metadata) throws IOException {
+    long spareBytes = replicas.freeBytes() - bytes;
+    long lackingBytes = spareBytes < 0 ? -spareBytes : reserveBytes - spareBytes;
+    String obstacle = lackingBytes > 0 ? deleteStore(lackingBytes, successor, metadata) : null;
+    if (lackingBytes > 0 && obstacle == null) { // shared files stay until the other half drops them
+      spareBytes = replicas.freeBytes() - bytes;
+    }
+    if (spareBytes >= 0) {
+      problem = null;
+      return;
+    }
+    refusedBytes = bytes;
+    refusedNanos = System.nanoTime();
+    problem =
+        String.format(
+            "Shard %s must be copied to this node, whose disk lacks %s MiB for that: free space"
+                + " there.%s",
+            shard, (-spareBytes >> 20) + 1, Objects.requireNonNullElse(obstacle, ""));
+    throw new IOException(problem);
+  }
+
+  /** Returns null if it has made room, and otherwise the rest of the {@link #problem}. */
+  private @Nullable String deleteStore(
+      long lackingBytes, ReplicaHistory successor, ClusterMetadata metadata) throws IOException {
+    if (storeBytes() < lackingBytes) {
+      return "";
+    }
+    if (!ReplicaRepairs.isDispensable(metadata, shard, nodeId)) {
+      return " Its old store is kept until two other replicas run and are in sync.";
+    }
+    return replicas.deleteStore(shard, successor)
+        ? null
+        : " Its old store is kept, because it may have writes that the other replicas lack.";
+  }
+
+  /**
+   * A file that is shared with the other half of a split counts by its share. If neither half
+   * counted it, two that both need a copy would wait for each other.
+   */
+  private long storeBytes() throws IOException {
+    return Files.notExists(store)
+        ? 0
+        : DurableFiles.list(store).stream()
+            .mapToLong(file -> file.toFile().length() / Math.max(1, SnapshotCopy.links(file)))
+            .sum();
+  }
+
+  /** True if a copy was refused a moment ago, and would still not fit. */
+  boolean isLacking() {
+    return problem != null
+        && System.nanoTime() - refusedNanos < PAUSE_NANOS
+        && replicas.freeBytes() < refusedBytes;
+  }
+
+  /** True if a refused copy must give up its files, because the node has no room for puts. */
+  boolean blocksOtherShards() {
+    return isLacking() && replicas.freeBytes() < reserveBytes;
+  }
+
+  /** Says why the last copy was refused. Any thread. */
+  @Nullable String problemOrNull() {
+    return problem;
+  }
+}

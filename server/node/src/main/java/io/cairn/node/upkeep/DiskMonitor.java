@@ -1,0 +1,256 @@
+package io.cairn.node.upkeep;
+
+import io.cairn.node.config.NodeConfig;
+import io.cairn.node.data.DataDirectory;
+import io.cairn.node.shard.Engines;
+import io.cairn.node.shard.Shard;
+import io.cairn.node.shard.Shards;
+import io.cairn.replication.core.log.LogSpace;
+import io.cairn.replication.core.metadata.ClusterMetadata;
+import io.cairn.replication.core.metadata.DiskHealth;
+import io.cairn.replication.core.metadata.IsrChange.AlterIsr;
+import io.cairn.replication.core.replica.ReplicaStatus;
+import io.cairn.storage.KeyValueStore;
+import io.cairn.storage.StoreClosedException;
+import io.cairn.storage.StoreStatistics;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Monitors the node's disk. All shards share it, so each of its problems is reported once. */
+public final class DiskMonitor {
+  private static final Logger LOG = LoggerFactory.getLogger(DiskMonitor.class);
+
+  private static final String NO_INODES =
+      "The disk has free space but takes no new files: it has no inodes left (see df -i), or a"
+          + " quota is used up. Writes and splits wait until files are deleted there.";
+
+  /** Short enough to notice a hang before a leader blames its followers for it. */
+  static final long PROBE_MILLIS = 500;
+
+  /** A busy node's syncs and reads may also wait this long for threads, or for each other. */
+  private static final long QUEUE_MILLIS = 750;
+
+  private static final long HANG_MILLIS = 2_000;
+  private static final long CRAWLING_STOP_MILLIS = 20_000;
+  private static final StoreStatistics ZEROS = new StoreStatistics(0, 0, 0, 0);
+
+  private final Collection<Shard> shards;
+  private final Engines engines;
+  private final Set<Integer> stalled = new HashSet<>(); // only for the thread that checks syncs
+  private volatile boolean lacksInodes;
+  private final DataDirectory directory;
+  private final DiskHealth health;
+  private final String name;
+  private final boolean isAlone;
+  private final List<LongSupplier> waits = new CopyOnWriteArrayList<>();
+
+  DiskMonitor(Collection<Shard> shards, Engines engines, DataDirectory directory, NodeConfig config) {
+    this.shards = shards;
+    this.engines = engines;
+    this.directory = directory;
+    name = "The disk of " + directory.path();
+    isAlone = config.cluster() == null;
+    health =
+        new DiskHealth(
+            Shards.TICK_MILLIS,
+            Math.max(DiskHealth.SICK_AFTER_MILLIS, config.log().slowSyncMillis() * 3 / 5));
+  }
+
+  /** Returns the folders that the {@link DiskProbe} syncs. */
+  List<Path> folders() {
+    List<Path> folders = new ArrayList<>(List.of(directory.journal(), directory.clusterMetadata()));
+    held()
+        .findFirst()
+        .map(shard -> directory.shards().log(shard.number()))
+        .ifPresent(log -> folders.addAll(List.of(log, log.resolveSibling("store"))));
+    return folders;
+  }
+
+  /** Adds a user of the disk, which returns the age of its oldest sync or read under way. */
+  public void watch(LongSupplier waitMillis) {
+    waits.add(waitMillis);
+  }
+
+  /** Judges the disk after so many ticks. Returns the ticks until the next time. */
+  int judge(long probedMillis, int ticks) {
+    long longest = 0;
+    for (Shard shard : shards) {
+      long syncing = shard.syncingMillis();
+      if (syncing > longest && !lacksInodes && shard.log().space() == LogSpace.AVAILABLE) {
+        longest = syncing;
+      }
+    }
+    for (LongSupplier wait : waits) {
+      longest = Math.max(longest, wait.getAsLong());
+    }
+    boolean wasSick = isSick();
+    int next = health.tick(Math.max(probedMillis, longest - QUEUE_MILLIS), ticks);
+    if (isSick() && !wasSick) {
+      LOG.warn(sickness());
+    } else if (wasSick && !isSick()) {
+      LOG.info("{} is well again", name);
+    }
+    return next;
+  }
+
+  public DiskHealth health() {
+    return health;
+  }
+
+  public boolean isSick() {
+    return health.report().sick();
+  }
+
+  /** True if a single sync or read takes seconds. */
+  public boolean hangs() {
+    return health.waitMillis() >= HANG_MILLIS;
+  }
+
+  /** True if a stop that has exceeded its drain timeout by this much should wait no longer. */
+  public boolean preventsStop(long overdueMillis) {
+    return isSick() && overdueMillis > (hangs() ? HANG_MILLIS : CRAWLING_STOP_MILLIS);
+  }
+
+  /** True if the shard's replica cannot write now. */
+  public boolean stalls(Shard shard) {
+    return hangs() || shard.isDiskStalled() || shard.storeProblemOrNull() != null;
+  }
+
+  /**
+   * Returns zeros while the store is closed, and while the disk hangs, because the store may hold
+   * its lock meanwhile. Reads no data.
+   */
+  public StoreStatistics statistics(Shard shard) {
+    try {
+      return hangs() ? ZEROS : shard.store().statistics();
+    } catch (StoreClosedException closed) {
+      return ZEROS;
+    }
+  }
+
+  /** Returns the {@link KeyValueStore#backlog}, or 0 when {@link #statistics} returns zeros. */
+  public int backlog(Shard shard) {
+    try {
+      return hangs() ? 0 : shard.store().backlog();
+    } catch (StoreClosedException closed) {
+      return 0;
+    }
+  }
+
+  /** See {@link DiskHealth#excuseOrNull}. */
+  public @Nullable AlterIsr excuseOrNull(AlterIsr change, ClusterMetadata metadata) {
+    return held()
+        .filter(shard -> shard.number() == change.shard())
+        .findFirst()
+        .map(shard ->
+            health.excuseOrNull(
+                change,
+                metadata,
+                shard.status().followers().stream()
+                    .filter(ReplicaStatus.Follower::connected)
+                    .collect(
+                        Collectors.toMap(
+                            ReplicaStatus.Follower::nodeId,
+                            one -> one.lagTicks() * Shards.TICK_MILLIS))))
+        .orElse(null);
+  }
+
+  private String sickness() {
+    return health.isOnProbation()
+        ? name + " was sick. It counts as well once it has stayed quick for a while."
+        : name
+            + " is sick: a sync or a read takes "
+            + Math.max(health.waitMillis(), health.report().delayMillis())
+            + " ms. Look at the device and the kernel's log.";
+  }
+
+  /** Logs when the disk stops answering and when it answers again. Never waits for it. */
+  void checkSyncs() {
+    for (Shard shard : shards) {
+      if (shard.isDiskStalled()) {
+        if (stalled.add(shard.number())) {
+          LOG.warn("Shard {}: a sync of its log takes longer than log.slow-sync", shard.number());
+        }
+      } else if (stalled.remove(shard.number())) {
+        LOG.info("Shard {}: its disk answers again", shard.number());
+      }
+    }
+  }
+
+  /** May wait for the disk. Without free space no file can be made either, which proves nothing. */
+  void checkInodes() {
+    boolean isSuspected =
+        held().anyMatch(shard -> shard.isDiskStalled() || shard.storeProblemOrNull() != null);
+    boolean lacks = space() == LogSpace.AVAILABLE && engines.lacksInodes(isSuspected);
+    if (lacks && !lacksInodes) {
+      LOG.warn(NO_INODES);
+    }
+    lacksInodes = lacks;
+  }
+
+  /** Returns the present problems. A store or log that waits for space is no problem of its own. */
+  List<String> problems() {
+    return switch (space()) {
+      case EXHAUSTED -> List.of("The disk is full, so the node refuses writes: free space there.");
+      case DELETES_ONLY ->
+          List.of(
+              "Less than log.disk-reserve is free on the disk, so the node refuses puts: free space"
+                  + " there, or delete keys.");
+      case AVAILABLE -> lacksInodes ? List.of(NO_INODES) : delays();
+    };
+  }
+
+  private List<String> delays() {
+    List<String> problems = new ArrayList<>();
+    List<Shard> slow = held().filter(Shard::isDiskStalled).toList();
+    Optional<String> waiting =
+        slow.stream()
+            .max(Comparator.comparingLong(Shard::syncingMillis))
+            .map(shard ->
+                "The log of shard "
+                    + shard.number()
+                    + " has been waiting for its disk for "
+                    + shard.syncingMillis()
+                    + " ms."
+                    + others(slow));
+    if (hangs() || (isSick() && !(isAlone && health.isOnProbation()))) {
+      problems.add(sickness() + waiting.map(" "::concat).orElse(""));
+    } else {
+      waiting.ifPresent(problems::add);
+    }
+    List<String> refusals = held().map(Shard::storeProblemOrNull).filter(Objects::nonNull).toList();
+    if (!refusals.isEmpty()) {
+      problems.add(refusals.getFirst() + "." + others(refusals));
+    }
+    return problems;
+  }
+
+  private static String others(List<?> affected) {
+    return affected.size() == 1 ? "" : " In all, " + affected.size() + " shards are affected.";
+  }
+
+  private LogSpace space() {
+    return held()
+        .map(shard -> shard.log().space())
+        .max(Comparator.naturalOrder())
+        .orElse(LogSpace.AVAILABLE);
+  }
+
+  private Stream<Shard> held() {
+    return shards.stream().filter(Shard::isHeld);
+  }
+}
