@@ -1,6 +1,6 @@
 /*
  * The core of the replication protocol (docs/internals/cluster-protocol.md) for one shard on three nodes: epochs, the in-sync
- * replicas and their change, truncation by epoch history, fencing, crashes that lose what was not forced, STRONG
+ * replicas and their change, truncation by epoch history, fencing, crashes that lose what was not fsynced, STRONG
  * reads, and with DIVISIONS the division of the shard.
  * `replication/simulator/model/check` exhausts it.
  *
@@ -152,7 +152,7 @@ inline forgetLeadership(n) {
        assert(epoch[n] + 1 != splitEpoch);                    /* the new shard would lack it */ \
        AT(n, end[n]) = epoch[n]; end[n]++ }
 
-#define FORCE(n) \
+#define FSYNC(n) \
   :: d_step { IS(up, n) && durable[n] < end[n] -> durable[n] = end[n] }
 
 /* low: how many records of epoch y or older a log has; i: whether one of them is of y. */
@@ -218,7 +218,7 @@ inline findMatch(n, m) {
        do :: i < watermark[m] -> assert(AT(m, i) == committed[i]); i++ :: else -> break od;   /* I2 */ \
        i = 0; low = 0 }
 
-#ifdef BUG_ACK_BEFORE_FORCE
+#ifdef BUG_ACK_BEFORE_FSYNC
 #define ACK_END(m) end[m]
 #else
 #define ACK_END(m) durable[m]
@@ -311,7 +311,7 @@ inline forgetMemory(n) {
   up = up & ~BIT(n); joined = joined & ~BIT(n); epoch[n] = 0
 }
 
-/* What was not forced is lost, and of the watermark all that the store had not in its files. */
+/* What was not fsynced is lost, and of the watermark all that the store had not in its files. */
 #define POWER_CUT(n) \
   :: d_step { IS(up, n) && crashes < CRASHES -> \
        crashes++; forgetMemory(n); \
@@ -319,7 +319,7 @@ inline forgetMemory(n) {
        do :: i < end[n] -> AT(n, i) = 0; i++ :: else -> break od; \
        end[n] = durable[n]; watermark[n] = 0; i = 0 }
 
-/* All that was written is there, forced or not. */
+/* All that was written is there, fsynced or not. */
 #define KILL(n) \
   :: d_step { IS(up, n) && crashes < CRASHES && durable[n] < end[n] -> \
        crashes++; forgetMemory(n); durable[n] = end[n] }
@@ -384,7 +384,7 @@ init {
   }
   do
   EACH(ELECT) EACH(ALTER) EACH(HEAR) EACH(LEARN_ISR)
-  EACH(WRITE) EACH(FORCE) PAIRS(JOIN) PAIRS(SEND) PAIRS(ACK)
+  EACH(WRITE) EACH(FSYNC) PAIRS(JOIN) PAIRS(SEND) PAIRS(ACK)
   EACH(COMMIT) PAIRS(SHRINK) PAIRS(EXPAND)
   EACH(SEAL) SPLIT
   EACH(POWER_CUT) EACH(KILL) EACH(RESTART)

@@ -41,7 +41,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * Measures what programs notice while their cluster changes: while a shard is divided, a leader
+ * Measures what programs notice while their cluster changes: while a shard is split, a leader
  * moves, a node joins, another one leaves, and all are restarted one after the other. The rate of
  * calls is constant, and half of them are puts. The client has its default settings.
  */
@@ -64,7 +64,7 @@ final class ClusterChanges {
   private final PrintStream out;
 
   /**
-   * @param megabytes size of the shard that is divided; the other shards together hold the same
+   * @param megabytes size of the shard that is split; the other shards together hold the same
    *     amount
    */
   ClusterChanges(int megabytes, int callsASecond, PrintStream out) {

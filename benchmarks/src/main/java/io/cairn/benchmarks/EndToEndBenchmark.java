@@ -34,7 +34,7 @@ public class EndToEndBenchmark {
   @Param({"1", "64", "256"})
   int inFlight;
 
-  /** More than one shard spreads the writes over several logs, which are forced separately. */
+  /** More than one shard spreads the writes over several logs, which are fsynced separately. */
   @Param("1")
   int shards;
 

@@ -95,7 +95,7 @@ public class JournalBenchmark {
   static ChronicleLog openFilled(TemporaryDirectory directory) {
     ChronicleLog log = ChronicleLog.open(directory.resolve("log"), OPTIONS, null);
     log.append(FIRST);
-    log.force();
+    log.fsync();
     long begin = System.nanoTime();
     while (log.sizeBytes() < 2 * FILLED_BYTES) {
       if (System.nanoTime() - begin > FILL_LIMIT.toNanos()) {

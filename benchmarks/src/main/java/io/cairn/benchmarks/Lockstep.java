@@ -38,7 +38,7 @@ final class Lockstep {
     void run() throws InterruptedException;
   }
 
-  /** The processor time of two successive batches, one of each variant. */
+  /** The CPU time of two successive batches, one of each variant. */
   record Pair(long offNanos, long onNanos) {}
 
   /** The load: gets or puts of random keys, and further settings of the nodes. */

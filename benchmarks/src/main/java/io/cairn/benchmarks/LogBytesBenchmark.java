@@ -21,7 +21,7 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** Appends and forces lone puts, or large groups of them, for the budgets of the disk's bytes. */
+/** Appends and fsyncs lone puts, or large groups of them, for the budgets of the disk's bytes. */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -72,6 +72,6 @@ public class LogBytesBenchmark {
             log.lastRecordCrc(),
             0,
             Collections.nCopies(puts, put)));
-    log.force();
+    log.fsync();
   }
 }

@@ -169,7 +169,7 @@ public final class Main {
           "Compare scans of one moment with plain ones, and puts with and without them.%n"
               + "-Dwarm-up=SECONDS (60), -Dseconds=SECONDS (60)")
   int moment() throws IOException, InterruptedException {
-    return MomentScans.run(seconds("warm-up", 60), seconds("seconds", 60), System.out) ? 0 : 1;
+    return SnapshotReads.run(seconds("warm-up", 60), seconds("seconds", 60), System.out) ? 0 : 1;
   }
 
   @Command(

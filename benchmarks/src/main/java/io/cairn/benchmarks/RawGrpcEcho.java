@@ -31,7 +31,7 @@ import org.openjdk.jmh.annotations.Warmup;
 
 /**
  * The cost of gRPC without a store: 160 bytes there and back over a loopback connection, without
- * protobuf, answered on the event loop on both sides. {@link #unaryForced} also writes the bytes to
+ * protobuf, answered on the event loop on both sides. {@link #unaryFsynced} also writes the bytes to
  * disk before the answer.
  */
 @State(Scope.Benchmark)
@@ -47,22 +47,22 @@ public class RawGrpcEcho {
   private static final int MESSAGE_BYTES = 160;
   private static final MethodDescriptor<byte[], byte[]> ECHO =
       ByteArrayMarshaller.method(MethodType.UNARY, "benchmark.Echo/Echo");
-  private static final MethodDescriptor<byte[], byte[]> ECHO_FORCED =
-      ByteArrayMarshaller.method(MethodType.UNARY, "benchmark.Echo/EchoForced");
+  private static final MethodDescriptor<byte[], byte[]> ECHO_FSYNCED =
+      ByteArrayMarshaller.method(MethodType.UNARY, "benchmark.Echo/EchoFsynced");
 
   @Param({"1", "64", "256"})
   int inFlight;
 
   private final byte[] message = new byte[MESSAGE_BYTES];
   private TemporaryDirectory directory;
-  private GroupForce disk;
+  private GroupFsync disk;
   private Server server;
   private ManagedChannel channel;
 
   @Setup
   public void start() throws IOException {
     directory = new TemporaryDirectory();
-    disk = new GroupForce(directory.resolve("file"));
+    disk = new GroupFsync(directory.resolve("file"));
     server =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .directExecutor()
@@ -75,7 +75,7 @@ public class RawGrpcEcho {
                           observer.onCompleted();
                         }))
                     .addMethod(
-                        ECHO_FORCED,
+                        ECHO_FSYNCED,
                         ServerCalls.asyncUnaryCall((request, observer) ->
                             disk.write(
                                 request,
@@ -110,8 +110,8 @@ public class RawGrpcEcho {
 
   @Benchmark
   @OperationsPerInvocation(OPERATIONS)
-  public void unaryForced() throws InterruptedException {
-    run(ECHO_FORCED);
+  public void unaryFsynced() throws InterruptedException {
+    run(ECHO_FSYNCED);
   }
 
   private void run(MethodDescriptor<byte[], byte[]> method) throws InterruptedException {

@@ -40,7 +40,7 @@ final class ShardCosts {
   private static final long WARM_UP_SECONDS = 10;
   private static final long LOAD_SECONDS = 10;
 
-  /** The median of so many starts is printed. Each has writes to recover. */
+  /** The median of this many starts is printed. Each has writes to recover. */
   private static final int STARTS = 3;
 
   private final int nodes;

@@ -83,7 +83,7 @@ public final class Testbed implements AutoCloseable {
   }
 
   /**
-   * Returns the setting for so many shards. The function gives the first key of shard 1, 2 and so
+   * Returns the setting for this many shards. The function gives the first key of shard 1, 2 and so
    * on.
    */
   static Map<String, String> shards(int count, IntFunction<String> firstKey) {

@@ -155,7 +155,7 @@ public interface KeyValueStore extends AutoCloseable {
   long unflushedBytes();
 
   /**
-   * Keeps at most about so many table files open from now on, and never more than {@link
+   * Keeps at most about this many table files open from now on, and never more than {@link
    * StoreOptions#maxOpenFiles}. Does nothing if the number is the same as before.
    */
   void limitOpenFiles(int tableFiles);
@@ -219,7 +219,7 @@ public interface KeyValueStore extends AutoCloseable {
 
   /**
    * Takes a step in removing the garbage that {@link #deletedBytes} does not know: the deadlines of
-   * renewed keys, and values that were replaced by smaller ones. One thread at a time.
+   * renewed keys, and values that were replaced by smaller ones. Only one thread at a time may call it.
    *
    * @param roomBytes as for {@link #reclaim}
    */

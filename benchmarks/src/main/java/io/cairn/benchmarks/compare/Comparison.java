@@ -17,10 +17,10 @@ record Comparison(List<Score> base, List<Score> head) {
   static final int ROUNDS_TO_JUDGE = 3;
 
   /** Smaller changes of the ratio are not reported, however steady they are. */
-  static final double LEAST_CHANGE = 0.02;
+  static final double MIN_CHANGE = 0.02;
 
   /** Smaller changes of the bytes allocated by an operation are not reported. */
-  static final double LEAST_BYTES = 1;
+  static final double MIN_BYTES = 1;
 
   Comparison {
     base = List.copyOf(base);
@@ -75,13 +75,13 @@ record Comparison(List<Score> base, List<Score> head) {
       return verdicts;
     }
     double change = ratio() - 1;
-    if (Math.abs(change) > Math.max(LEAST_CHANGE, Spread.of(ratios()).range())) {
+    if (Math.abs(change) > Math.max(MIN_CHANGE, Spread.of(ratios()).range())) {
       boolean faster = (change > 0) == head.getFirst().isThroughput();
       verdicts.add(faster ? "faster" : "slower");
     }
     double more = headBytes() - baseBytes();
     double spread = Spread.of(bytes(base)).range() + Spread.of(bytes(head)).range();
-    if (Math.abs(more) > Math.max(LEAST_BYTES, spread)) { // never for NaN
+    if (Math.abs(more) > Math.max(MIN_BYTES, spread)) { // never for NaN
       verdicts.add(more > 0 ? "more bytes" : "fewer bytes");
     }
     return verdicts;

@@ -81,7 +81,7 @@ final class RecordFormat {
     return fields;
   }
 
-  /** Reads a length and checks that at least so many bytes remain in the record. */
+  /** Reads a length and checks that at least this many bytes remain in the record. */
   private int readLength() throws MalformedException {
     int length = 0;
     for (int shift = 0; shift < 35 && position < record.length; shift += 7) {

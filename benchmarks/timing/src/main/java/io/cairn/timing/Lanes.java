@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * Runs once.
  */
 public final class Lanes {
-  /** A lane ends after so many failures in a row, because calls to a dead server fail fast. */
+  /** A lane ends after this many failures in a row, because calls to a dead server fail fast. */
   private static final int MAX_FAILURES_IN_A_ROW = 100;
 
   private final int count;
@@ -99,7 +99,7 @@ public final class Lanes {
     return this;
   }
 
-  /** Starts no more operations. Any thread. */
+  /** Starts no more operations. May be called from any thread. */
   public void stop() {
     stopped = true;
   }

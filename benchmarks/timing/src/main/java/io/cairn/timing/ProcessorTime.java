@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * A reading of the processor time that some processes have used. Linux counts nanoseconds for each
+ * A reading of the CPU time that some processes have used. Linux counts nanoseconds for each
  * living thread. The total of a process also contains ended threads, but is coarse. Other systems
  * have only that total.
  */

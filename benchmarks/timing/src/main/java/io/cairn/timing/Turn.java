@@ -48,12 +48,12 @@ public record Turn(
     return answered * 1e9 / nanos;
   }
 
-  /** Returns the processor time of all nodes for one operation. */
+  /** Returns the CPU time of all nodes for one operation. */
   public double nodesMicros() {
     return nodes.workNanos() / 1e3 / answered;
   }
 
-  /** Returns the processor time of the client for one operation. */
+  /** Returns the CPU time of the client for one operation. */
   public double clientMicros() {
     return client.workNanos() / 1e3 / answered;
   }

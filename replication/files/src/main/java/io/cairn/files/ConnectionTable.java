@@ -19,7 +19,7 @@ public final class ConnectionTable {
   private static final long GREETING_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   /** Limits how many connections one search for an idle connection examines. The next search continues where this one ends. */
-  private static final int MOST_LOOKS = 1_024;
+  private static final int MAX_LOOKS = 1_024;
 
   /** An accepted connection. The table asks about its calls only while the port is full. */
   public interface Connection {
@@ -91,7 +91,7 @@ public final class ConnectionTable {
   }
 
   private @Nullable Connection removeForgottenOrNull(long nowNanos) {
-    for (int looks = Math.min(MOST_LOOKS, used.size()); looks > 0; looks--) {
+    for (int looks = Math.min(MAX_LOOKS, used.size()); looks > 0; looks--) {
       Connection next = used.keySet().iterator().next();
       Sighting seen = used.remove(next);
       int lastCall = next.lastCall();

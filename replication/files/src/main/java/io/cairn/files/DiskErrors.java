@@ -95,7 +95,8 @@ public final class DiskErrors {
   public static boolean isFailedFsync(@Nullable Throwable failure) {
     return causes(failure)
         .flatMap(cause -> Arrays.stream(cause.getStackTrace()))
-        .anyMatch(frame -> frame.getMethodName().startsWith("force"));
+        .map(StackTraceElement::getMethodName)
+ .anyMatch(method -> method.startsWith("force") || method.startsWith("fsync"));
   }
 
   private static boolean saysTranslated(

@@ -48,7 +48,7 @@ public final class DurableFiles {
   /**
    * True on Windows. There a file that is open or mapped may keep itself and its folders from being
    * renamed, replaced or deleted. A mapped file cannot be truncated, and no directory can be
-   * forced.
+   * fsynced.
    */
   public static boolean hasWindowsRules() {
     return system.hasWindowsRules();
@@ -65,12 +65,12 @@ public final class DurableFiles {
 
   /** Replaces a file atomically. When this returns, the file is on disk. */
   public static void write(Path file, ByteBuffer bytes) throws IOException {
-    writeWithUnforcedName(file, bytes);
-    forceDirectory(parentOf(file));
+    writeWithoutDirectoryFsync(file, bytes);
+    fsyncDirectory(parentOf(file));
   }
 
-  /** Replaces a file atomically, or leaves it as it was and throws. Force its directory next. */
-  public static void writeWithUnforcedName(Path file, ByteBuffer bytes) throws IOException {
+  /** Replaces a file atomically, or leaves it as it was and throws. Fsync its directory next. */
+  public static void writeWithoutDirectoryFsync(Path file, ByteBuffer bytes) throws IOException {
     Path temporary = file.resolveSibling(file.getFileName() + ".tmp");
     try (FileChannel channel = open(temporary, CREATE, TRUNCATE_EXISTING, WRITE)) {
       try {
@@ -84,7 +84,7 @@ public final class DurableFiles {
       }
       channel.force(true);
     }
-    moveUnforced(temporary, file);
+    moveWithoutFsync(temporary, file);
   }
 
   /** Creates a directory and its missing parents. When this returns, they are on disk. */
@@ -93,12 +93,12 @@ public final class DurableFiles {
       return;
     }
     createDirectory(parentOf(directory));
-    createUnforcedDirectory(directory);
-    forceDirectory(parentOf(directory));
+    createDirectoryWithoutFsync(directory);
+    fsyncDirectory(parentOf(directory));
   }
 
   /** Creates a directory and its missing parents, which only this user may enter. */
-  public static void createUnforcedDirectory(Path directory) throws IOException {
+  public static void createDirectoryWithoutFsync(Path directory) throws IOException {
     if (directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
       Files.createDirectories(
           directory,
@@ -146,12 +146,12 @@ public final class DurableFiles {
 
   /** Renames a file or a directory atomically. When this returns, the new name is on disk. */
   public static void move(Path from, Path to) throws IOException {
-    moveUnforced(from, to);
-    forceDirectory(parentOf(to));
+    moveWithoutFsync(from, to);
+    fsyncDirectory(parentOf(to));
   }
 
   /** Renames a file or a directory atomically. */
-  public static void moveUnforced(Path from, Path to) throws IOException {
+  public static void moveWithoutFsync(Path from, Path to) throws IOException {
     retryWhileInUse(() -> system.move(from, to));
   }
 
@@ -213,18 +213,18 @@ public final class DurableFiles {
     }
   }
 
-  /** Forces a file to disk that is not open. */
-  public static void force(Path file) throws IOException {
+  /** Fsyncs a file that is not open. */
+  public static void fsync(Path file) throws IOException {
     try (FileChannel channel = open(file, WRITE)) {
       channel.force(true);
     }
   }
 
   /**
-   * Forces the entries of a directory to disk, such as a file that was created or renamed. Does
+   * Fsyncs the entries of a directory, such as a file that was created or renamed. Does
    * nothing on Windows, where Java cannot open a directory.
    */
-  public static void forceDirectory(Path directory) throws IOException {
+  public static void fsyncDirectory(Path directory) throws IOException {
     if (hasWindowsRules()) {
       return;
     }

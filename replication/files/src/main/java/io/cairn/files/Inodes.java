@@ -28,7 +28,7 @@ public final class Inodes {
     int made = 0;
     try {
       for (; made < count; made++) {
-        DurableFiles.createUnforcedDirectory(directory.resolve(PROBE + made));
+        DurableFiles.createDirectoryWithoutFsync(directory.resolve(PROBE + made));
       }
       return false;
     } catch (IOException refused) {

@@ -26,13 +26,13 @@ public final class CombiningQueue<T> {
     this.turn = turn;
   }
 
-  /** Adds an item but does not write it, so a {@link #drain} must follow. Any thread. */
+  /** Adds an item but does not write it, so a {@link #drain} must follow. May be called from any thread. */
   public void add(T item) {
     items.add(item);
   }
 
   /**
-   * Runs a turn. If another thread is running turns, that thread runs one more instead. Any thread.
+   * Runs a turn. If another thread is running turns, that thread runs one more instead. May be called from any thread.
    */
   public void drain() {
     if (wanted.getAndIncrement() == 0) {
@@ -80,7 +80,7 @@ public final class CombiningQueue<T> {
     return items.poll();
   }
 
-  /** The items that were added but not polled yet. They may change meanwhile. Any thread. */
+  /** The items that were added but not polled yet. They may change meanwhile. May be called from any thread. */
   public Iterable<T> waiting() {
     return items;
   }

@@ -54,7 +54,7 @@ public record FailureStatus(
   }
 
   /**
-   * Loads the classes that send and read a failure, which costs 0.1 s of processor time. Otherwise
+   * Loads the classes that send and read a failure, which costs 0.1 s of CPU time. Otherwise
    * the first failure would pay for it, often during a failover.
    */
   public static void load() {
@@ -78,7 +78,7 @@ public record FailureStatus(
    *
    * @param cause a sentence
    */
-  public static FailureStatus momentLost(String cause) {
+  public static FailureStatus snapshotLost(String cause) {
     return ofRead(
         Failure.MOMENT_LOST,
         "The scan has lost its moment: discard its entries, and scan again. " + cause);

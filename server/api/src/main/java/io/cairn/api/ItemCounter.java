@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * makes an object for: a nested message, an element of a list, or an unknown field. Two bytes on
  * the wire can take a hundred in the heap, so a limit on bytes does not bound the memory.
  *
- * <p>Counting allocates nothing. One thread at a time. Internal: for Cairn's client and node only.
+ * <p>Counting allocates nothing. Not thread-safe. Internal: for Cairn's client and node only.
  */
 public final class ItemCounter {
   /** The result for bytes that are no protobuf message. */

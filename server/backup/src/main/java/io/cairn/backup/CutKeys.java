@@ -35,7 +35,7 @@ final class CutKeys implements AutoCloseable {
     void run(Queue<Integer> shards) throws IOException, InterruptedException;
   }
 
-  private static final int MOST_LANES = 4;
+  private static final int MAX_LANES = 4;
 
   /** Less of a backup is not worth a further thread. */
   private static final long LANE_BYTES = 1 << 20;
@@ -94,7 +94,7 @@ final class CutKeys implements AutoCloseable {
   int lanes() {
     long affordable = Runtime.getRuntime().maxMemory() / HEAP_PER_CHANGE / largestChangeBytes;
     long useful = Math.min(shards, fileBytes / LANE_BYTES);
-    return Math.clamp(Math.min(affordable, useful), 1, MOST_LANES);
+    return Math.clamp(Math.min(affordable, useful), 1, MAX_LANES);
   }
 
   /** Runs all lanes, and returns when they have ended. The first failure interrupts the others. */

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Finds the writes that an interrupted restore still has to make in one range. It compares the
  * cut's keys with the cluster's, and deletes those that the cut lacks. A stored checkpoint could
- * not tell whether somebody has changed the restored keys since. One thread.
+ * not tell whether somebody has changed the restored keys since. Only one thread may use it.
  */
 final class RemainingWrites {
   private static final long PAGE_BYTES = 1 << 20;

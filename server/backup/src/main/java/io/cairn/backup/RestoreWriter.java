@@ -34,7 +34,7 @@ final class RestoreWriter implements AutoCloseable {
   private static final long MAX_TTL_MILLIS = Duration.ofDays(3_650).toMillis();
 
   /** Long enough for placement to move a shard away from a full disk. */
-  private static final long PATIENCE_NANOS = Duration.ofMinutes(10).toNanos();
+  private static final long TIMEOUT_NANOS = Duration.ofMinutes(10).toNanos();
 
   private static final long PAUSE_MILLIS = 500;
   private static final long FENCED_PAUSE_MILLIS = 20;
@@ -170,7 +170,7 @@ final class RestoreWriter implements AutoCloseable {
       read(note::checkLease);
       return true;
     }
-    if (!mayRepeat(refusal) || failedBatch.failedNanos() - failedBatch.beganNanos() > PATIENCE_NANOS) {
+    if (!mayRepeat(refusal) || failedBatch.failedNanos() - failedBatch.beganNanos() > TIMEOUT_NANOS) {
       return false;
     }
     if (failedBatch.repetitions() == 0) {
@@ -257,7 +257,7 @@ final class RestoreWriter implements AutoCloseable {
         if (!(failed.getCause() instanceof CairnException refusal)) {
           throw new IllegalStateException(failed);
         }
-        if (!mayRepeat(refusal) || System.nanoTime() - beganNanos > PATIENCE_NANOS) {
+        if (!mayRepeat(refusal) || System.nanoTime() - beganNanos > TIMEOUT_NANOS) {
           throw refusal;
         }
         if (answer == first) {

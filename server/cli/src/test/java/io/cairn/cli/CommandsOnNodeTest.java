@@ -51,7 +51,7 @@ class CommandsOnNodeTest {
   }
 
   @Test
-  void scanKeysAndExportReadOneMoment() {
+  void scanKeysAndExportMakeSnapshotReads() {
     run("put", "greeting", "hi");
     for (String command : List.of("scan", "keys", "export")) {
       assertThat(run(command, "--one-moment").out()).startsWith("greeting").hasLineCount(1);

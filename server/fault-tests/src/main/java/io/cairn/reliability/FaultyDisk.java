@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A disk that fails, crawls or hangs, for a process that starts with its {@link #environment}. That
- * preloads {@code faulty-disk.c}. It needs Linux and a C compiler, but no root. Any thread.
+ * preloads {@code faulty-disk.c}. It needs Linux and a C compiler, but no root. Thread-safe.
  */
 public final class FaultyDisk {
   /** The delay of a disk that hangs. A new delay also applies to operations that already wait. */

@@ -183,7 +183,7 @@ static int begin(const char *call, int kind, const char *path, int fd, off_t pos
     return 0;                                                                                          \
   }
 
-// The log forces records by msync, which names no file. So each descriptor's last shared mapping is noted. The log keeps
+// The log syncs records by msync, which names no file. So each descriptor's last shared mapping is noted. The log keeps
 // the descriptor open. Of several notes with an address the newest counts, because the others were unmapped.
 enum { DESCRIPTORS = 1 << 16 };
 static struct { char *start, *end; long number; } mappings[DESCRIPTORS];

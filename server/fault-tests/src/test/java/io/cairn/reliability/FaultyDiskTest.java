@@ -17,12 +17,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The faults must reach the call with which the log forces its records. */
+/** The faults must reach the call with which the log fsyncs its records. */
 @Tag("system")
 class FaultyDiskTest {
   @Test
   @Timeout(120)
-  void aForceOfMappedPagesFailsUnderTheFilesPresentName(@TempDir Path directory) throws Exception {
+  void anFsyncOfMappedPagesFailsUnderTheFilesPresentName(@TempDir Path directory) throws Exception {
     Path data = Files.createDirectory(directory.toRealPath().resolve("data"));
     Path output = directory.resolve("output");
     ProcessBuilder child =

@@ -218,7 +218,7 @@ public final class CairnNode implements AutoCloseable {
 
   /**
    * Warms up the code for refusing a call and for describing the cluster. Its first run costs 0.1 s
-   * of processor time, which would otherwise delay a failover.
+   * of CPU time, which would otherwise delay a failover.
    */
   private void prepareForFailover(ClusterService service) {
     runAside(

@@ -126,10 +126,10 @@ final class NodeServices {
         feed.dismissPlainStubs(reasons.getFirst());
       }
     });
-    SnapshotReadService moments = new SnapshotReadService(forwarder, pool, metrics, config.limits());
+    SnapshotReadService snapshotReads = new SnapshotReadService(forwarder, pool, metrics, config.limits());
     localServer =
         new LocalServer(
-            services(kv, moments, feed, service, node.healthReporter()),
+            services(kv, snapshotReads, feed, service, node.healthReporter()),
             kv.localCalls(),
             new EmbeddedCallSampler(security.access(), self.nodeId()),
             config.limits().maxMessageBytes());
@@ -140,7 +140,7 @@ final class NodeServices {
     transport.start(
         services(
             kv.forwarding(forwarder, config.limits().maxScans()),
-            moments,
+            snapshotReads,
             feed.forwarding(forwarder),
             service,
             node.healthReporter()),
@@ -164,13 +164,13 @@ final class NodeServices {
   @SuppressWarnings("deprecation") // Many tools know only the older version of reflection.
   private List<BindableService> services(
       BindableService kv,
-      SnapshotReadService moments,
+      SnapshotReadService snapshotReads,
       BindableService feed,
       ClusterService cluster,
       HealthReporter healthReporter) {
     return List.of(
         kv,
-        moments,
+        snapshotReads,
         feed,
         cluster,
         healthReporter.service(),

@@ -31,10 +31,10 @@ import org.jspecify.annotations.Nullable;
 /** The real log and store, which a test can make fail or stall. */
 final class FailingEngines implements PlainEngines {
   private final DiskEngines real;
-  private volatile boolean forceFails;
+  private volatile boolean fsyncFails;
   private volatile boolean logFailed;
   private final AtomicLong appendsWithSpace = new AtomicLong(Long.MAX_VALUE);
-  private volatile CountDownLatch forceWaits = new CountDownLatch(0);
+  private volatile CountDownLatch fsyncWaits = new CountDownLatch(0);
   private volatile CountDownLatch readWaits = new CountDownLatch(0);
   private volatile StoreException.@Nullable Category applyFails;
   private volatile Runnable onRefusedApply = () -> {};
@@ -77,13 +77,13 @@ final class FailingEngines implements PlainEngines {
         });
   }
 
-  void failForces() {
-    forceFails = true;
+  void failFsyncs() {
+    fsyncFails = true;
   }
 
   /** Blocks every sync of a log until the latch is open. */
-  void holdForces(CountDownLatch until) {
-    forceWaits = until;
+  void holdFsyncs(CountDownLatch until) {
+    fsyncWaits = until;
   }
 
   /** Blocks every read of the store that may go to the disk until the latch is open. */
@@ -309,9 +309,9 @@ final class FailingEngines implements PlainEngines {
 
   private void beforeCall(String method) throws InterruptedException {
     switch (method) {
-      case "force" -> {
-        forceWaits.await();
-        if (forceFails) {
+      case "fsync" -> {
+        fsyncWaits.await();
+        if (fsyncFails) {
           throw new ReplicaLog.LogFailedException("planted: the disk refuses to sync");
         }
       }

@@ -77,7 +77,7 @@ class NodeFailureTest extends OwnNodeTest {
   void aFailedSyncConfirmsNothingAndStopsTheNode() throws Exception {
     startFailing(Map.of());
     kv.put(put("safe", "1"));
-    engines.failForces();
+    engines.failFsyncs();
 
     FailureStatus status = failureOf(() -> kv.put(put("lost", "2")));
     assertThat(status.failure()).isEqualTo(Failure.STOPPED);
@@ -219,7 +219,7 @@ class NodeFailureTest extends OwnNodeTest {
   void aSyncThatHangsIsReportedAndNothingIsConfirmedMeanwhile() throws Exception {
     startFailing(Map.of("log.slow-sync", "10ms"));
     CountDownLatch release = new CountDownLatch(1);
-    engines.holdForces(release);
+    engines.holdFsyncs(release);
     ListenableFuture<PutResponse> write = KvGrpc.newFutureStub(channel).put(put("k", "v"));
     await()
         .untilAsserted(() ->
@@ -240,7 +240,7 @@ class NodeFailureTest extends OwnNodeTest {
   void aStrongReadWaitsUntilWhatItSawIsCommitted() throws Exception {
     startFailing(Map.of());
     CountDownLatch release = new CountDownLatch(1);
-    engines.holdForces(release);
+    engines.holdFsyncs(release);
     ListenableFuture<PutResponse> write = KvGrpc.newFutureStub(channel).put(put("k", "v"));
     GetRequest eventual =
         GetRequest.newBuilder()
@@ -262,7 +262,7 @@ class NodeFailureTest extends OwnNodeTest {
   void aDrainAnswersWhatIsUnderWayAndRefusesTheRest() throws Exception {
     startFailing(Map.of());
     CountDownLatch release = new CountDownLatch(1);
-    engines.holdForces(release);
+    engines.holdFsyncs(release);
     String value = "v".repeat(32 << 10);
     ListenableFuture<PutResponse> write = KvGrpc.newFutureStub(channel).put(put("k", value));
     GetRequest eventual =

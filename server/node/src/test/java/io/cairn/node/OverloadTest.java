@@ -45,7 +45,7 @@ class OverloadTest extends OwnNodeTest {
     CountDownLatch answered = new CountDownLatch(WRITES);
     // Holds the disk until there is a refusal, so that it is slower than any client.
     CountDownLatch firstRefusal = new CountDownLatch(1);
-    engines.holdForces(firstRefusal);
+    engines.holdFsyncs(firstRefusal);
     for (int i = 0; i < WRITES; i++) {
       String key = "flood-" + i;
       async.put(

@@ -51,7 +51,7 @@ class PipelineTest extends OwnNodeTest {
   /** Holds all writes: none is confirmed until the latch is open. */
   private CountDownLatch holdWrites() {
     CountDownLatch held = new CountDownLatch(1);
-    engines.holdForces(held);
+    engines.holdFsyncs(held);
     return held;
   }
 

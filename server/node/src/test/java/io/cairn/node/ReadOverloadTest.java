@@ -77,7 +77,7 @@ class ReadOverloadTest extends OwnNodeTest {
     startFailing(Map.of());
     KvGrpc.KvFutureStub kv = KvGrpc.newFutureStub(channel);
     CountDownLatch release = new CountDownLatch(1);
-    engines.holdForces(release);
+    engines.holdFsyncs(release);
     ListenableFuture<PutResponse> write = kv.put(put("k", 32 << 10));
     awaitPending(channel, "k");
     await().until(() -> inFlightBytes(node) < 34 << 10); // the bytes of the write alone
@@ -174,7 +174,7 @@ class ReadOverloadTest extends OwnNodeTest {
   void strongReadsBeyondThoseThatMayWaitAreRefused() throws Exception {
     startFailing(Map.of("limits.max-waiting-reads", "2"));
     CountDownLatch release = new CountDownLatch(1);
-    engines.holdForces(release);
+    engines.holdFsyncs(release);
     ListenableFuture<PutResponse> write = KvGrpc.newFutureStub(channel).put(put("k", 1));
     awaitPending(channel, "k");
     List<ListenableFuture<GetResponse>> reads = new ArrayList<>();

@@ -118,7 +118,7 @@ class SlowCallsTest extends OwnNodeTest {
   /** Lets a write wait for its fsync until it is slow, and until the other task has run. */
   private void whileSyncsHang(Write write, ThrowingRunnable meanwhile) throws Throwable {
     CountDownLatch disk = new CountDownLatch(1);
-    engines.holdForces(disk);
+    engines.holdFsyncs(disk);
     ListenableFuture<?> answer = write.begin();
     try {
       await().until(() -> node.shards().stream().anyMatch(it -> it.syncingMillis() > SLOW_MILLIS));

@@ -73,7 +73,7 @@ class SlowFollowerTest {
       CairnNode leader, FailingEngines slowDisk, ManagedChannel direct, ManagedChannel indirect)
       throws Exception {
     CountDownLatch pause = new CountDownLatch(1);
-    slowDisk.holdForces(pause);
+    slowDisk.holdFsyncs(pause);
     PipelineCaller stream = PipelineCaller.open(direct);
     stream.send(PipelineCaller.put(1, "pipelined", "v"));
     List<Future<?>> answers =

@@ -36,7 +36,7 @@ class StalledExpiryTest extends OwnNodeTest {
     }
     long lateMillis = shard.clock().at(System.nanoTime()) + 2_000;
     CountDownLatch release = new CountDownLatch(1);
-    engines.holdForces(release);
+    engines.holdFsyncs(release);
     var write = calls.put(put("stalls", "v"));
     var renewal =
         calls.setExpiry(
@@ -48,7 +48,7 @@ class StalledExpiryTest extends OwnNodeTest {
     var several = calls.multiGet(MultiGetRequest.newBuilder().addKeys(bytes("c")).build());
     KeyRange.Builder fromD = KeyRange.newBuilder().setStart(bytes("d")).setEnd(bytes("m"));
     var scan = kv.keys(KeysRequest.newBuilder().setRange(fromD).build());
-    HeldMoment snapshot = new HeldMoment(channel, "x", "z");
+    HeldSnapshot snapshot = new HeldSnapshot(channel, "x", "z");
     assertThat(TestNodes.get(kv, "lives")).as("this read does not wait").isEqualTo("v");
     release.countDown();
 
@@ -60,7 +60,7 @@ class StalledExpiryTest extends OwnNodeTest {
     assertThat(scanned).containsExactly(bytes("lives"));
     write.get();
 
-    try (HeldMoment taken = snapshot.taken()) {
+    try (HeldSnapshot taken = snapshot.taken()) {
       kv.put(put("x", "written again"));
       assertThat(taken.keys()).isEqualTo(renewal.get().getNotMet() ? List.of() : List.of("y"));
     }

@@ -102,7 +102,7 @@ class StoreShapesTest extends ClassNodeTest {
                 CollectionFeature.KNOWN_ORDER,
                 CollectionSize.ANY)
             .createTestSuite();
-    // Each test has keys of its own. Side by side they share the forces of the log.
+    // Each test has keys of its own. Side by side they share the fsyncs of the log.
     ExecutorService threads = Executors.newFixedThreadPool(16);
     leaves(suite).forEach(test -> threads.execute(() -> test.run(result)));
     threads.shutdown();

@@ -39,7 +39,7 @@ public record CairnProperties(
   /**
    * Any of these turns TLS on.
    *
-   * @param ca the authority of the nodes' certificates; null for those of the JDK
+   * @param ca the CA of the nodes' certificates; null for those of the JDK
    * @param certificate of the program, if the nodes ask for one
    * @param key of that certificate
    */

@@ -6,7 +6,7 @@ import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A growing list of pages outside the heap. One thread at a time. */
+/** A growing list of pages outside the heap. Not thread-safe. */
 final class NativePages {
   static final int PAGE_BYTES = 64 << 10;
 

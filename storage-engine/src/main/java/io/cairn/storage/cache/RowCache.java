@@ -10,12 +10,11 @@ import java.util.concurrent.atomic.LongAdder;
 
 /**
  * The small records that were read lately, for all stores of a node. A key's hash chooses one of
- * several {@link RowRing}s, each with its own lock. {@link StoreRows} keeps the rows current. Any
- * thread.
+ * several {@link RowRing}s, each with its own lock. {@link StoreRows} keeps the rows current. Thread-safe.
  */
 public final class RowCache {
-  private static final int MOST_RINGS = 16;
-  private static final int LEAST_RING_BYTES = 8 * NativePages.PAGE_BYTES;
+  private static final int MAX_RINGS = 16;
+  private static final int MIN_RING_BYTES = 8 * NativePages.PAGE_BYTES;
 
   /**
    * The memory of all rings. They share one arena, because closing an arena takes a handshake with
@@ -30,7 +29,7 @@ public final class RowCache {
 
   public RowCache(long bytes) {
     int count =
-        Integer.highestOneBit(Math.clamp(bytes / LEAST_RING_BYTES, 1, MOST_RINGS));
+        Integer.highestOneBit(Math.clamp(bytes / MIN_RING_BYTES, 1, MAX_RINGS));
     rings = new RowRing[count];
     Arrays.setAll(rings, _ -> new RowRing(arena, Math.toIntExact(bytes / count)));
   }

@@ -46,7 +46,7 @@ final class RowRing {
   private static final int BUCKET_BYTES = 8 * Long.BYTES;
 
   /** Limits the rows that stay in a page, so that one visit always makes space. */
-  private static final int MOST_KEPT_BYTES = PAGE_BYTES / 8 * 7;
+  private static final int MAX_KEPT_BYTES = PAGE_BYTES / 8 * 7;
 
   private final NativePages index;
   private final NativePages rows;
@@ -198,7 +198,7 @@ final class RowRing {
       int slot = slotWith(hash, entryOf(hash, start + row));
       if (slot != NO_SLOT
           && (page.get(row + USE) & WAS_READ) != 0
-          && kept + size <= MOST_KEPT_BYTES) {
+          && kept + size <= MAX_KEPT_BYTES) {
         page.get(row, scratch, 0, size).put(kept, scratch, 0, size).put(kept + USE, RENEWALS);
         setEntry(slot, entryOf(hash, start + kept));
         kept += size;

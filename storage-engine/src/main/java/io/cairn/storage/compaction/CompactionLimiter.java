@@ -20,7 +20,7 @@ import org.rocksdb.RocksDBException;
  * makes RocksDB refuse the next ones. So compactions get smaller as the room shrinks, and RocksDB's
  * own are paused while its largest would not fit. {@link RangeCompaction} then does their work.
  *
- * <p>Any thread, between {@link RocksHandles#enter} and {@link RocksHandles#exit}.
+ * <p>Any thread may use it, between {@link RocksHandles#enter} and {@link RocksHandles#exit}.
  */
 public final class CompactionLimiter {
   /** RocksDB's own limit for the input of one compaction. */
@@ -30,11 +30,11 @@ public final class CompactionLimiter {
   private static final int STEPS_IN_ROOM = 4;
 
   /** No step is smaller than a file, so a file must fit into the last quarter of the reserve. */
-  private static final long MOST_FILE_BYTES = 32 << 20;
+  private static final long MAX_FILE_BYTES = 32 << 20;
 
-  private static final long LEAST_FILE_BYTES = 1 << 20;
+  private static final long MIN_FILE_BYTES = 1 << 20;
 
-  /** Files are as large as a write buffer, unless a store would then have more than so many. */
+  /** Files are as large as a write buffer, unless a store would then have more than this many. */
   private static final int MANY_FILES = 256;
 
   private record Limits(long stepBytes, long fileBytes, boolean isPaused, boolean isHeld) {}
@@ -68,7 +68,7 @@ public final class CompactionLimiter {
 
   private long fileBytes(long storeBytes) {
     long wanted = Math.max(writeBufferBytes, Long.highestOneBit(storeBytes / MANY_FILES));
-    return Math.clamp(wanted, LEAST_FILE_BYTES, MOST_FILE_BYTES);
+    return Math.clamp(wanted, MIN_FILE_BYTES, MAX_FILE_BYTES);
   }
 
   /** Returns the input of a compaction that is sure to fit. */

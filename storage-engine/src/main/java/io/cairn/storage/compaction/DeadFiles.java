@@ -21,7 +21,7 @@ import org.rocksdb.SstFileMetaData;
  */
 final class DeadFiles {
   /** A range tombstone is skipped in one step. Single deletions are left to the compaction. */
-  private static final int MOST_SKIPPED = 1024;
+  private static final int MAX_SKIPPED = 1024;
 
   private DeadFiles() {}
 
@@ -56,7 +56,7 @@ final class DeadFiles {
             new ReadOptions()
                 .setSnapshot(snapshot)
                 .setFillCache(false)
-                .setMaxSkippableInternalKeys(MOST_SKIPPED)
+                .setMaxSkippableInternalKeys(MAX_SKIPPED)
                 .setIterateUpperBound(end);
         RocksIterator keys = handles.db.newIterator(handles.data, options)) {
       keys.seek(file.smallestKey());

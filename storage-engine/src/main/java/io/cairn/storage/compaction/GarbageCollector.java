@@ -7,7 +7,7 @@ import org.rocksdb.RocksDBException;
 
 /**
  * A store's search for garbage that no counter shows, in short steps. A round begins only if the
- * store was written since the last one began. One thread at a time, between {@link
+ * store was written since the last one began. One thread at a time may use it, between {@link
  * RocksHandles#enter} and {@link RocksHandles#exit}.
  */
 public final class GarbageCollector {

@@ -34,7 +34,7 @@ public final class KeyCountEstimator {
   private static final int MEMORY_SAMPLE_ENTRIES = 32;
 
   /** Ends the search for a sample at a key with many old values. */
-  private static final int MOST_HALVINGS = 256;
+  private static final int MAX_HALVINGS = 256;
 
   private static final int ATTEMPTS = 3;
   private static final int SAMPLES = 32;
@@ -89,7 +89,7 @@ public final class KeyCountEstimator {
             .sum();
     long inMemory = walk(ReadTier.MEMTABLE_TIER, FIRST, END, COUNTED_MEMORY_KEYS).keys;
     if (inMemory == COUNTED_MEMORY_KEYS) {
-      double share = memoryShares(FIRST, END, 0, SAMPLES, MOST_HALVINGS) / SAMPLES;
+      double share = memoryShares(FIRST, END, 0, SAMPLES, MAX_HALVINGS) / SAMPLES;
       inMemory = Math.max(inMemory, Math.round(share * handles.inMemtables("entries")));
     } else if (entries > 0 && entries <= COUNTED_ENTRIES && bytes <= COUNTED_BYTES) {
       long keys = walk(ReadTier.READ_ALL_TIER, FIRST, END, Long.MAX_VALUE).keys;

@@ -22,7 +22,7 @@ import org.rocksdb.SstFileMetaData;
  * look into each of these files. So they are compacted early once they have cost the reads as much
  * as that compaction will.
  *
- * <p>Any thread, between {@link RocksHandles#enter} and {@link RocksHandles#exit}.
+ * <p>Any thread may use it, between {@link RocksHandles#enter} and {@link RocksHandles#exit}.
  */
 public final class Level0Policy {
 

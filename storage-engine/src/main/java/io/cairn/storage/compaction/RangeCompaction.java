@@ -23,7 +23,7 @@ import org.rocksdb.SstFileMetaData;
  * once, so that level is first {@linkplain #stage moved away} piece by piece. And it takes a file
  * together with all that lies below it, so the files are {@linkplain #mark marked} to be cut.
  *
- * <p>Any thread, within {@link CompactionLimiter#exclusively}.
+ * <p>Any thread may use it, within {@link CompactionLimiter#exclusively}.
  */
 final class RangeCompaction implements AutoCloseable {
   /** Only stores of hundreds of GiB use this level and those above it for themselves. */
@@ -35,7 +35,7 @@ final class RangeCompaction implements AutoCloseable {
   private static final int STAGED_FILES_PER_STEP = 4;
 
   /** A step of the staging cannot be cancelled, so a store that closes must wait for it. */
-  private static final long MOST_STAGED_BYTES = 256 << 20;
+  private static final long MAX_STAGED_BYTES = 256 << 20;
 
   private final RocksHandles handles;
   private final CompactionLimiter limiter;
@@ -89,7 +89,7 @@ final class RangeCompaction implements AutoCloseable {
   }
 
   private void compact(byte[] first, byte[] last, long roomBytes) throws RocksDBException {
-    long stepBytes = Math.min(MOST_STAGED_BYTES, 2 * CompactionLimiter.stepBytes(roomBytes));
+    long stepBytes = Math.min(MAX_STAGED_BYTES, 2 * CompactionLimiter.stepBytes(roomBytes));
     boolean isStaged = flushAndStop(roomBytes);
     if (isStaged) {
       stage(stepBytes);

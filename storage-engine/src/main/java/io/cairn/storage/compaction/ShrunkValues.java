@@ -24,17 +24,17 @@ import org.rocksdb.SstFileReaderIterator;
  * by the bytes that arrive, so it would keep such a file for ever. No counter shows them either, so
  * entries are sampled in proportion to their size, and compared with their key's present value.
  *
- * <p>One thread at a time, between {@link RocksHandles#enter} and {@link RocksHandles#exit}.
+ * <p>One thread at a time may use it, between {@link RocksHandles#enter} and {@link RocksHandles#exit}.
  */
 final class ShrunkValues {
-  private static final long LEAST_FILE_BYTES = 1 << 20;
+  private static final long MIN_FILE_BYTES = 1 << 20;
   private static final int SAMPLES = 16;
 
   /** A file is rewritten if that frees this share of it. */
-  private static final double LEAST_SHARE = 0.3;
+  private static final double MIN_SHARE = 0.3;
 
   /** A compaction may take this many times the file's size. */
-  private static final int MOST_REWRITTEN = 4;
+  private static final int MAX_REWRITTEN = 4;
 
   private final RocksHandles handles;
   private final SpaceReclaimer reclaimer;
@@ -51,7 +51,7 @@ final class ShrunkValues {
   KeyValueStore.GarbageState step(long roomBytes) throws RocksDBException {
     Map<String, LiveFileMetaData> files = new HashMap<>();
     handles.dataFiles().stream()
-        .filter(file -> file.size() >= LEAST_FILE_BYTES)
+        .filter(file -> file.size() >= MIN_FILE_BYTES)
         .forEach(file -> files.put(file.fileName(), file));
     if (unsampled.isEmpty()) {
       unsampled.addAll(files.keySet());
@@ -66,7 +66,7 @@ final class ShrunkValues {
       unsampled.remove(file.fileName());
       // The compaction rewrites all files of these keys, and they also decide where samples fall.
       long rangeBytes = RangeSize.inFiles(handles).bytes(file.smallestKey(), file.largestKey());
-      if (file.size() >= rangeBytes / MOST_REWRITTEN && garbageShare(file) >= LEAST_SHARE) {
+      if (file.size() >= rangeBytes / MAX_REWRITTEN && garbageShare(file) >= MIN_SHARE) {
         reclaimer.compact(file, roomBytes);
         left = KeyValueStore.GarbageState.MORE_GARBAGE;
       }

@@ -23,18 +23,18 @@ import org.rocksdb.WriteBatch;
  * group, and tests the whole group only if that one is stale. Its reads therefore follow the amount
  * of garbage.
  *
- * <p>One thread at a time, between {@link RocksHandles#enter} and {@link RocksHandles#exit}.
+ * <p>One thread at a time may use it, between {@link RocksHandles#enter} and {@link RocksHandles#exit}.
  */
 final class StaleDeadlines {
   private static final int GROUP = 64;
 
-  /** A step ends after so many deadlines, or after this time. */
+  /** A step ends after this many deadlines, or after this time. */
   private static final int STEP = 1024 * GROUP;
 
   private static final long STEP_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** Less is not worth a compaction. */
-  private static final long LEAST_BYTES = 256 << 10;
+  private static final long MIN_BYTES = 256 << 10;
 
   /** The most that an entry takes in a file besides its key. */
   private static final int ENTRY_BYTES = StoreFormat.DEADLINE_HEADER_BYTES + 12;
@@ -128,7 +128,7 @@ final class StaleDeadlines {
     long live = liveBytes;
     liveBytes = 0;
     long fileBytes = handles.db.getLongProperty(handles.meta, "rocksdb.live-sst-files-size");
-    if (fileBytes > 2 * live + LEAST_BYTES || (live == 0 && removedBytes > LEAST_BYTES)) {
+    if (fileBytes > 2 * live + MIN_BYTES || (live == 0 && removedBytes > MIN_BYTES)) {
       removedBytes = 0;
       reclaimer.compactMeta();
     }

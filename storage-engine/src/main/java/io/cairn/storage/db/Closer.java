@@ -6,7 +6,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
-/** Closes native objects in the reverse order of their creation. One thread at a time. */
+/** Closes native objects in the reverse order of their creation. Not thread-safe. */
 public final class Closer implements AutoCloseable {
   private final Deque<AutoCloseable> owned = new ArrayDeque<>();
 

@@ -54,10 +54,10 @@ public final class RocksOptions {
    * RocksDB refuses every write at so many files in level 0. Writers slow down long before ({@link
    * KeyValueStore#backlog}), so this is a last resort.
    */
-  private static final int MOST_LEVEL_0_FILES = 200;
+  private static final int MAX_LEVEL_0_FILES = 200;
 
   /** The same for the bytes that compactions have left to do. */
-  private static final long MOST_PENDING_BYTES = 256L << 30;
+  private static final long MAX_PENDING_BYTES = 256L << 30;
 
   /**
    * The system reads files in pages. A block that would lie across two of them is moved to the next
@@ -154,10 +154,10 @@ public final class RocksOptions {
         .setMaxWriteBufferNumber(options.writeBufferNumber())
         .setMemtableMaxRangeDeletions(MAX_RANGE_DELETES_IN_MEMORY)
         .setLevelCompactionDynamicLevelBytes(true)
-        .setLevel0SlowdownWritesTrigger(MOST_LEVEL_0_FILES)
-        .setLevel0StopWritesTrigger(MOST_LEVEL_0_FILES)
-        .setSoftPendingCompactionBytesLimit(MOST_PENDING_BYTES)
-        .setHardPendingCompactionBytesLimit(MOST_PENDING_BYTES)
+        .setLevel0SlowdownWritesTrigger(MAX_LEVEL_0_FILES)
+        .setLevel0StopWritesTrigger(MAX_LEVEL_0_FILES)
+        .setSoftPendingCompactionBytesLimit(MAX_PENDING_BYTES)
+        .setHardPendingCompactionBytesLimit(MAX_PENDING_BYTES)
         .setMaxBytesForLevelBase(FEW_FILES * options.writeBufferBytes())
         .setCompressionPerLevel(compression(options.compressionByLevel()));
   }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
 
-/** Converts RocksDB's errors to {@link StoreException}, and remembers damage. Any thread. */
+/** Converts RocksDB's errors to {@link StoreException}, and remembers damage. Thread-safe. */
 public final class StoreErrors {
   private static final Pattern READ =
       Pattern.compile("While (pread|reading file|prefetching)(?!.*Is a directory)");

@@ -27,9 +27,9 @@ public final class StoreResources implements AutoCloseable {
   private static final double HIGH_PRIORITY_SHARE = 0.5;
 
   /** The cache is divided to spread its locks, but each part must hold many whole filters. */
-  private static final long LEAST_PART_BYTES = 16 << 20;
+  private static final long MIN_PART_BYTES = 16 << 20;
 
-  private static final int MOST_PARTS = 64;
+  private static final int MAX_PARTS = 64;
 
   /** The row cache gets the memory for cached data divided by this number. */
   private static final int ROW_CACHE_PARTS = 4;
@@ -38,10 +38,10 @@ public final class StoreResources implements AutoCloseable {
   private static final int HINT_PARTS = 8;
 
   /** Each GiB of rows takes 2 MiB of the heap. */
-  private static final long MOST_ROW_CACHE_BYTES = 4L << 30;
+  private static final long MAX_ROW_CACHE_BYTES = 4L << 30;
 
   /** A store copies its list of gaps at each change, so the list must stay short. */
-  private static final long MOST_GAPS_BYTES = 2 << 20;
+  private static final long MAX_GAPS_BYTES = 2 << 20;
 
   final RowCache rows;
   final HintMemory hintMemory;
@@ -84,12 +84,12 @@ public final class StoreResources implements AutoCloseable {
    */
   public static StoreResources open(StoreOptions options, long gapsBytes) {
     NativeLibrary.load();
-    long rowBytes = Math.min(options.blockCacheBytes() / ROW_CACHE_PARTS, MOST_ROW_CACHE_BYTES);
+    long rowBytes = Math.min(options.blockCacheBytes() / ROW_CACHE_PARTS, MAX_ROW_CACHE_BYTES);
     long hintBytes = options.blockCacheBytes() / HINT_PARTS;
     // Write buffers count towards the cache, so one number limits both. They never stall writers:
     // each store's own limit answers BUSY instead.
     long bytes = options.blockCacheBytes() - rowBytes - hintBytes + options.writeBuffersBytes();
-    long parts = Long.highestOneBit(Math.clamp(bytes / LEAST_PART_BYTES, 1, MOST_PARTS));
+    long parts = Long.highestOneBit(Math.clamp(bytes / MIN_PART_BYTES, 1, MAX_PARTS));
     Cache cache =
         new LRUCache(bytes, Long.numberOfTrailingZeros(parts), false, HIGH_PRIORITY_SHARE);
     return new StoreResources(
@@ -123,7 +123,7 @@ public final class StoreResources implements AutoCloseable {
   }
 
   long gapsBytesOfAStore() {
-    return Math.min(MOST_GAPS_BYTES, gapsBytes / Math.max(1, openStores.get()));
+    return Math.min(MAX_GAPS_BYTES, gapsBytes / Math.max(1, openStores.get()));
   }
 
   /** Runs an action on the native objects, which cannot be closed meanwhile. */

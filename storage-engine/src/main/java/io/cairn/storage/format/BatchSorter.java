@@ -8,7 +8,7 @@ import java.util.Arrays;
  */
 final class BatchSorter {
   /** Fewer keys lie too far apart in a write buffer to gain anything. */
-  static final int LEAST_WRITES = 128;
+  static final int MIN_WRITES = 128;
 
   // A write is sorted as one long: the key's bytes after the prefix of all keys, then its index.
   private static final int KEY_BYTES = 6;
@@ -24,7 +24,7 @@ final class BatchSorter {
    * @param records the number of records of all kinds
    */
   boolean tryCopy(RocksDbBatch batch, int records, byte[] target) {
-    if (records < LEAST_WRITES || records > 1 << INDEX_BITS) {
+    if (records < MIN_WRITES || records > 1 << INDEX_BITS) {
       return false;
     }
     BatchIterator writes = new BatchIterator();

@@ -35,7 +35,7 @@ public final class RocksDbBatch implements StoreBatch {
   /** Tag and length of the padding. */
   private static final int PADDING_HEAD_BYTES = 1 + MAX_VARINT_BYTES;
 
-  private static final int LEAST_BYTES = 256;
+  private static final int MIN_BYTES = 256;
 
   /** Largest buffer that a cleared batch keeps. */
   private static final int KEPT_BYTES = 4 << 20;
@@ -239,7 +239,7 @@ public final class RocksDbBatch implements StoreBatch {
   }
 
   private byte[] arrayFor(int bytes) {
-    int power = Integer.SIZE - Integer.numberOfLeadingZeros(Math.max(bytes, LEAST_BYTES) - 1);
+    int power = Integer.SIZE - Integer.numberOfLeadingZeros(Math.max(bytes, MIN_BYTES) - 1);
     byte[] array = sealed[power];
     if (array == null) {
       array = new byte[1 << power];

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The index of a table file, which names the data block of a key. A lookup reads one part of it: a
- * partition if the index has partitions, and otherwise a slice of a few dozen entries. Any thread.
+ * partition if the index has partitions, and otherwise a slice of a few dozen entries. Thread-safe.
  */
 final class BlockIndex {
   private static final int SLICE_BYTES = 384;

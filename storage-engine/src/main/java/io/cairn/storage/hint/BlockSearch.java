@@ -9,7 +9,7 @@ import java.util.function.BiConsumer;
 
 /**
  * The search for the blocks of one batch of keys. As in RocksDB, a key's block is in the newest
- * table file whose range and filter admit the key. One thread.
+ * table file whose range and filter admit the key. Only one thread may use it.
  */
 final class BlockSearch {
   /** Loading a table takes several reads, for which the whole batch waits. */

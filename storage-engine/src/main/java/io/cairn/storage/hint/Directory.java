@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Finds the part of an index or a filter that covers a key, and reads it. The list of the parts is
  * in native memory. So are their bytes if {@link HintMemory} has room; otherwise they are read from
- * the file. Any thread.
+ * the file. Thread-safe.
  */
 final class Directory {
 

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The native memory in which the hints of all stores of a node keep parts of table files. What does
- * not fit is read through the file cache for each hint. Any thread.
+ * not fit is read through the file cache for each hint. Thread-safe.
  */
 public final class HintMemory {
 

@@ -9,7 +9,7 @@ import java.util.List;
 
 /**
  * The Bloom filter of a table file. The filter, or each of its partitions, is a row of lines of 64
- * bytes, and all bits of a key are in one line. Any thread.
+ * bytes, and all bits of a key are in one line. Thread-safe.
  */
 final class KeyFilter {
 

@@ -12,7 +12,7 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileMetaData;
 
-/** Follows the table files of a store through its flushes and compactions. Any thread. */
+/** Follows the table files of a store through its flushes and compactions. Thread-safe. */
 final class LiveTables {
 
   /** Tables in key order that do not overlap: one file of level 0, or all of another level. */

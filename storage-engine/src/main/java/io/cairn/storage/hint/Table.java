@@ -11,7 +11,7 @@ import org.rocksdb.SstFileMetaData;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A live table file. Its filter and index are loaded when a hint first needs them. Any thread. */
+/** A live table file. Its filter and index are loaded when a hint first needs them. Thread-safe. */
 final class Table {
   private static final Logger LOG = LoggerFactory.getLogger(Table.class);
 

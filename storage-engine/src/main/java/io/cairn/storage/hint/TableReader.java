@@ -8,7 +8,7 @@ import java.lang.foreign.MemorySegment;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads parts of one table file after the other, with reusable buffers. One thread at a time.
+ * Reads parts of one table file after the other, with reusable buffers. Not thread-safe.
  *
  * <p>A file is open only from its first read or hint until the next {@link #select}. Hints
  * therefore need no budget of descriptors, and never keep the space of a deleted file.

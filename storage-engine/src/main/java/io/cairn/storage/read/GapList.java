@@ -9,8 +9,8 @@ import java.util.function.BiPredicate;
 
 /** Sorted ranges of stored keys that neither overlap nor touch. See {@link TombstoneGaps}. */
 final class GapList {
-  /** A gap is given up after so many puts, because each costs its writer microseconds. */
-  static final int MOST_SPLITS = 1024;
+  /** A gap is given up after this many puts, because each costs its writer microseconds. */
+  static final int MAX_SPLITS = 1024;
 
   /** The heap that a gap takes besides its keys. */
   private static final int GAP_BYTES = 80;
@@ -81,7 +81,7 @@ final class GapList {
       start = isBefore(joined.start, start) ? joined.start : start;
       end = isBefore(end, joined.end) ? joined.end : end;
     }
-    insert(index, new Gap(start, end, MOST_SPLITS));
+    insert(index, new Gap(start, end, MAX_SPLITS));
   }
 
   /**

@@ -15,7 +15,7 @@ import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 
-/** Reads single keys of a store, from the row cache if it can. Any thread. */
+/** Reads single keys of a store, from the row cache if it can. Thread-safe. */
 public final class KeyReader {
   /** What a miss adds to {@link #missScore}. Eight hits take it away again. */
   private static final int MISS = 16;

@@ -17,8 +17,7 @@ import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 
 /**
- * Reads the deadlines, the system entries and the clock from a store's column family {@code meta}.
- * Any thread.
+ * Reads the deadlines, the system entries and the clock from a store's column family {@code meta}. Thread-safe.
  */
 public record MetaReader(RocksHandles handles) {
 

@@ -11,7 +11,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Opens a store's cursors, and tracks those that hold a snapshot. Any thread. */
+/** Opens a store's cursors, and tracks those that hold a snapshot. Thread-safe. */
 public final class OpenCursors {
   private final RocksHandles handles;
   private final TombstoneGaps gaps;

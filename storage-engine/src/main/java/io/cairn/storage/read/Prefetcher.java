@@ -20,7 +20,7 @@ import org.rocksdb.RocksDBException;
  * <p>A block that a batch reads from the disk would only push another one out of the block cache,
  * and the row cache and the file cache have its data anyway. So it stays out.
  *
- * <p>Any thread. Threads may overwrite each other's counts, which affects only speed.
+ * <p>Thread-safe. Threads may overwrite each other's counts, which affects only speed.
  */
 final class Prefetcher {
   /** The keys of a batch that find out whether the disk is needed. */

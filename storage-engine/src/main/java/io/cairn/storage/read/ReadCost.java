@@ -4,7 +4,7 @@ import java.util.concurrent.atomic.LongAdder;
 
 /**
  * Counts what each file in level 0 costs a store's reads, in the bytes that a compaction processes
- * in the same time. Any thread.
+ * in the same time. Thread-safe.
  */
 public final class ReadCost {
   /** Asking the filter of one file takes about as long as compacting this many bytes. */

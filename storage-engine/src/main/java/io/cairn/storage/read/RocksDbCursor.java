@@ -24,7 +24,7 @@ final class RocksDbCursor implements StoreCursor, OpenCursor {
   private static final int KEPT_VALUE_BYTES = 64 << 10;
 
   /** Walking over this many deleted keys costs about as much as a short scan. */
-  private static final int LEAST_GAP_KEYS = 16;
+  private static final int MIN_GAP_KEYS = 16;
 
   private final RocksHandles handles;
   private final TombstoneGaps gaps;
@@ -44,7 +44,7 @@ final class RocksDbCursor implements StoreCursor, OpenCursor {
   private boolean wasRead;
 
   /** Doubles with each gap, so that a long scan does not stop at thousands of small ones. */
-  private long leastGapKeys = LEAST_GAP_KEYS;
+  private long leastGapKeys = MIN_GAP_KEYS;
 
   private boolean started;
   private boolean hasSteppedBack;

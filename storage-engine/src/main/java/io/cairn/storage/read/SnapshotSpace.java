@@ -29,10 +29,10 @@ import org.rocksdb.Slice;
  * see. So it does not matter how often a key was written, or whether it was overwritten, deleted or
  * cleared.
  *
- * <p>One thread, between {@link RocksHandles#enter} and {@link RocksHandles#exit}.
+ * <p>One thread may use it, between {@link RocksHandles#enter} and {@link RocksHandles#exit}.
  */
 final class SnapshotSpace {
-  /** A sample ends after so many keys or bytes. The odd number follows no pattern in the data. */
+  /** A sample ends after this many keys or bytes. The odd number follows no pattern in the data. */
   private static final int SAMPLE_KEYS = 15;
 
   private static final int SAMPLE_BYTES = 256 << 10;
@@ -41,7 +41,7 @@ final class SnapshotSpace {
   private static final int SLACK_BYTES = 4 << 10;
 
   /** A view has no key at a place if so many deleted keys lie before it. */
-  private static final int MOST_SKIPPED = 64;
+  private static final int MAX_SKIPPED = 64;
 
   /** A snapshot, or without a cursor the store as it is now. */
   private record View(@Nullable OpenCursor cursor, RocksIterator keys) {}
@@ -89,7 +89,7 @@ final class SnapshotSpace {
         ReadOptions options = new ReadOptions()) {
       options
           .setFillCache(false)
-          .setMaxSkippableInternalKeys(MOST_SKIPPED)
+          .setMaxSkippableInternalKeys(MAX_SKIPPED)
           .setIterateLowerBound(bound);
       try {
         views.add(new View(null, handles.db.newIterator(handles.data, options)));

@@ -16,11 +16,11 @@ import org.rocksdb.RocksDBException;
  * jump over these gaps.
  *
  * <p>A known gap never has a live key, because a batch takes its puts out of the gaps before it is
- * written. Any thread, between {@link RocksHandles#enter} and {@link RocksHandles#exit}.
+ * written. Any thread may use it, between {@link RocksHandles#enter} and {@link RocksHandles#exit}.
  */
 public final class TombstoneGaps {
   /** A gap with fewer entries in memory is not kept, because walking over them is faster than a seek. */
-  private static final int LEAST_ENTRIES = 8;
+  private static final int MIN_ENTRIES = 8;
 
   private final RocksHandles handles;
   private final LongSupplier mostBytes;
@@ -79,7 +79,7 @@ public final class TombstoneGaps {
 
   private boolean hasEntries(byte[] start, byte[] end) {
     RangeSize size = RangeSize.inFiles(handles);
-    return size.entriesInMemory(start, end) >= LEAST_ENTRIES || size.bytes(start, end) > 0;
+    return size.entriesInMemory(start, end) >= MIN_ENTRIES || size.bytes(start, end) > 0;
   }
 
   /**
@@ -93,7 +93,7 @@ public final class TombstoneGaps {
     }
     boolean isProven = false;
     try (GapIterator live = new GapIterator(handles, this, start, end, false, true)) {
-      for (int keys = 0; !isProven && keys < GapList.MOST_SPLITS; keys++) {
+      for (int keys = 0; !isProven && keys < GapList.MAX_SPLITS; keys++) {
         isProven = !live.step() || !takeOut(live.current().key());
       }
     } finally {

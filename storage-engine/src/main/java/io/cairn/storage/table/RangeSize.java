@@ -23,8 +23,8 @@ public final class RangeSize {
   /** The most steps of the binary search for the middle key; see {@link #betweenOrNull}. */
   private static final int MAX_STEPS = 256;
 
-  /** A division is not worthwhile if one part would get less than this share of the data. */
-  private static final double LEAST_SHARE = 0.25;
+  /** A split is not worthwhile if one part would get less than this share of the data. */
+  private static final double MIN_SHARE = 0.25;
 
   private final RocksHandles handles;
   private final byte[] start;
@@ -106,7 +106,7 @@ public final class RangeSize {
       }
       byte[] between = Arrays.copyOf(key, Arrays.mismatch(before, key) + 1);
       double share = (double) bytes(start, between) / Math.max(1, all);
-      return share < LEAST_SHARE || share > 1 - LEAST_SHARE
+      return share < MIN_SHARE || share > 1 - MIN_SHARE
           ? Optional.empty()
           : Optional.of(StoreFormat.withoutSpace(between));
     }

@@ -88,7 +88,7 @@ public final class StoreCheckpoint {
         }
       }
       DurableFiles.write(target.resolve(CURRENT), manifest + "\n");
-      DurableFiles.forceDirectory(target.resolve(".."));
+      DurableFiles.fsyncDirectory(target.resolve(".."));
     } finally {
       handles.db.enableFileDeletions();
     }

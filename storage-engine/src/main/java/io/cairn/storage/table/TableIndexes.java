@@ -16,7 +16,7 @@ import org.rocksdb.RocksDBException;
  * to read hundreds of KiB instead of one block. So all stores of a node write partitions while
  * their filters and indexes together would crowd the cache.
  *
- * <p>Any thread, between {@link RocksHandles#enter} and {@link RocksHandles#exit}.
+ * <p>Any thread may use it, between {@link RocksHandles#enter} and {@link RocksHandles#exit}.
  */
 public final class TableIndexes implements AutoCloseable {
   /** Until they are measured, they count as this part of the files, as with tiny entries. */

@@ -309,7 +309,7 @@ abstract class KeyValueStoreContract {
   }
 
   @Test
-  void cursorSeesOneMoment() {
+  void cursorSeesOneSnapshot() {
     fill("a", "b");
     try (StoreCursor cursor = store.scan(ScanRange.all())) {
       apply(store, "a", "changed", 2);
@@ -328,7 +328,7 @@ abstract class KeyValueStoreContract {
   }
 
   @Test
-  void cursorThatStepsBackReadsItsRecordAgainFromTheSameMoment() {
+  void cursorThatStepsBackReadsItsRecordAgainFromTheSameSnapshot() {
     fill("a", "b");
     try (StoreCursor cursor = store.scan(ScanRange.all())) {
       for (String key : List.of("a", "b")) {

@@ -19,7 +19,7 @@ class BatchSorterTest {
   /** Many keys repeat, and some are prefixes of others. */
   BatchSorterTest() {
     Random random = new Random(1);
-    for (int i = 0; i < 2 * BatchSorter.LEAST_WRITES; i++) {
+    for (int i = 0; i < 2 * BatchSorter.MIN_WRITES; i++) {
       byte[] key = Arrays.copyOf(bytes("a/long/prefix/"), 14 + random.nextInt(7));
       for (int at = 14; at < key.length; at++) {
         key[at] = (byte) (1 + 127 * random.nextInt(3));

@@ -1,6 +1,6 @@
 package io.cairn.compare;
 
-import io.cairn.compare.process.Forces;
+import io.cairn.compare.process.Fsyncs;
 import io.cairn.compare.servers.Installation;
 import io.cairn.compare.servers.Server;
 import java.io.IOException;
@@ -23,11 +23,11 @@ import java.util.regex.Pattern;
  * @param packets TCP segments with data that Cairn's nodes have sent to each other
  * @param switches context switches of the living threads, those of the client included
  */
-record Counts(double logged, double records, double packets, double forces, double switches) {
+record Counts(double logged, double records, double packets, double fsyncs, double switches) {
   static final String HEADING =
-      row("counts of one more turn", "ops/record", "calls/packet", "calls/force", "switches/call");
+      row("counts of one more turn", "ops/record", "calls/packet", "calls/fsync", "switches/call");
 
-  static Counts read(List<Server> servers, List<ProcessHandle> processes, Forces forces)
+  static Counts read(List<Server> servers, List<ProcessHandle> processes, Fsyncs fsyncs)
       throws IOException, InterruptedException {
     String sockets = Installation.run("ss", "-tinpOH");
     StringBuilder metrics = new StringBuilder();
@@ -48,7 +48,7 @@ record Counts(double logged, double records, double packets, double forces, doub
         sum(metrics, "^cairn_group_operations_sum\\S* "),
         sum(metrics, "^cairn_group_records_sum\\S* "),
         packets,
-        (double) forces.count(),
+        (double) fsyncs.count(),
         processes.stream().mapToDouble(Counts::switchesOf).sum());
   }
 
@@ -79,7 +79,7 @@ record Counts(double logged, double records, double packets, double forces, doub
   }
 
   /**
-   * Returns a row for the calls since an earlier reading. A put is forced on each node, and travels
+   * Returns a row for the calls since an earlier reading. A put is fsynced on each node, and travels
    * to each follower and back, so the figures are the sizes of batches.
    */
   String since(Counts before, String name, double calls, int nodes) {
@@ -87,7 +87,7 @@ record Counts(double logged, double records, double packets, double forces, doub
         name,
         quotient(logged - before.logged, records - before.records),
         quotient(calls * 2 * (nodes - 1), packets - before.packets),
-        quotient(calls * nodes, forces - before.forces),
+        quotient(calls * nodes, fsyncs - before.fsyncs),
         quotient(switches - before.switches, calls));
   }
 

@@ -18,7 +18,7 @@ final class Directories {
   /**
    * Creates an empty directory on a disk.
    *
-   * @throws IllegalArgumentException if it would be in memory, where forcing a file costs nothing
+   * @throws IllegalArgumentException if it would be in memory, where fsyncing a file costs nothing
    */
   static Path onDisk(Path parent) throws IOException {
     Files.createDirectories(parent);

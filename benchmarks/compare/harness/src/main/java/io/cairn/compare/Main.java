@@ -2,7 +2,7 @@ package io.cairn.compare;
 
 import io.cairn.compare.Options.Command;
 import io.cairn.compare.process.Children;
-import io.cairn.compare.process.Forces;
+import io.cairn.compare.process.Fsyncs;
 import io.cairn.compare.report.Machine;
 import io.cairn.compare.report.Report;
 import io.cairn.compare.servers.CairnStore;
@@ -84,7 +84,7 @@ public final class Main {
           new Report(
               options.output(),
               about(arguments, sides.stream().map(Side::store).toList(), directory));
-      Forces forces = Forces.preload(children, home, directory);
+      Fsyncs fsyncs = Fsyncs.preload(children, home, directory);
       for (int nodes : options.nodes()) {
         List<Workload> loads =
             command == Command.PLAIN
@@ -93,7 +93,7 @@ public final class Main {
                     .toList()
                 : options.workloads(options.loads(), nodes);
         if (!loads.isEmpty() || command == Command.LARGE) {
-          new SideBySide(options, nodes, sides, loads, forces, report).run(children, directory);
+          new SideBySide(options, nodes, sides, loads, fsyncs, report).run(children, directory);
         }
       }
       System.out.print(report.text());

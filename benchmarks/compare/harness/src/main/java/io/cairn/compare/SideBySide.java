@@ -3,7 +3,7 @@ package io.cairn.compare;
 import io.cairn.compare.client.Measured;
 import io.cairn.compare.process.Activity;
 import io.cairn.compare.process.Children;
-import io.cairn.compare.process.Forces;
+import io.cairn.compare.process.Fsyncs;
 import io.cairn.compare.report.Report;
 import io.cairn.compare.servers.CairnStore;
 import io.cairn.timing.ProcessorTime;
@@ -31,7 +31,7 @@ final class SideBySide {
   /** The processors that the compilers of a warm side use at most. */
   private static final double QUIET_COMPILERS = 0.05;
 
-  private static final int MOST_TURNS_IN_A_ROW = 8;
+  private static final int MAX_TURNS_IN_A_ROW = 8;
 
   private static final long UNMEASURED_MILLIS = 1_000;
 
@@ -39,14 +39,14 @@ final class SideBySide {
   private static final long UNMEASURED_LARGE_MILLIS = 5_000;
 
   /** Each node may compact once for the reads, and then once more in the next level. */
-  private static final int MOST_REPEATED_TURNS = 6;
+  private static final int MAX_REPEATED_TURNS = 6;
 
   private static final long SLOW_DISK_MICROS = 1_000;
 
   private final Options options;
   private final List<Side> sides;
   private final List<Workload> loads;
-  private final Forces forces;
+  private final Fsyncs fsyncs;
   private final int nodes;
   private final Map<Side, Session> sessions = new HashMap<>();
   private final Report report;
@@ -62,7 +62,7 @@ final class SideBySide {
       int nodes,
       List<Side> sides,
       List<Workload> loads,
-      Forces forces,
+      Fsyncs fsyncs,
       Report report) {
     this.report = report;
     this.options = options;
@@ -73,7 +73,7 @@ final class SideBySide {
     this.large =
         options.large() == null ? null : new LargeData(options, options.large(), this.sides);
     this.loads = loads;
-    this.forces = forces;
+    this.fsyncs = fsyncs;
     this.nodes = nodes;
     requireSides(loads);
   }
@@ -199,7 +199,7 @@ final class SideBySide {
     double first = turn(side, load).compilers();
     double last = first;
     for (int turns = 1;
-        turns < MOST_TURNS_IN_A_ROW
+        turns < MAX_TURNS_IN_A_ROW
             && System.nanoTime() - endNanos < 0
             && last >= 2 * QUIET_COMPILERS;
         turns++) {
@@ -249,7 +249,7 @@ final class SideBySide {
       String event =
           "%s wrote %d MiB during %s"
               .formatted(side.name(), used.writtenBytes() >> 20, load.name());
-      if (repeats == MOST_REPEATED_TURNS) {
+      if (repeats == MAX_REPEATED_TURNS) {
         throw new IOException(event + ", and has not stopped compacting in " + repeats + " turns");
       }
       System.err.println(event + "; repeating the turn");
@@ -287,7 +287,7 @@ final class SideBySide {
   }
 
   private Measured runLoad(Side side, Workload load) throws IOException, InterruptedException {
-    forces.delayEach(load.hasSlowDisk() ? SLOW_DISK_MICROS : 0);
+    fsyncs.delayEach(load.hasSlowDisk() ? SLOW_DISK_MICROS : 0);
     Work work = round > 0 ? load.work() : load.work().forWarmUp();
     long unmeasured = large == null ? UNMEASURED_MILLIS : UNMEASURED_LARGE_MILLIS;
     long millis = round > 0 ? options.windowMillis() : Math.min(unmeasured, options.windowMillis());
@@ -322,9 +322,9 @@ final class SideBySide {
         if (side.store() instanceof CairnStore && load.work().perSecond() == 0) {
           List<ProcessHandle> processes = new ArrayList<>(servers(side));
           processes.add(client(side, load));
-          Counts before = Counts.read(session(side).servers(), processes, forces);
+          Counts before = Counts.read(session(side).servers(), processes, fsyncs);
           double calls = (double) runLoad(side, load).operations();
-          Counts after = Counts.read(session(side).servers(), processes, forces);
+          Counts after = Counts.read(session(side).servers(), processes, fsyncs);
           lines.add(after.since(before, load.name() + " " + side.name(), calls, nodes));
         }
       }

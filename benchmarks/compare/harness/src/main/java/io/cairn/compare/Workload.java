@@ -28,7 +28,7 @@ import java.util.regex.Pattern;
  * @param name as on the command line
  * @param section names the number of nodes and the operation in the samples
  * @param isUnary true for a call for each operation
- * @param hasSlowDisk true if each force takes 1 ms more
+ * @param hasSlowDisk true if each fsync takes 1 ms more
  */
 record Workload(
     String name,
@@ -128,7 +128,7 @@ record Workload(
   boolean suits(Side side) {
     boolean isAlone = section.startsWith("one-");
     return switch (side.store().name()) {
-      case "etcd" -> // Go does not force through the C library
+      case "etcd" -> // Go does not fsync through the C library
           !hasSlowDisk
               && isNoneOf(EVENTUAL_PUT, INCREMENT, MULTI_GET)
               && (isNoneOf(PUT_ALL) || work.inFlight() <= IN_FLIGHT); // a Txn has at most 128 puts

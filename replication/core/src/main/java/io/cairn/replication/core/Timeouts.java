@@ -78,7 +78,7 @@ public record Timeouts(int failureTicks, int hintTicks, int planTicks) {
   public static final int NODE_REST_TICKS = 6 * SECOND;
 
   /** A node whose failure timeout or lag timeout is shorter never slows its timers, because it needs each tick on time. */
-  public static final int LEAST_TIMEOUT_TO_REST_TICKS = SECOND;
+  public static final int MIN_TIMEOUT_TO_REST_TICKS = SECOND;
 
   // Upgrades
 
@@ -113,7 +113,7 @@ public record Timeouts(int failureTicks, int hintTicks, int planTicks) {
     below(REPORT_TICKS + HEARTBEAT_TICKS, REPORT_OVERDUE_TICKS, "a resting node is not overdue");
     below(REPORT_OVERDUE_TICKS, REPORT_EXPIRY_TICKS, "a report is doubted before it is forgotten");
     below(2 * REPORT_TICKS, UNHEARD_TICKS, "a resting node is heard");
-    below(HEARTBEAT_TICKS, LEAST_TIMEOUT_TO_REST_TICKS / 2, "a sleep at rest is not a pause");
+    below(HEARTBEAT_TICKS, MIN_TIMEOUT_TO_REST_TICKS / 2, "a sleep at rest is not a pause");
     below(SHARD_REST_TICKS, NODE_REST_TICKS, "a node rests only after its shards do");
     below(3 * SHARD_REST_TICKS, FRESH_TICKS, "a resting shard confirms its data in three rounds");
     below(STRAIN_PLANS, NOTICE_PLANS, "a node that is too small is noticed before leaders gather");

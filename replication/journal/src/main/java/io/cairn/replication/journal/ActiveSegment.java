@@ -58,7 +58,7 @@ final class ActiveSegment implements AutoCloseable {
   private final @Nullable MappedByteBuffer mapping;
 
   private final @Nullable CachedPages cached;
-  private final SegmentSyncer forces;
+  private final SegmentSyncer syncer;
 
   private Path directory;
 
@@ -111,11 +111,11 @@ final class ActiveSegment implements AutoCloseable {
             ? channel.map(FileChannel.MapMode.READ_WRITE, 0, options.segmentBytes())
             : null;
     cached = mapping == null ? null : new CachedPages(disk, mapping, System.nanoTime());
-    forces = new SegmentSyncer(disk, channel, mapping);
+    syncer = new SegmentSyncer(disk, channel, mapping);
   }
 
   /**
-   * Creates a queue in a new directory and forces all of its files to disk. Deletes them if that
+   * Creates a queue in a new directory and fsyncs all of its files. Deletes them if that
    * fails.
    *
    * @throws IOException also if the disk is full
@@ -186,9 +186,9 @@ final class ActiveSegment implements AutoCloseable {
     disk.write(cycle, file, ByteBuffer.wrap(template.cycle()), 0);
     int filled = Math.toIntExact(filledEnd(template.end(), options.segmentBytes()));
     disk.write(cycle, file, ByteBuffer.allocate(filled - template.end()), template.end());
-    disk.force(cycle, file, true);
-    disk.force(metadata, metadataFile, true);
-    disk.forceDirectory(directory);
+    disk.fsync(cycle, file, true);
+    disk.fsync(metadata, metadataFile, true);
+    disk.fsyncDirectory(directory);
   }
 
   private static long filledEnd(long start, long segmentBytes) {
@@ -214,7 +214,7 @@ final class ActiveSegment implements AutoCloseable {
    * file with zeros meanwhile.
    */
   synchronized void moveTo(Path newDirectory) throws IOException {
-    DurableFiles.moveUnforced(directory, newDirectory);
+    DurableFiles.moveWithoutFsync(directory, newDirectory);
     directory = newDirectory;
     file = Segment.cycleFile(newDirectory);
   }
@@ -223,7 +223,7 @@ final class ActiveSegment implements AutoCloseable {
   synchronized void activate(long newSalt, LogFailure newOwner) throws IOException {
     salt = newSalt;
     owner = newOwner;
-    disk.forceDirectory(log);
+    disk.fsyncDirectory(log);
   }
 
   Path directory() {
@@ -267,7 +267,7 @@ final class ActiveSegment implements AutoCloseable {
   synchronized void fillTo(long wantedEnd) throws IOException {
     while (filledEnd < Math.min(wantedEnd, options.segmentBytes()) && !closed) {
       writeZeros(Math.min(wantedEnd, filledEnd + FILL_BYTES), Disk.PAGE_BYTES);
-      forces.onFilledAhead();
+      syncer.onFilledAhead();
     }
   }
 
@@ -300,7 +300,7 @@ final class ActiveSegment implements AutoCloseable {
 
   /**
    * Writes the zeros for the next record, unless they were filled ahead. Records replace these
-   * zeros in the kernel's cache, before a force would write them out.
+   * zeros in the kernel's cache, before an fsync would write them out.
    */
   void reserve(int recordBytes) throws IOException {
     long needed = needed(recordBytes);
@@ -312,10 +312,10 @@ final class ActiveSegment implements AutoCloseable {
     }
   }
 
-  /** Forces the zeros that were filled ahead to disk, so that the log thread need not do it. */
-  synchronized void forceFilled() throws IOException {
+  /** Fsyncs the zeros that were filled ahead, so that the log thread need not do it. */
+  synchronized void fsyncPreallocated() throws IOException {
     if (!closed) {
-      forces.forceAside(file, 0);
+      syncer.fsyncInBackground(file, 0);
     }
   }
 
@@ -368,7 +368,7 @@ final class ActiveSegment implements AutoCloseable {
    * Rewrites the zeros of the pages that an entry is about to use, and of the page where the next
    * entry begins. They were filled long ago, and the kernel may have evicted them since. A write
    * through the mapping would then wait for the kernel to read them back, in units of up to 2 MB.
-   * Each force would also write a whole unit ({@link Disk#write}). Pages that are still cached are
+   * Each fsync would also write a whole unit ({@link Disk#write}). Pages that are still cached are
    * made writable instead, many at once.
    *
    * @param start position of the entry's contents; everything after it is zeros
@@ -401,7 +401,7 @@ final class ActiveSegment implements AutoCloseable {
 
   /**
    * Stores small records through Chronicle's memory mapping, and writes large ones into the file.
-   * Each page stored through a mapping costs a page fault and, at the next force, a change of its
+   * Each page stored through a mapping costs a page fault and, at the next fsync, a change of its
    * protection on all processors. Together they take several times as long as writing the page.
    */
   private void writeBytes(Bytes<?> target, byte[] bytes) throws IOException {
@@ -414,33 +414,33 @@ final class ActiveSegment implements AutoCloseable {
     }
   }
 
-  /** Forces all records to disk. {@link #activate} has already made the segment's name durable. */
-  void force() throws IOException {
-    forces.force(file, position.get());
+  /** Fsyncs all records. {@link #activate} has already made the segment's name durable. */
+  void fsync() throws IOException {
+    syncer.fsync(file, position.get());
   }
 
   /** True if this segment's own file has all records on disk. */
-  boolean isForced() {
-    return forces.forcedEnd() >= position.get();
+  boolean isFsynced() {
+    return syncer.fsyncedEnd() >= position.get();
   }
 
   /**
-   * Forces this segment's own file, so that the shared journal need not keep its records. If the
-   * force fails, the log has failed. Any thread.
+   * Fsyncs this segment's own file, so that the shared journal need not keep its records. If the
+   * fsync fails, the log has failed. May be called from any thread.
    *
    * @return false if the journal must keep the records
    */
   synchronized boolean settle() {
     if (closed) {
-      return isForced();
+      return isFsynced();
     }
     long end = position.get();
-    if (forces.forcedEnd() < end) {
+    if (syncer.fsyncedEnd() < end) {
       try {
-        forces.forceAside(file, end);
+        syncer.fsyncInBackground(file, end);
       } catch (IOException e) {
         Invariant.checkPresent(owner, "a log writes this segment")
-            .fail("forcing the records that are in the shared journal failed: " + e, e);
+            .fail("fsyncing the records that are in the shared journal failed: " + e, e);
         return false;
       }
     }

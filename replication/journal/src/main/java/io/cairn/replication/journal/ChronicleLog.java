@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  * A replica's log: a directory of segments, each a Chronicle queue with one file.
  *
  * <p>For threads, see {@link ReplicaLog}. The log thread must never be interrupted, because an
- * interrupt closes the file that is being forced. Every failure is final: the log refuses all later
- * calls and never repeats a force. A full disk is not a failure: an append, a cut (truncation), a
+ * interrupt closes the file that is being fsynced. Every failure is final: the log refuses all later
+ * calls and never repeats an fsync. A full disk is not a failure: an append, a cut (truncation), a
  * reset or a trim first reserves its space, and is refused if there is none.
  *
  * <p>This class opens, reads and closes the log, and decides how much of it is kept. {@link
@@ -27,7 +27,7 @@ public final class ChronicleLog implements ReplicaLog {
    * {@link #rest} seals the active segment only while the log has fewer segments than this.
    * Otherwise a log that gets a record every few minutes would create a segment for each record.
    */
-  static final int MOST_SEGMENTS_AT_REST = 16;
+  static final int MAX_SEGMENTS_AT_REST = 16;
 
   private final JournalOptions options;
   private final LogMaintenance maintenance;
@@ -134,9 +134,9 @@ public final class ChronicleLog implements ReplicaLog {
   }
 
   @Override
-  public void force() {
+  public void fsync() {
     checkUsable();
-    writer.force();
+    writer.fsync();
   }
 
   /** Called when the shared journal has the {@link #newEntries} on disk. */
@@ -194,7 +194,7 @@ public final class ChronicleLog implements ReplicaLog {
     return keepsLeast ? 0 : Math.min(options.retentionBytes(), maintenance.retentionBytes(this));
   }
 
-  /** Any thread. */
+  /** May be called from any thread. */
   SegmentList segmentList() {
     return writer.contents().segments();
   }
@@ -210,7 +210,7 @@ public final class ChronicleLog implements ReplicaLog {
   @Override
   public void rest() {
     checkUsable();
-    if (segments().size() < MOST_SEGMENTS_AT_REST) {
+    if (segments().size() < MAX_SEGMENTS_AT_REST) {
       writer.rest();
     }
   }
@@ -268,7 +268,7 @@ public final class ChronicleLog implements ReplicaLog {
     return "[" + startOffset() + ", " + endOffset() + ")";
   }
 
-  /** The current segments, oldest first. Any thread. */
+  /** The current segments, oldest first. May be called from any thread. */
   List<Segment> segments() {
     return writer.contents().segments().segments();
   }

@@ -77,7 +77,7 @@ public final class ChronicleSetup {
             .build();
     if (queue.metaStore().readOnly()) { // the library has hidden an error; opening again shows it
       queue.close();
-      DurableFiles.force(directory.resolve(Segment.METADATA_FILE));
+      DurableFiles.fsync(directory.resolve(Segment.METADATA_FILE));
       throw new IOException(directory + " could not be opened for writing");
     }
     return queue;

@@ -14,18 +14,18 @@ import java.nio.file.Path;
 /** The log's disk operations that can fail, so that tests can make them fail. */
 interface Disk {
 
-  /** Forces a file's bytes to disk, with all metadata or only what is needed to read them. */
-  default void force(FileChannel channel, Path file, boolean metadata) throws IOException {
+  /** Fsyncs a file's bytes, with all metadata or only what is needed to read them. */
+  default void fsync(FileChannel channel, Path file, boolean metadata) throws IOException {
     channel.force(metadata);
   }
 
   /**
-   * Forces a part of a file, however it was written, with the metadata needed to read it. Only
+   * Fsyncs a part of a file, however it was written, with the metadata needed to read it. Only
    * Linux promises that: elsewhere the bytes may stay in the drive's cache.
    *
    * @param mapping made from the channel, at position 0
    */
-  default void forcePages(
+  default void fsyncPages(
       FileChannel channel, Path file, MappedByteBuffer mapping, int start, int end)
       throws IOException {
     try {
@@ -35,15 +35,15 @@ interface Disk {
     }
   }
 
-  /** Forces the names in a directory to disk. */
-  default void forceDirectory(Path directory) throws IOException {
-    DurableFiles.forceDirectory(directory);
+  /** Fsyncs the names in a directory. */
+  default void fsyncDirectory(Path directory) throws IOException {
+    DurableFiles.fsyncDirectory(directory);
   }
 
   /**
    * Writes all bytes, one page per call. The kernel caches the bytes of a call in units as large as
    * the call (large folios: XFS since Linux 5.18, ext4 since 6.16). A write through a memory
-   * mapping makes its whole unit dirty, so a force after one small record would write up to 2 MB.
+   * mapping makes its whole unit dirty, so an fsync after one small record would write up to 2 MB.
    */
   default void write(FileChannel channel, Path file, ByteBuffer bytes, long position)
       throws IOException {

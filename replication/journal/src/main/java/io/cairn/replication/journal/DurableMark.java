@@ -15,10 +15,10 @@ import java.util.zip.CRC32C;
 import net.openhft.chronicle.core.io.IOTools;
 
 /**
- * A small file that records how far the newest segment was forced. It distinguishes damage to the
+ * A small file that records how far the newest segment was fsynced. It distinguishes damage to the
  * last records from a torn tail.
  *
- * <p>It is written after each force but never forced itself: after a power cut it may be too low,
+ * <p>It is written after each fsync but never fsynced itself: after a power cut it may be too low,
  * but never too high. Two slots are written alternately, because a kill can tear one. The file is
  * mapped, so that a write costs no system call.
  */
@@ -60,7 +60,7 @@ final class DurableMark implements AutoCloseable {
     slot = 1 - slot;
   }
 
-  /** Returns how far the segment is known to have been forced; 0 if nothing is known. */
+  /** Returns how far the segment is known to have been fsynced; 0 if nothing is known. */
   static long read(Path directory, SegmentInfo segment) throws IOException {
     Path file = directory.resolve(NAME);
     if (Files.notExists(file)) {

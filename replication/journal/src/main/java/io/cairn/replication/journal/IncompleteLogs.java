@@ -9,7 +9,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The logs whose open segment may lack records that only the {@link SharedJournal} had. Any thread.
+ * The logs whose open segment may lack records that only the {@link SharedJournal} had. Thread-safe.
  *
  * <p>While the old journal exists, each start checks it again, so a transient error leaves no trace.
  * Before it is deleted, each of these logs gets a note in its directory.
@@ -52,7 +52,7 @@ final class IncompleteLogs {
   synchronized void remove(Path log) throws IOException {
     causes.remove(log);
     if (Files.exists(log.resolve(NOTE))) {
-      DurableFiles.delete(log.resolve(NOTE)); // the next segment forces the directory first
+      DurableFiles.delete(log.resolve(NOTE)); // the next segment fsyncs the directory first
     }
   }
 }

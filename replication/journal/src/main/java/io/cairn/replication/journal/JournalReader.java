@@ -39,7 +39,7 @@ final class JournalReader {
   static final int HEADER_BYTES = 20;
 
   /** An open segment's file has at least two blocks after its records, until it is sealed. */
-  private static final int LEAST_TAIL_BYTES = 2 << 20;
+  private static final int MIN_TAIL_BYTES = 2 << 20;
 
   private static final Logger LOG = LoggerFactory.getLogger(JournalReader.class);
 
@@ -101,7 +101,7 @@ final class JournalReader {
   }
 
   /**
-   * Writes the journal's copies for each open segment into that segment's file, and forces it.
+   * Writes the journal's copies for each open segment into that segment's file, and fsyncs it.
    *
    * @param incomplete receives the logs that may still lack records
    */
@@ -134,7 +134,7 @@ final class JournalReader {
             @Override
             public void onCopy(long salt, long position, ByteBuffer bytes) throws IOException {
               Target target = targets.get(salt);
-              if (target != null) { // else its segment was sealed, so it was forced before
+              if (target != null) { // else its segment was sealed, so it was fsynced before
                 try {
                   target.write(position, bytes, disk);
                 } catch (LogCorruptedException damaged) {
@@ -154,7 +154,7 @@ final class JournalReader {
           });
       for (Target target : targets.values()) {
         if (target.isWritten) {
-          disk.force(target.channel, target.file, true);
+          disk.fsync(target.channel, target.file, true);
         }
         if (target.gap != null && !target.reachesProof()) {
           incomplete.add(target.log, target.gap);
@@ -260,7 +260,7 @@ final class JournalReader {
     long end = at.endPosition();
     long bytes = window.fileBytes();
     return window.badEnd() > end
-        || (bytes - end < LEAST_TAIL_BYTES
+        || (bytes - end < MIN_TAIL_BYTES
             && (end == 0 || bytes % Disk.PAGE_BYTES != 0 || at.isTorn()));
   }
 

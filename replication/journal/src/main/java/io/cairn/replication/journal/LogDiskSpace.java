@@ -6,12 +6,12 @@ import io.cairn.replication.core.log.ReplicaLog.LogFullException;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** Compares the free space of a log's disk with the reserve that the log keeps. Any thread. */
+/** Compares the free space of a log's disk with the reserve that the log keeps. Thread-safe. */
 record LogDiskSpace(Path directory, long reserveBytes, Disk disk, LogMaintenance shared)
     implements DiskErrors.Room {
 
   /** A disk with less is full, however small the reserve is. */
-  private static final long LEAST_BYTES = 1 << 20;
+  private static final long MIN_BYTES = 1 << 20;
 
   /** Work that takes disk space. After a failure it has changed nothing that the log relies on. */
   interface Allocation<T> {
@@ -50,7 +50,7 @@ record LogDiskSpace(Path directory, long reserveBytes, Disk disk, LogMaintenance
         return work.run();
       } catch (IOException failed) {
         if (DiskErrors.SYSTEM.isFull(
-            isFirst ? null : failed, this, Math.max(LEAST_BYTES, reserveBytes))) {
+            isFirst ? null : failed, this, Math.max(MIN_BYTES, reserveBytes))) {
           throw new LogFullException("the disk of " + directory + " is full: " + failed, failed);
         }
         if (!isFirst) {

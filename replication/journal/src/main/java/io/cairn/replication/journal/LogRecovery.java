@@ -62,13 +62,13 @@ record LogRecovery(Path directory, Disk disk) {
   }
 
   private Manifest begin() throws IOException {
-    DurableFiles.createUnforcedDirectory(directory);
+    DurableFiles.createDirectoryWithoutFsync(directory);
     checkHasNoSegment(directory);
     Manifest manifest = Manifest.empty();
     ManifestFile.write(directory, manifest, disk);
     Path parent = directory.toAbsolutePath().getParent();
     if (parent != null) {
-      disk.forceDirectory(parent);
+      disk.fsyncDirectory(parent);
     }
     return manifest;
   }
@@ -98,7 +98,7 @@ record LogRecovery(Path directory, Disk disk) {
       if (name.startsWith(ChronicleLog.PREPARED_PREFIX)) {
         DurableFiles.delete(path);
       } else if (isSegment(path) && !kept.contains(name)) {
-        disk.forceDirectory(directory); // else a power cut may bring back a manifest that names it
+        disk.fsyncDirectory(directory); // else a power cut may bring back a manifest that names it
         DurableFiles.delete(path);
       }
     }
@@ -166,10 +166,10 @@ record LogRecovery(Path directory, Disk disk) {
   }
 
   /**
-   * Finds the end of the unbroken chain of records, and forces all records to disk.
+   * Finds the end of the unbroken chain of records, and fsyncs all records.
    *
-   * <p>The records read here may be in memory only, and a force alone does not change that. After a
-   * failed force, Linux considers the pages written, and the next force succeeds without writing.
+   * <p>The records read here may be in memory only, and an fsync alone does not change that. After a
+   * failed fsync, Linux considers the pages written, and the next fsync succeeds without writing.
    * So every record that is not known to be on disk is written again, after it was found intact.
    *
    * @throws LogCorruptedException if a record that was on disk is missing or damaged
@@ -210,9 +210,9 @@ record LogRecovery(Path directory, Disk disk) {
           records,
           cursor.nextOffset(),
           cursor.recordsBeyond());
-      disk.force(channel, file, true);
-      disk.forceDirectory(path);
-      disk.forceDirectory(directory);
+      disk.fsync(channel, file, true);
+      disk.fsyncDirectory(path);
+      disk.fsyncDirectory(directory);
       return new Seal(cursor.nextOffset(), cursor.endPosition(), cursor.lastCrc());
     }
   }

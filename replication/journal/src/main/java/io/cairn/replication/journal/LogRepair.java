@@ -109,8 +109,8 @@ public final class LogRepair {
    * Lets the log begin after the last damage below the stored offset.
    *
    * @param storedOffset the store has all operations below it in its files
-   * @param acceptsLoss true to end the log before any later damage, which may lose confirmed writes
-   * @return null if nothing was changed, because no damage was found or a confirmed write could be
+   * @param acceptsLoss true to end the log before any later damage, which may lose acknowledged writes
+   * @return null if nothing was changed, because no damage was found or an acknowledged write could be
    *     lost
    */
   public @Nullable Result repairOrNull(long storedOffset, boolean acceptsLoss) throws IOException {
@@ -199,7 +199,7 @@ public final class LogRepair {
     return new Survey(chains, seal.endOffset());
   }
 
-  /** Writes the records of a chain into a new sealed segment, and forces that. */
+  /** Writes the records of a chain into a new sealed segment, and fsyncs that. */
   private SegmentInfo copy(Chain chain, long number) throws IOException {
     SegmentInfo from = chain.segment;
     long base = chain.start.offset();
@@ -231,10 +231,10 @@ public final class LogRepair {
         disk.write(target, file, entry.put(record.bytes()).clear(), position);
         position += entry.capacity();
       }
-      disk.force(target, file, true);
+      disk.fsync(target, file, true);
     }
-    disk.forceDirectory(folder);
-    disk.forceDirectory(directory);
+    disk.fsyncDirectory(folder);
+    disk.fsyncDirectory(directory);
     return copy.sealed(new Seal(chain.end.endOffset(), position, chain.end.lastCrc()));
   }
 }

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The temporary file of the next write is filled with zeros in advance, so that a segment can be
  * sealed even if the disk is full by then.
  *
- * <p>A copy stands in for a damaged manifest. It is never forced, so it may be missing or torn. But
+ * <p>A copy stands in for a damaged manifest. It is never fsynced, so it may be missing or torn. But
  * it is never stale, because it is deleted before the manifest changes.
  */
 final class ManifestFile {
@@ -114,11 +114,11 @@ final class ManifestFile {
     try (FileChannel channel = open(temporary)) {
       disk.write(channel, temporary, ByteBuffer.wrap(bytes), 0);
       channel.truncate(bytes.length);
-      disk.force(channel, temporary, true);
+      disk.fsync(channel, temporary, true);
     }
     DurableFiles.delete(directory.resolve(COPY));
-    DurableFiles.moveUnforced(temporary, directory.resolve(NAME));
-    disk.forceDirectory(directory);
+    DurableFiles.moveWithoutFsync(temporary, directory.resolve(NAME));
+    disk.fsyncDirectory(directory);
     writeQuietly(temporary, ByteBuffer.allocate(Math.max(SPARE_BYTES, 2 * bytes.length)), disk);
     writeQuietly(directory.resolve(COPY), ByteBuffer.wrap(bytes), disk);
   }

@@ -35,7 +35,7 @@ final class NewEntries {
 
   /** True if there are entries, and few enough that writing them twice, also to the journal, is worthwhile. */
   boolean suitJournal() {
-    return bytes > 0 && bytes <= SharedJournal.MOST_BYTES_OF_A_LOG;
+    return bytes > 0 && bytes <= SharedJournal.MAX_BYTES_OF_A_LOG;
   }
 
   /** The space that {@link #writeTo} takes. */

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RecentRecords {
   private static final int FIRST_SLOTS = 1 << 6;
-  private static final int MOST_SLOTS = 1 << 14;
+  private static final int MAX_SLOTS = 1 << 14;
 
   /** Only the log thread changes a ring. Any thread may replace it by an empty one. */
   private volatile Ring ring = new Ring(FIRST_SLOTS);
@@ -24,7 +24,7 @@ final class RecentRecords {
   }
 
   /**
-   * Changes the limit. Drops all records if they far exceed it: an idle log adds none. Any thread.
+   * Changes the limit. Drops all records if they far exceed it: an idle log adds none. May be called from any thread.
    */
   void limit(long newLimitBytes) {
     limitBytes = newLimitBytes;
@@ -36,7 +36,7 @@ final class RecentRecords {
   void add(LogRecord record) {
     Ring now = ring;
     long room = limitBytes - record.lengthBytes();
-    while (now.size() > 0 && (now.bytes.get() > room || now.size() == MOST_SLOTS)) {
+    while (now.size() > 0 && (now.bytes.get() > room || now.size() == MAX_SLOTS)) {
       now.dropFirst();
     }
     if (room < 0) {

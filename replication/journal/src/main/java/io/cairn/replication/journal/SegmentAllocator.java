@@ -19,11 +19,11 @@ final class SegmentAllocator implements AutoCloseable {
   /** A tick preallocates more space once the log has grown by this many bytes. */
   private static final long TOP_UP_BYTES = 64 << 10;
 
-  private static final long LEAST_AHEAD_BYTES = 1 << 20;
+  private static final long MIN_AHEAD_BYTES = 1 << 20;
   private static final long STEP_BYTES = 4 << 20;
 
-  /** The minimum that all logs together preallocate. With many logs, each has less than {@link #LEAST_AHEAD_BYTES}. */
-  private static final long LEAST_AHEAD_OF_ALL_BYTES = 32 << 20;
+  /** The minimum that all logs together preallocate. With many logs, each has less than {@link #MIN_AHEAD_BYTES}. */
+  private static final long MIN_AHEAD_OF_ALL_BYTES = 32 << 20;
 
   /**
    * How long after a segment becomes active the next one is filled. The delay keeps the disk free
@@ -113,7 +113,7 @@ final class SegmentAllocator implements AutoCloseable {
     later(() -> {
       synchronized (preparing) {
         try {
-          if (!closing && shared.usableBytes() >= LEAST_AHEAD_BYTES) {
+          if (!closing && shared.usableBytes() >= MIN_AHEAD_BYTES) {
             SegmentTemplate.of(directory, options, disk);
           }
         } catch (IOException full) {
@@ -124,7 +124,7 @@ final class SegmentAllocator implements AutoCloseable {
   }
 
   /**
-   * Takes the prepared segment, or creates one if none is ready. Log thread.
+   * Takes the prepared segment, or creates one if none is ready. Called on the log thread.
    *
    * @param recordBytes length of its first record. If that is too large for the current segments,
    *     the next ones are made larger too, because similar records will follow.
@@ -163,7 +163,7 @@ final class SegmentAllocator implements AutoCloseable {
     }
   }
 
-  /** Sets the active segment, in which space is preallocated; null for none. Log thread. */
+  /** Sets the active segment, in which space is preallocated; null for none. Called on the log thread. */
   void active(@Nullable ActiveSegment segment) {
     ActiveSegment before = active;
     if (before != null) {
@@ -177,13 +177,13 @@ final class SegmentAllocator implements AutoCloseable {
   }
 
   /**
-   * Starts a new epoch with little preallocated space. The epoch's first fsyncs would have to write all of it, while every client waits. No segment is active. Log thread.
+   * Starts a new epoch with little preallocated space. The epoch's first fsyncs would have to write all of it, while every client waits. No segment is active. Called on the log thread.
    */
   void onNewEpoch() {
     earlierEpochsBytes = appendedBytes;
   }
 
-  /** Deletes the prepared segment. No segment is active. Log thread. */
+  /** Deletes the prepared segment. No segment is active. Called on the log thread. */
   void rest() {
     resting = true;
     hasWrites = false;
@@ -202,7 +202,7 @@ final class SegmentAllocator implements AutoCloseable {
     }
   }
 
-  /** Called when a group of records has become durable. Log thread. */
+  /** Called when a group of records has become durable. Called on the log thread. */
   void onDurable(long groupBytes) {
     if (zeros.onGroup(groupBytes)) {
       wake();
@@ -342,26 +342,26 @@ final class SegmentAllocator implements AutoCloseable {
     long end = Math.max(leastAheadBytes(), zerosEnd);
     if (next != null && mayExtend(next, next.filledEnd(), end)) {
       next.fillTo(end);
-      forceFilled(next);
+      fsyncPreallocated(next);
     }
     if (next != null && mayExtend(next, next.ownedEnd(), wantedEnd)) {
       long filledEnd = next.filledEnd();
       next.allocateTo(wantedEnd);
       if (next.filledEnd() > filledEnd) {
-        forceFilled(next);
+        fsyncPreallocated(next);
       }
     }
   }
 
   /**
-   * Forces the preallocated pages, so that the first record need not wait for them. A failed force
+   * Fsyncs the preallocated pages, so that the first record need not wait for them. A failed fsync
    * is final, because the state of the disk is then unknown.
    */
-  private void forceFilled(ActiveSegment segment) {
+  private void fsyncPreallocated(ActiveSegment segment) {
     try {
-      segment.forceFilled();
+      segment.fsyncPreallocated();
     } catch (IOException e) {
-      log.fail("force of a segment ahead of its use failed: " + e, e);
+      log.fail("fsync of a segment ahead of its use failed: " + e, e);
     }
   }
 
@@ -376,7 +376,7 @@ final class SegmentAllocator implements AutoCloseable {
   }
 
   private long leastAheadBytes() {
-    return Math.min(LEAST_AHEAD_BYTES, share.of(LEAST_AHEAD_OF_ALL_BYTES));
+    return Math.min(MIN_AHEAD_BYTES, share.of(MIN_AHEAD_OF_ALL_BYTES));
   }
 
   private void claim(long bytes) {
@@ -384,7 +384,7 @@ final class SegmentAllocator implements AutoCloseable {
   }
 
   private boolean mayPrepare() {
-    return nowOrLater(shared.measureSpace() >= LEAST_AHEAD_BYTES);
+    return nowOrLater(shared.measureSpace() >= MIN_AHEAD_BYTES);
   }
 
   private boolean mayExtend(ActiveSegment segment, long end, long wantedEnd) {

@@ -27,7 +27,7 @@ final class SegmentCursor {
    * the value of a damaged record. They are the unwritten end of the file, which takes as long to
    * read as data.
    */
-  private static final int MOST_ZEROS = LogRecord.MAX_BYTES + Entry.OVERHEAD_BYTES;
+  private static final int MAX_ZEROS = LogRecord.MAX_BYTES + Entry.OVERHEAD_BYTES;
 
   /** Enough to get past any lost pages of Chronicle Queue. See {@link #searchBriefly}. */
   private static final int FEW_ZEROS = 1 << 20;
@@ -35,7 +35,7 @@ final class SegmentCursor {
   private final FileWindow window;
   private final SegmentInfo segment;
   private long limit;
-  private int mostZeros = MOST_ZEROS;
+  private int mostZeros = MAX_ZEROS;
 
   private long nextOffset;
   private int lastCrc;
@@ -88,7 +88,7 @@ final class SegmentCursor {
 
   /**
    * Ends each search much sooner. That misses no record of the chain, only the durable marks after
-   * a long stretch of zeros. So the caller must know from elsewhere how far the segment was forced.
+   * a long stretch of zeros. So the caller must know from elsewhere how far the segment was fsynced.
    */
   void searchBriefly() {
     mostZeros = FEW_ZEROS;

@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Forces the file of an {@link ActiveSegment}, for the log thread and for others at the same time.
+ * Fsyncs the file of an {@link ActiveSegment}, for the log thread and for others at the same time.
  * A failed fsync fails all of them permanently, because Linux reports the error to one caller only.
  */
 final class SegmentSyncer {
@@ -16,21 +16,21 @@ final class SegmentSyncer {
   private final FileChannel channel;
   private final @Nullable MappedByteBuffer mapping;
 
-  /** Held by the log thread while it forces. */
-  private final Object forcing = new Object();
+  /** Held by the log thread while it fsyncs. */
+  private final Object fsyncLock = new Object();
 
   /** The same for other threads. */
-  private final Object forcingAside = new Object();
+  private final Object backgroundFsyncLock = new Object();
 
   private volatile @Nullable IOException failure;
 
   /** All records before this position are on disk, and so are the header words between them. */
-  private volatile long forcedEnd;
+  private volatile long fsyncedEnd;
 
   private volatile boolean hasNewZeros;
 
   /**
-   * @param mapping valid until the channel is closed; null if only the whole file can be forced
+   * @param mapping valid until the channel is closed; null if only the whole file can be fsynced
    */
   SegmentSyncer(Disk disk, FileChannel channel, @Nullable MappedByteBuffer mapping) {
     this.disk = disk;
@@ -38,49 +38,49 @@ final class SegmentSyncer {
     this.mapping = mapping;
   }
 
-  long forcedEnd() {
-    return forcedEnd;
+  long fsyncedEnd() {
+    return fsyncedEnd;
   }
 
   /**
-   * Lets the next force take the whole file. Otherwise the file system would place each page of the
-   * zeros only when a record reaches it, and that force would wait for its metadata too.
+   * Lets the next fsync take the whole file. Otherwise the file system would place each page of the
+   * zeros only when a record reaches it, and that fsync would wait for its metadata too.
    */
   void onFilledAhead() {
     hasNewZeros = true;
   }
 
   /**
-   * Forces the entries up to this position. It skips what the library has changed before them, in
-   * its header and its index: no reader and no recovery uses that. Log thread.
+   * Fsyncs the entries up to this position. It skips what the library has changed before them, in
+   * its header and its index: no reader and no recovery uses that. Called on the log thread.
    */
-  void force(Path file, long end) throws IOException {
-    synchronized (forcing) {
-      forceOnce(file, hasNewZeros ? null : mapping, end);
+  void fsync(Path file, long end) throws IOException {
+    synchronized (fsyncLock) {
+      fsyncOnce(file, hasNewZeros ? null : mapping, end);
     }
-    synchronized (forcingAside) { // a concurrent force may have got the error
-      onForced(file, end);
+    synchronized (backgroundFsyncLock) { // a concurrent fsync may have got the error
+      onFsynced(file, end);
     }
   }
 
-  /** Forces the whole file, which has entries up to this position. Any thread. */
-  void forceAside(Path file, long end) throws IOException {
-    synchronized (forcingAside) {
-      forceOnce(file, null, end);
-      synchronized (forcing) { // the log thread's force may have got the error
-        onForced(file, end);
+  /** Fsyncs the whole file, which has entries up to this position. May be called from any thread. */
+  void fsyncInBackground(Path file, long end) throws IOException {
+    synchronized (backgroundFsyncLock) {
+      fsyncOnce(file, null, end);
+      synchronized (fsyncLock) { // the log thread's fsync may have got the error
+        onFsynced(file, end);
       }
     }
   }
 
-  private void forceOnce(Path file, @Nullable MappedByteBuffer pages, long end) throws IOException {
+  private void fsyncOnce(Path file, @Nullable MappedByteBuffer pages, long end) throws IOException {
     checkNoneFailed(file);
     try {
       if (pages == null) {
         hasNewZeros = false;
-        disk.force(channel, file, false);
+        disk.fsync(channel, file, false);
       } else {
-        disk.forcePages(channel, file, pages, (int) forcedEnd, (int) end);
+        disk.fsyncPages(channel, file, pages, (int) fsyncedEnd, (int) end);
         if (!channel.isOpen()) { // the addresses may have belonged to another file
           throw new ClosedChannelException();
         }
@@ -91,15 +91,15 @@ final class SegmentSyncer {
     }
   }
 
-  private void onForced(Path file, long end) throws IOException {
+  private void onFsynced(Path file, long end) throws IOException {
     checkNoneFailed(file);
-    forcedEnd = Math.max(forcedEnd, end);
+    fsyncedEnd = Math.max(fsyncedEnd, end);
   }
 
   private void checkNoneFailed(Path file) throws IOException {
     IOException failed = failure;
     if (failed != null) {
-      throw new IOException("a force of " + file + " has failed: " + failed.getMessage(), failed);
+      throw new IOException("an fsync of " + file + " has failed: " + failed.getMessage(), failed);
     }
   }
 }

@@ -33,7 +33,7 @@ record SegmentTemplate(byte[] metadata, byte[] cycle) {
   /** The templates that were made. A node needs one for its logs, and one for its journal. */
   private static final Map<Sizes, SegmentTemplate> KNOWN = new ConcurrentHashMap<>();
 
-  private static final int MOST_KNOWN = 16;
+  private static final int MAX_KNOWN = 16;
 
   /**
    * Returns the template for these options. The first time, it lets Chronicle Queue create the
@@ -46,7 +46,7 @@ record SegmentTemplate(byte[] metadata, byte[] cycle) {
     SegmentTemplate known = KNOWN.get(sizes);
     if (known == null) {
       known = make(log, options, disk);
-      if (KNOWN.size() >= MOST_KNOWN) {
+      if (KNOWN.size() >= MAX_KNOWN) {
         KNOWN.clear();
       }
       KNOWN.put(sizes, known);

@@ -163,7 +163,7 @@ final class SegmentWriter {
   }
 
   /**
-   * Forces and seals the active segment. If the process stops before the manifest is written, the
+   * Fsyncs and seals the active segment. If the process stops before the manifest is written, the
    * next start treats the segment as open and recovers it.
    */
   private void sealActive() throws IOException {
@@ -171,7 +171,7 @@ final class SegmentWriter {
     if (segment == null) {
       return;
     }
-    forceActive(true); // a sealed segment must not need the shared journal
+    fsyncActive(true); // a sealed segment must not need the shared journal
     active = null;
     allocator.active(null);
     SegmentList segments = contents.segments();
@@ -231,19 +231,19 @@ final class SegmentWriter {
     onceWritten.clear();
   }
 
-  void force() {
+  void fsync() {
     if (durableEndOffset < contents.endOffset()) {
-      failure.guard(() -> forceActive(false));
+      failure.guard(() -> fsyncActive(false));
     }
   }
 
   /**
-   * @param whole true to force the segment's own file even if the shared journal has its records
+   * @param whole true to fsync the segment's own file even if the shared journal has its records
    */
-  private void forceActive(boolean whole) throws IOException {
+  private void fsyncActive(boolean whole) throws IOException {
     ActiveSegment segment = active;
-    if (segment != null && (!newEntries.isEmpty() || (whole && !segment.isForced()))) {
-      segment.force();
+    if (segment != null && (!newEntries.isEmpty() || (whole && !segment.isFsynced()))) {
+      segment.fsync();
       checkUsable();
       onDurable();
     }
@@ -264,7 +264,7 @@ final class SegmentWriter {
 
   void truncate(long newEndOffset) {
     // The search may meet damage and end this log. The shared journal must not be left to keep it.
-    failure.guard(() -> forceActive(true));
+    failure.guard(() -> fsyncActive(true));
     Seal cut = findCutOrNull(newEndOffset);
     failure.guard(() -> {
       sealActive();

@@ -26,16 +26,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The journal of a node: it makes the newest records of all logs durable with one force. It is a
+ * The journal of a node: it makes the newest records of all logs durable with one fsync. It is a
  * {@link ChronicleLog} itself, whose records hold copies of the logs' entries.
  *
- * <p>Each log's own file has its entries as well, and is <em>settled</em> (forced) before the
+ * <p>Each log's own file has its entries as well, and is <em>settled</em> (fsynced) before the
  * journal forgets them. So the journal is only read after a crash, by {@link JournalReader}. An
- * error here costs only speed: each log then forces its own file.
+ * error here costs only speed: each log then fsyncs its own file.
  */
 public final class SharedJournal implements AutoCloseable {
-  /** A log with more new bytes than this forces its own file, instead of writing them twice. */
-  public static final int MOST_BYTES_OF_A_LOG = 64 << 10;
+  /** A log with more new bytes than this fsyncs its own file, instead of writing them twice. */
+  public static final int MAX_BYTES_OF_A_LOG = 64 << 10;
 
   static final String QUEUE = "queue";
 
@@ -47,7 +47,7 @@ public final class SharedJournal implements AutoCloseable {
   private static final long FULL_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** With more segments the journal pauses, until the logs are settled. */
-  private static final int MOST_SEGMENTS = 3;
+  private static final int MAX_SEGMENTS = 3;
 
   private final Path directory;
   private final JournalOptions options;
@@ -144,7 +144,7 @@ public final class SharedJournal implements AutoCloseable {
     return maintenance;
   }
 
-  /** Called before a log starts a segment. Deletes the files of an earlier process. Any thread. */
+  /** Called before a log starts a segment. Deletes the files of an earlier process. May be called from any thread. */
   void onNewSegment() {
     if (hasOldFiles) {
       deleteOldFiles();
@@ -167,11 +167,10 @@ public final class SharedJournal implements AutoCloseable {
   }
 
   /**
-   * Makes the newest records of several logs durable together. Call {@link ReplicaLog#force} for
-   * each of them afterwards: it forces what was not written here, and nothing else.
+   * Makes the newest records of several logs durable together. Call {@link ReplicaLog#fsync} for
+   * each of them afterwards: it fsyncs what was not written here, and nothing else.
    *
-   * <p>The calling thread must be the only one that uses these logs meanwhile. One thread at a
-   * time.
+   * <p>The calling thread must be the only one that uses these logs meanwhile. Only one thread at a time may call it.
    *
    * @param logs opened with this journal
    */
@@ -198,7 +197,7 @@ public final class SharedJournal implements AutoCloseable {
     }
   }
 
-  /** A single log forces its own file just as fast, unless earlier records still wait in it. */
+  /** A single log fsyncs its own file just as fast, unless earlier records still wait in it. */
   private boolean isWorthIt() {
     return group.size() > 1 || (group.size() == 1 && unsettled.contains(group.getFirst().active()));
   }
@@ -210,7 +209,7 @@ public final class SharedJournal implements AutoCloseable {
     }
     // The disk's reserve is for the logs' own files.
     if (group.getFirst().space() != LogSpace.AVAILABLE
-        || (target != null && target.segments().size() > MOST_SEGMENTS)) {
+        || (target != null && target.segments().size() > MAX_SEGMENTS)) {
       return;
     }
     target = target == null ? openQueue() : target;
@@ -222,7 +221,7 @@ public final class SharedJournal implements AutoCloseable {
       log.newEntries().writeTo(copies, log.active().salt(), log.durableEndOffset());
     }
     appendCopies(target);
-    target.force();
+    target.fsync();
     for (int i = 0; i < group.size(); i++) {
       unsettled.add(group.get(i).active());
       group.get(i).onDurable();
@@ -232,15 +231,15 @@ public final class SharedJournal implements AutoCloseable {
   /** Creates the queue. Nothing depends on it yet, so any failure only pauses the journal. */
   private ChronicleLog openQueue() {
     try {
-      DurableFiles.createUnforcedDirectory(directory);
+      DurableFiles.createDirectoryWithoutFsync(directory);
       new LogRecovery(directory.resolve(QUEUE), disk).recover();
       // After a failed attempt, the queue exists but may not be on disk.
       for (Path folder : List.of(directory.resolve(QUEUE), directory, parent())) {
-        disk.forceDirectory(folder);
+        disk.fsyncDirectory(folder);
       }
       DurableFiles.open(useMark(directory), StandardOpenOption.CREATE, StandardOpenOption.WRITE)
           .close();
-      disk.forceDirectory(parent());
+      disk.fsyncDirectory(parent());
       ChronicleLog opened =
           ChronicleLog.open(directory.resolve(QUEUE), options, null, maintenance, disk);
       queue = opened;
@@ -275,7 +274,7 @@ public final class SharedJournal implements AutoCloseable {
     }
   }
 
-  /** Forces the logs' own files in the background. Then the journal may begin at this offset. */
+  /** Fsyncs the logs' own files in the background. Then the journal may begin at this offset. */
   private void settle(long endOffset) {
     Set<ActiveSegment> segments = unsettled;
     unsettled = new HashSet<>();
@@ -306,15 +305,15 @@ public final class SharedJournal implements AutoCloseable {
 
   private void deleteFiles() throws IOException {
     DurableFiles.delete(useMark(directory));
-    disk.forceDirectory(parent());
+    disk.fsyncDirectory(parent());
     for (Path path : PlainJournal.filesIn(directory)) {
       DurableFiles.delete(path);
     }
     Path spent = directory.resolve(SPENT);
     DurableFiles.delete(spent);
     if (Files.exists(directory.resolve(QUEUE))) {
-      DurableFiles.moveUnforced(directory.resolve(QUEUE), spent);
-      disk.forceDirectory(directory);
+      DurableFiles.moveWithoutFsync(directory.resolve(QUEUE), spent);
+      disk.fsyncDirectory(directory);
       DurableFiles.delete(spent);
     }
   }
@@ -328,7 +327,7 @@ public final class SharedJournal implements AutoCloseable {
     queue = null;
     if (used != null) {
       used.release();
-      if (!mustStay && unsettled.stream().allMatch(ActiveSegment::isForced)) {
+      if (!mustStay && unsettled.stream().allMatch(ActiveSegment::isFsynced)) {
         deleteFiles();
       }
     }

@@ -137,7 +137,7 @@ final class ActiveSegmentTest {
   }
 
   /**
-   * A force writes every page that the kernel considers dirty, perhaps far more than the record.
+   * An fsync writes every page that the kernel considers dirty, perhaps far more than the record.
    */
   @Test
   void aSmallRecordMakesFewPagesDirty() throws IOException {
@@ -148,7 +148,7 @@ final class ActiveSegmentTest {
       long before = dirtiedBytes();
       for (int i = 0; i < records; i++) {
         segment.append(record, 0);
-        segment.force();
+        segment.fsync();
       }
       assertThat((dirtiedBytes() - before) / records).isLessThan(2L * OS.pageSize());
     }
@@ -167,12 +167,12 @@ final class ActiveSegmentTest {
     JournalOptions options = new JournalOptions(16 << 20, 4 << 20, 0, 1 << 20, 128 << 10, 0);
     try (ActiveSegment segment = createOnDisk(options)) {
       segment.fillTo(Long.MAX_VALUE);
-      segment.forceFilled();
+      segment.fsyncPreallocated();
       dropFromCache(Segment.cycleFile(directory));
       long before = dirtiedBytes();
       for (int i = 0; i < records; i++) {
         segment.append(record, 0);
-        segment.force();
+        segment.fsync();
       }
       assertThat((dirtiedBytes() - before) / records).isLessThan(2L * OS.pageSize());
     }
@@ -187,7 +187,7 @@ final class ActiveSegmentTest {
     assumeTrue(dd.waitFor() == 0, "only GNU dd drops a file from the cache: " + said);
   }
 
-  /** Uses the real disk, because the disk of the other tests forces nothing. */
+  /** Uses the real disk, because the disk of the other tests fsyncs nothing. */
   private ActiveSegment createOnDisk(JournalOptions options) throws IOException {
     SegmentTemplate template = SegmentTemplate.of(root, options, Disk.SYSTEM);
     return ActiveSegment.create(root, directory, template, options, Disk.SYSTEM);

@@ -21,7 +21,7 @@ final class ChildProgram {
         for (int i = random.nextInt(8); i >= 0; i--) {
           TestLogs.append(log, epoch, valueBytes(log.endOffset()));
         }
-        log.force();
+        log.fsync();
         System.out.println(log.durableEndOffset());
       }
       System.out.println(TestLogs.read(log, first).size() + " records read");

@@ -19,12 +19,12 @@ import net.jqwik.api.ShrinkingMode;
 import net.jqwik.api.constraints.IntRange;
 
 /**
- * Runs random histories with kills, power cuts and failed forces, and compares the log to a list.
+ * Runs random histories with kills, power cuts and failed fsyncs, and compares the log to a list.
  */
 final class ChronicleLogProperties {
 
   @Property(tries = 60, shrinking = ShrinkingMode.OFF)
-  void aLogKeepsWhatItForcedThroughEveryPowerCut(
+  void aLogKeepsWhatItFsyncedThroughEveryPowerCut(
       @ForAll long seed, @ForAll @IntRange(min = 10, max = 60) int steps) throws IOException {
     Path directory = MemoryFolders.create("cairn-log-properties");
     try (Life life = new Life(directory, new Random(seed))) {
@@ -65,10 +65,10 @@ final class ChronicleLogProperties {
         case 1, 2 -> reopen(End.POWER_CUT);
         case 3 -> reopen(End.CLOSE);
         case 4 -> reopen(End.KILL);
-        case 5 -> reopen(End.FAILED_FORCE);
+        case 5 -> reopen(End.FAILED_FSYNC);
         case 6, 7 -> truncate();
         case 8 -> trim();
-        case 9, 10, 11 -> log.force();
+        case 9, 10, 11 -> log.fsync();
         case 12 -> log.rest();
         default -> append();
       }
@@ -143,7 +143,7 @@ final class ChronicleLogProperties {
     }
 
     private void trim() {
-      log.force();
+      log.fsync();
       log.trim(log.startOffset() + random.nextInt((int) (modelEnd() - log.startOffset()) + 1));
       long start = log.startOffset();
       while (!model.isEmpty() && model.getFirst().endOffset() <= start) {
@@ -156,11 +156,11 @@ final class ChronicleLogProperties {
       }
     }
 
-    /** The ways in which a process may end. Only a power cut loses what is not forced. */
+    /** The ways in which a process may end. Only a power cut loses what is not fsynced. */
     enum End {
       CLOSE,
       KILL,
-      FAILED_FORCE,
+      FAILED_FSYNC,
       POWER_CUT
     }
 
@@ -183,13 +183,13 @@ final class ChronicleLogProperties {
           disk = CrashDisk.of(directory);
         }
         case CLOSE -> log.close();
-        case KILL, FAILED_FORCE -> {
-          disk.failNextForce(how == End.FAILED_FORCE);
-          if (how == End.FAILED_FORCE) {
-            forceOrFail();
+        case KILL, FAILED_FSYNC -> {
+          disk.failNextFsync(how == End.FAILED_FSYNC);
+          if (how == End.FAILED_FSYNC) {
+            fsyncOrFail();
           }
           log.abandon();
-          disk.failNextForce(false);
+          disk.failNextFsync(false);
         }
       }
       log = ChronicleLog.open(directory, TestLogs.SMALL, null, disk);
@@ -210,9 +210,9 @@ final class ChronicleLogProperties {
       assertThat(summary.lastEpoch()).isEqualTo(log.lastEpoch());
     }
 
-    private void forceOrFail() {
+    private void fsyncOrFail() {
       try {
-        log.force();
+        log.fsync();
       } catch (ReplicaLog.LogFailedException e) {
         // As planned.
       }

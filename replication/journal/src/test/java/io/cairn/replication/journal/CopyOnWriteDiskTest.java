@@ -82,7 +82,7 @@ final class CopyOnWriteDiskTest {
       appended.add(TestLogs.next(log, 100));
       log.append(appended.getLast());
     }
-    log.force();
+    log.fsync();
     durable.addAll(appended);
   }
 }

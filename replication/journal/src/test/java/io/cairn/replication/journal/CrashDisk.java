@@ -21,31 +21,31 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A disk that remembers what was forced, and can create the directory that a power cut would leave.
- * Each sector and each directory then has, at random, its last forced or its current contents.
- * After a failed force, later forces skip the pages that it should have written.
+ * A disk that remembers what was fsynced, and can create the directory that a power cut would leave.
+ * Each sector and each directory then has, at random, its last fsynced or its current contents.
+ * After a failed fsync, later fsyncs skip the pages that it should have written.
  */
 final class CrashDisk implements Disk, AutoCloseable {
   private static final int PAGE_BYTES = 4096;
   private static final int SECTOR_BYTES = 512;
 
-  private final Map<Object, byte[]> forcedFiles = new HashMap<>();
-  private final Map<Object, Map<String, Object>> forcedDirectories = new HashMap<>();
+  private final Map<Object, byte[]> fsyncedFiles = new HashMap<>();
+  private final Map<Object, Map<String, Object>> fsyncedDirectories = new HashMap<>();
 
   /**
-   * All known directories, including those that were deleted before anything in them was forced.
+   * All known directories, including those that were deleted before anything in them was fsynced.
    */
   private final Set<Object> directories = new HashSet<>();
 
   /** Open files, so that no file number is reused and deleted files can still be read. */
   private final Map<Object, FileChannel> seen = new HashMap<>();
 
-  /** Contents of a file when a force of it failed, and the pages written since. */
+  /** Contents of a file when an fsync of it failed, and the pages written since. */
   private final Map<Object, Forgotten> forgotten = new HashMap<>();
 
   private record Forgotten(byte[] bytes, BitSet writtenSince) {}
 
-  private boolean forceFails;
+  private boolean fsyncFails;
   private boolean dead;
 
   /**
@@ -53,66 +53,66 @@ final class CrashDisk implements Disk, AutoCloseable {
    */
   private int usesLeft = Integer.MAX_VALUE;
 
-  /** Creates a disk on which everything in the directory is already forced. */
+  /** Creates a disk on which everything in the directory is already fsynced. */
   static CrashDisk of(Path directory) throws IOException {
     CrashDisk disk = new CrashDisk();
-    disk.forceAll(directory);
+    disk.fsyncAll(directory);
     return disk;
   }
 
-  private void forceAll(Path directory) throws IOException {
+  private void fsyncAll(Path directory) throws IOException {
     for (Path path : DurableFiles.list(directory)) {
       if (Files.isDirectory(path)) {
-        forceAll(path);
+        fsyncAll(path);
       } else {
-        forcedFiles.put(key(path), read(path));
+        fsyncedFiles.put(key(path), read(path));
       }
     }
-    forcedDirectories.put(key(directory), namesIn(directory));
+    fsyncedDirectories.put(key(directory), namesIn(directory));
   }
 
   @Override
-  public synchronized void force(FileChannel channel, Path file, boolean metadata)
+  public synchronized void fsync(FileChannel channel, Path file, boolean metadata)
       throws IOException {
     checkAlive();
     Object key = key(file);
-    forcedFiles.put(key, readForForce(key, file));
+    fsyncedFiles.put(key, readForFsync(key, file));
   }
 
   /** Keeps exactly the bytes that are named, which is less than a kernel does. */
   @Override
-  public synchronized void forcePages(
+  public synchronized void fsyncPages(
       FileChannel channel, Path file, MappedByteBuffer mapping, int start, int end)
       throws IOException {
     checkAlive();
     Object key = key(file);
-    byte[] now = readForForce(key, file);
-    byte[] forced = Arrays.copyOf(forcedFiles.getOrDefault(key, new byte[0]), now.length);
-    System.arraycopy(now, start, forced, start, end - start);
-    forcedFiles.put(key, forced);
+    byte[] now = readForFsync(key, file);
+    byte[] fsynced = Arrays.copyOf(fsyncedFiles.getOrDefault(key, new byte[0]), now.length);
+    System.arraycopy(now, start, fsynced, start, end - start);
+    fsyncedFiles.put(key, fsynced);
   }
 
-  private byte[] readForForce(Object key, Path file) throws IOException {
+  private byte[] readForFsync(Object key, Path file) throws IOException {
     byte[] now = read(file);
-    if (forceFails) {
-      forceFails = false;
+    if (fsyncFails) {
+      fsyncFails = false;
       forgotten.put(key, new Forgotten(now, new BitSet()));
       throw new IOException("Input/output error");
     }
     return withoutForgotten(key, now);
   }
 
-  /** Returns what a file contains after a power cut that keeps nothing unforced. */
-  synchronized byte[] forcedBytes(Path file) throws IOException {
-    return forcedFiles.getOrDefault(key(file), new byte[0]);
+  /** Returns what a file contains after a power cut that keeps nothing unsynced. */
+  synchronized byte[] fsyncedBytes(Path file) throws IOException {
+    return fsyncedFiles.getOrDefault(key(file), new byte[0]);
   }
 
   /**
-   * Makes the next force fail as it does on Linux: the pages count as written, and later forces
+   * Makes the next fsync fail as it does on Linux: the pages count as written, and later fsyncs
    * skip them until they are written again.
    */
-  synchronized void failNextForce(boolean fails) {
-    forceFails = fails;
+  synchronized void failNextFsync(boolean fails) {
+    fsyncFails = fails;
   }
 
   private byte[] withoutForgotten(Object key, byte[] now) {
@@ -120,22 +120,22 @@ final class CrashDisk implements Disk, AutoCloseable {
     if (lost == null) {
       return now;
     }
-    byte[] forced = Arrays.copyOf(forcedFiles.getOrDefault(key, new byte[0]), now.length);
+    byte[] fsynced = Arrays.copyOf(fsyncedFiles.getOrDefault(key, new byte[0]), now.length);
     byte[] before = Arrays.copyOf(lost.bytes, now.length);
     for (int at = 0; at < now.length; at += PAGE_BYTES) {
       int end = Math.min(now.length, at + PAGE_BYTES);
       boolean dirty = lost.writtenSince.get(at / PAGE_BYTES);
       if (dirty || !Arrays.equals(now, at, end, before, at, end)) {
-        System.arraycopy(now, at, forced, at, end - at);
+        System.arraycopy(now, at, fsynced, at, end - at);
       }
     }
-    return forced;
+    return fsynced;
   }
 
   @Override
-  public synchronized void forceDirectory(Path directory) throws IOException {
+  public synchronized void fsyncDirectory(Path directory) throws IOException {
     checkAlive();
-    forcedDirectories.put(key(directory), namesIn(directory));
+    fsyncedDirectories.put(key(directory), namesIn(directory));
   }
 
   @Override
@@ -144,7 +144,7 @@ final class CrashDisk implements Disk, AutoCloseable {
       throws IOException {
     checkAlive();
     // The log may rename a segment's directory while the background thread fills it. The path
-    // matters only after a failed force, when no new segment is started.
+    // matters only after a failed fsync, when no new segment is started.
     Forgotten lost = forgotten.isEmpty() ? null : forgotten.get(key(file));
     if (lost != null && bytes.hasRemaining()) {
       long last = position + bytes.remaining() - 1;
@@ -218,8 +218,8 @@ final class CrashDisk implements Disk, AutoCloseable {
     dead = true;
     Files.createDirectories(copy);
     Map<String, Object> now = namesIn(directory);
-    Map<String, Object> forced = forcedDirectories.getOrDefault(key(directory), Map.of());
-    Map<Object, Map<String, Object>> insides = new HashMap<>(forcedDirectories);
+    Map<String, Object> fsynced = fsyncedDirectories.getOrDefault(key(directory), Map.of());
+    Map<Object, Map<String, Object>> insides = new HashMap<>(fsyncedDirectories);
     for (Map.Entry<String, Object> name : now.entrySet()) {
       Path path = directory.resolve(name.getKey());
       if (Files.isDirectory(path)) {
@@ -227,7 +227,7 @@ final class CrashDisk implements Disk, AutoCloseable {
             name.getValue(), namesIn(path), (old, current) -> random.nextBoolean() ? old : current);
       }
     }
-    leave(random.nextBoolean() ? forced : now, insides, copy, random);
+    leave(random.nextBoolean() ? fsynced : now, insides, copy, random);
   }
 
   private void leave(
@@ -240,7 +240,7 @@ final class CrashDisk implements Disk, AutoCloseable {
         Files.createDirectories(target);
         leave(inside == null ? Map.of() : inside, insides, target, random);
       } else {
-        byte[] left = mix(forcedFiles.get(name.getValue()), now(name.getValue()), random);
+        byte[] left = mix(fsyncedFiles.get(name.getValue()), now(name.getValue()), random);
         Files.write(target, left);
       }
     }
@@ -256,8 +256,8 @@ final class CrashDisk implements Disk, AutoCloseable {
     return bytes.array();
   }
 
-  private static byte[] mix(byte @Nullable [] forced, byte[] now, Random random) {
-    byte[] old = forced == null ? new byte[0] : forced;
+  private static byte[] mix(byte @Nullable [] fsynced, byte[] now, Random random) {
+    byte[] old = fsynced == null ? new byte[0] : fsynced;
     byte[] mixed = new byte[random.nextBoolean() ? old.length : now.length];
     int newPerMille = random.nextInt(4) * 333;
     boolean torn = random.nextBoolean();

@@ -77,13 +77,13 @@ final class CutsTest {
 
   /** The file of the {@link DurableMark} may still refer to the segment that was cut off. */
   @Test
-  void whatWasForcedBeforeACutIsNotMissedAfterIt() throws IOException {
+  void whatWasFsyncedBeforeACutIsNotMissedAfterIt() throws IOException {
     Path killed = root.resolve("killed");
     try (ChronicleLog log = open()) {
       for (int i = 0; i < 10; i++) {
         TestLogs.append(log, 1, 10);
       }
-      log.force();
+      log.fsync();
       Path cut = log.segments().get(0).directory();
       log.truncate(0);
       TestLogs.append(log, 1, 10);
@@ -136,7 +136,7 @@ final class CutsTest {
       for (int i = 0; i < 5; i++) {
         TestLogs.append(log, 1, 1_000);
       }
-      log.force();
+      log.fsync();
     }
     ChronicleLog log = open();
     Path file = log.segments().get(0).file();
@@ -175,8 +175,8 @@ final class CutsTest {
       }
     }
 
-    void force() {
-      log.force();
+    void fsync() {
+      log.fsync();
       durable = held.size();
     }
 
@@ -255,7 +255,7 @@ final class CutsTest {
     TestLogs.append(log, 100);
     log.truncate(end);
     LogRecord record = TestLogs.append(log, 200);
-    log.force();
+    log.fsync();
     assertThat(TestLogs.read(log, end)).hasSize(1).allMatch(r -> r.crc() == record.crc());
   }
 
@@ -268,7 +268,7 @@ final class CutsTest {
           for (int round = 0; round < 2; round++) {
             life.append(2, 3);
             if (round == 0) {
-              life.force();
+              life.fsync();
             }
             life.append(2 + round, 2);
             life.truncate(2);
@@ -276,7 +276,7 @@ final class CutsTest {
           life.append(2, 1);
           life.truncate(0);
           life.append(2, 1);
-          life.force();
+          life.fsync();
         });
   }
 
@@ -286,13 +286,13 @@ final class CutsTest {
         30,
         life -> {
           life.append(1, 3);
-          life.force();
+          life.fsync();
           life.append(2, 2);
           life.reset(100);
           life.append(2, 2);
           life.reset(100);
           life.append(2, 2);
-          life.force();
+          life.fsync();
           life.reset(3);
         });
   }

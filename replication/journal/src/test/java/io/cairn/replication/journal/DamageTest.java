@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 final class DamageTest {
   private static final int RECORDS = 40;
-  private static final int UNFORCED = 1;
+  private static final int UNSYNCED = 1;
 
   @TempDir Path root;
   private Path killed;
@@ -38,7 +38,7 @@ final class DamageTest {
   private long end;
   private int copies;
 
-  /** Creates a log as a kill leaves it: all records but the last are forced. */
+  /** Creates a log as a kill leaves it: all records but the last are fsynced. */
   @BeforeEach
   void makeLog() throws IOException {
     Path directory = root.resolve("log");
@@ -46,8 +46,8 @@ final class DamageTest {
     try (ChronicleLog log = ChronicleLog.open(directory, TestLogs.SMALL, null, TestLogs.UNSAFE)) {
       for (int i = 0; i < RECORDS; i++) {
         written.add(TestLogs.append(log, 3, 100 + i));
-        if (i < RECORDS - UNFORCED) {
-          log.force();
+        if (i < RECORDS - UNSYNCED) {
+          log.fsync();
         }
       }
       TestLogs.copy(directory, killed);
@@ -172,7 +172,7 @@ final class DamageTest {
     ChronicleLog log = ChronicleLog.open(directory, options, null, TestLogs.UNSAFE);
     TestLogs.append(log, 100);
     log.append(TestLogs.nextWith(log, new byte[12 << 20]));
-    log.force();
+    log.fsync();
     TestLogs.append(log, 100);
     log.abandon();
     if (!markFileKept) {
@@ -204,7 +204,7 @@ final class DamageTest {
         System.arraycopy(forged, 0, value, shift, forged.length);
         host = log.endOffset();
         log.append(TestLogs.nextWith(log, value));
-        log.force();
+        log.fsync();
         TestLogs.append(log, 100);
         TestLogs.copy(directory, copy);
       }
@@ -247,7 +247,7 @@ final class DamageTest {
     long lastByte = last + Entry.OVERHEAD_BYTES + written.get(RECORDS - 1).lengthBytes();
     for (long at = last; at < lastByte; at++) {
       long from = at;
-      int expected = isZeroFrom(from, lastByte) ? RECORDS : RECORDS - UNFORCED;
+      int expected = isZeroFrom(from, lastByte) ? RECORDS : RECORDS - UNSYNCED;
       assertThat(recover(file -> zero(file, from, end))).hasSize(expected);
     }
   }
@@ -296,14 +296,14 @@ final class DamageTest {
   }
 
   @Test
-  void aHoleInWhatWasNeverForcedIsATornTail() throws IOException {
-    Path directory = root.resolve("unforced");
-    Path copy = root.resolve("unforced-copy");
+  void aHoleInWhatWasNeverFsyncedIsATornTail() throws IOException {
+    Path directory = root.resolve("unsynced");
+    Path copy = root.resolve("unsynced-copy");
     try (ChronicleLog log = ChronicleLog.open(directory, TestLogs.SMALL, null, TestLogs.UNSAFE)) {
       for (int i = 0; i < RECORDS; i++) {
         TestLogs.append(log, 3, 100 + i);
         if (i == 9) {
-          log.force();
+          log.fsync();
         }
       }
       TestLogs.copy(directory, copy);
@@ -323,7 +323,7 @@ final class DamageTest {
       int at = (int) (from + random.nextInt((int) (end - from)));
       int mask = 1 << random.nextInt(8);
       try {
-        int least = at >= positions.get(RECORDS - 1) ? RECORDS - UNFORCED : RECORDS;
+        int least = at >= positions.get(RECORDS - 1) ? RECORDS - UNSYNCED : RECORDS;
         assertThat(recover(file -> file[at] ^= (byte) mask)).hasSizeGreaterThanOrEqualTo(least);
       } catch (LogCorruptedException e) {
         assertThat(at).isLessThan(positions.get(RECORDS - 1).intValue());
@@ -356,7 +356,7 @@ final class DamageTest {
     byte[] before = Files.readAllBytes(fileIn(copy));
     try (ChronicleLog log = ChronicleLog.open(copy, TestLogs.SMALL, null, TestLogs.UNSAFE)) {
       TestLogs.append(log, 4, 100);
-      log.force();
+      log.fsync();
       assertThat(TestLogs.read(log, 0)).hasSize(RECORDS + 1);
     }
     byte[] after = Files.readAllBytes(fileIn(copy));

@@ -24,7 +24,7 @@ final class FailureTest {
   private ChronicleLog openWithOneDurableRecord() {
     ChronicleLog log = ChronicleLog.open(root.resolve("log"), TestLogs.SMALL, null, disk);
     TestLogs.append(log, 100);
-    log.force();
+    log.fsync();
     TestLogs.append(log, 100);
     return log;
   }
@@ -43,13 +43,13 @@ final class FailureTest {
   private void assertFailedForGood(ChronicleLog log, long durableEndOffset) {
     disk.failWith(null);
     synchronized (disk) {
-      disk.forces.clear();
+      disk.fsyncs.clear();
     }
     LogRecord next = TestLogs.next(log, 10);
     for (Runnable call :
         List.<Runnable>of(
             log::checkUsable,
-            log::force,
+            log::fsync,
             () -> log.append(next),
             () -> log.reset(9, 0, 1),
             () -> log.truncate(log.startOffset()),
@@ -62,7 +62,7 @@ final class FailureTest {
     assertThat(log.durableEndOffset()).isEqualTo(durableEndOffset);
     assertThat(log.space()).as("a failure is not a full disk").isEqualTo(LogSpace.AVAILABLE);
     log.close();
-    assertThat(disk.forces).as("no force is tried again").isEmpty();
+    assertThat(disk.fsyncs).as("no fsync is tried again").isEmpty();
   }
 
   @Test
@@ -99,10 +99,10 @@ final class FailureTest {
   }
 
   @Test
-  void aFailedForceIsFinal() {
+  void aFailedFsyncIsFinal() {
     ChronicleLog log = openWithOneDurableRecord();
     disk.failWith(new IOException("Input/output error"));
-    assertThatThrownBy(log::force)
+    assertThatThrownBy(log::fsync)
         .isInstanceOf(LogFailedException.class)
         .hasMessageContaining("Input/output error");
     assertFailedForGood(log, 1);
@@ -112,23 +112,23 @@ final class FailureTest {
   void anInternalErrorIsFinal() {
     ChronicleLog log = openWithOneDurableRecord();
     disk.failWith(new InternalError("a fault occurred in an unsafe memory access operation"));
-    assertThatThrownBy(log::force).isInstanceOf(LogFailedException.class);
+    assertThatThrownBy(log::fsync).isInstanceOf(LogFailedException.class);
     assertFailedForGood(log, 1);
   }
 
   @Test
   void anInterruptIsFinalAndTouchesNoFile() {
     ChronicleLog log = openWithOneDurableRecord();
-    disk.forces.clear();
+    disk.fsyncs.clear();
     Thread.currentThread().interrupt();
     try {
-      assertThatThrownBy(log::force)
+      assertThatThrownBy(log::fsync)
           .isInstanceOf(LogFailedException.class)
           .hasMessageContaining("interrupted");
     } finally {
       assertThat(Thread.interrupted()).isTrue();
     }
-    assertThat(disk.forces).isEmpty();
+    assertThat(disk.fsyncs).isEmpty();
     assertFailedForGood(log, 1);
   }
 
@@ -136,7 +136,7 @@ final class FailureTest {
   void anErrorThatTheLibraryOnlyLogsIsFinal() {
     ChronicleLog log = openWithOneDurableRecord();
     Jvm.error().on(getClass(), "could not unmap something else");
-    log.force();
+    log.fsync();
     Jvm.error().on(getClass(), "could not unmap " + root.resolve("log") + "/seg-1-1-0/x.cq4");
     assertThatThrownBy(() -> TestLogs.append(log, 10))
         .isInstanceOf(LogFailedException.class)
@@ -156,10 +156,10 @@ final class FailureTest {
     assertFailedForGood(log, 0);
   }
 
-  /** A background write that fails once is retried, but a failed force is not. */
+  /** A background write that fails once is retried, but a failed fsync is not. */
   @Test
-  void aForceInTheBackgroundThatFailedIsFinal() {
-    disk.failBackgroundForces("Input/output error");
+  void anFsyncInTheBackgroundThatFailedIsFinal() {
+    disk.failBackgroundFsyncs("Input/output error");
     ChronicleLog log = openWithWorkInTheBackground();
     await()
         .untilAsserted(() ->
@@ -171,16 +171,16 @@ final class FailureTest {
   }
 
   @Test
-  void anAbandonedLogForcesAndWritesNothingMore() throws IOException {
+  void anAbandonedLogFsyncsAndWritesNothingMore() throws IOException {
     ChronicleLog log = openWithOneDurableRecord();
     Path manifest = root.resolve("log").resolve(ManifestFile.NAME);
     String before = Files.readString(manifest);
-    disk.forces.clear();
+    disk.fsyncs.clear();
     log.abandon();
     log.close();
-    assertThat(disk.forces).isEmpty();
+    assertThat(disk.fsyncs).isEmpty();
     assertThat(Files.readString(manifest)).isEqualTo(before).contains(" open");
-    assertThatThrownBy(log::force).isInstanceOf(LogFailedException.class);
+    assertThatThrownBy(log::fsync).isInstanceOf(LogFailedException.class);
   }
 
   @Test
@@ -190,7 +190,7 @@ final class FailureTest {
     log.close();
     for (Runnable call :
         List.<Runnable>of(
-            log::force,
+            log::fsync,
             () -> log.append(next),
             () -> log.truncate(0),
             () -> log.reset(9, 0, 1),
@@ -230,26 +230,26 @@ final class FailureTest {
   }
 
   @Test
-  void beforeTheFirstAcknowledgementEverythingThatMakesItFindableIsForced() {
-    disk.usableBytes(0); // this thread must create the segment, or its forces are not listed
+  void beforeTheFirstAcknowledgementEverythingThatMakesItFindableIsFsynced() {
+    disk.usableBytes(0); // this thread must create the segment, or its fsyncs are not listed
     try (ChronicleLog log = ChronicleLog.open(root.resolve("log"), TestLogs.SMALL, null, disk)) {
       TestLogs.append(log, 100);
-      assertThat(disk.forces)
+      assertThat(disk.fsyncs)
           .containsSubsequence(
               Segment.CYCLE_FILE + "+",
               Segment.METADATA_FILE + "+",
               ChronicleLog.PREPARED_PREFIX + "1/",
               "log/",
               "log/"); // the name of the segment, then that of the manifest
-      disk.forces.clear();
-      log.force();
-      assertThat(disk.forces).containsExactly(Segment.CYCLE_FILE);
-      disk.forces.clear();
+      disk.fsyncs.clear();
+      log.fsync();
+      assertThat(disk.fsyncs).containsExactly(Segment.CYCLE_FILE);
+      disk.fsyncs.clear();
       TestLogs.append(log, 100);
       TestLogs.append(log, 100);
-      log.force();
-      log.force();
-      assertThat(disk.forces).as("one force for a group").containsExactly(Segment.CYCLE_FILE);
+      log.fsync();
+      log.fsync();
+      assertThat(disk.fsyncs).as("one fsync for a group").containsExactly(Segment.CYCLE_FILE);
     }
   }
 
@@ -317,7 +317,7 @@ final class FailureTest {
     try (ChronicleLog log = ChronicleLog.open(root.resolve("log"), TestLogs.SMALL, null, disk)) {
       disk.failSpare();
       TestLogs.append(log, 100);
-      log.force();
+      log.fsync();
       assertThat(log.durableEndOffset()).isEqualTo(1);
     }
   }
@@ -331,7 +331,7 @@ final class FailureTest {
       int asked = disk.spaceAsked();
       await().until(() -> disk.spaceAsked() >= asked + 4);
       TestLogs.append(log, 100);
-      log.force();
+      log.fsync();
       assertThat(log.durableEndOffset()).isEqualTo(2);
     }
   }
@@ -348,7 +348,7 @@ final class FailureTest {
       for (int i = 0; i < 100; i++) {
         TestLogs.append(log, 10_000);
       }
-      log.force();
+      log.fsync();
       assertThat(log.durableEndOffset()).isEqualTo(101);
     }
   }
@@ -363,7 +363,7 @@ final class FailureTest {
       disk.failBackground(null);
 
       TestLogs.append(log, 100);
-      log.force();
+      log.fsync();
       assertThat(log.durableEndOffset()).isEqualTo(2);
     }
   }

@@ -13,18 +13,18 @@ import org.jspecify.annotations.Nullable;
 /** A disk that can be made to fail, and that records how it was used. */
 final class FaultyDisk implements WholeFileDisk {
   /**
-   * The names of the forced files and directories, in order, without background forces. A plus
-   * marks a file that was forced with its metadata, and a slash marks a directory.
+   * The names of the fsynced files and directories, in order, without background fsyncs. A plus
+   * marks a file that was fsynced with its metadata, and a slash marks a directory.
    */
-  final List<String> forces = new ArrayList<>();
+  final List<String> fsyncs = new ArrayList<>();
 
   /** Writes in order. */
   final List<Written> writes = new ArrayList<>();
 
   /**
-   * @param forcesBefore number of {@link #forces} before this write
+   * @param fsyncsBefore number of {@link #fsyncs} before this write
    */
-  record Written(String file, long position, long end, int forcesBefore) {
+  record Written(String file, long position, long end, int fsyncsBefore) {
     boolean covers(String name, long from, long to) {
       return file.equals(name) && position <= from && to <= end;
     }
@@ -32,7 +32,7 @@ final class FaultyDisk implements WholeFileDisk {
 
   private volatile @Nullable Throwable failure;
   private volatile @Nullable String backgroundFailure;
-  private volatile @Nullable String backgroundForceFailure;
+  private volatile @Nullable String backgroundFsyncFailure;
   private volatile boolean once;
   private volatile boolean full;
   private volatile boolean noSpace;
@@ -43,7 +43,7 @@ final class FaultyDisk implements WholeFileDisk {
   private final AtomicInteger backgroundFailures = new AtomicInteger();
   private volatile long usableBytes = Long.MAX_VALUE;
 
-  /** Makes every force and write throw this from now on; null for none. */
+  /** Makes every fsync and write throw this from now on; null for none. */
   void failWith(@Nullable Throwable newFailure) {
     failure = newFailure;
   }
@@ -53,9 +53,9 @@ final class FaultyDisk implements WholeFileDisk {
     backgroundFailure = message;
   }
 
-  /** Makes every background force of data without metadata fail with this message from now on. */
-  void failBackgroundForces(String message) {
-    backgroundForceFailure = message;
+  /** Makes every background fsync of data without metadata fail with this message from now on. */
+  void failBackgroundFsyncs(String message) {
+    backgroundFsyncFailure = message;
   }
 
   /** Makes the next write in the background fail with this message. */
@@ -93,7 +93,7 @@ final class FaultyDisk implements WholeFileDisk {
 
   private void note(String name) {
     if (!isBackground()) {
-      forces.add(name);
+      fsyncs.add(name);
     }
   }
 
@@ -130,18 +130,18 @@ final class FaultyDisk implements WholeFileDisk {
   }
 
   @Override
-  public synchronized void force(FileChannel channel, Path file, boolean metadata)
+  public synchronized void fsync(FileChannel channel, Path file, boolean metadata)
       throws IOException {
     note(file.getFileName() + (metadata ? "+" : ""));
     maybeFail();
-    String message = backgroundForceFailure;
+    String message = backgroundFsyncFailure;
     if (message != null && isBackground() && !metadata) {
       throw new IOException(message);
     }
   }
 
   @Override
-  public synchronized void forceDirectory(Path directory) throws IOException {
+  public synchronized void fsyncDirectory(Path directory) throws IOException {
     note(directory.getFileName() + "/");
     maybeFail();
   }
@@ -165,7 +165,7 @@ final class FaultyDisk implements WholeFileDisk {
     }
     synchronized (this) {
       String name = file.getFileName().toString();
-      writes.add(new Written(name, position, position + bytes.remaining(), forces.size()));
+      writes.add(new Written(name, position, position + bytes.remaining(), fsyncs.size()));
     }
     WholeFileDisk.super.write(channel, file, bytes, position, unitBytes);
   }

@@ -128,12 +128,12 @@ final class FullDiskTest {
   void twoNewEpochsFitOnADiskThatIsFull() throws Exception {
     try (ChronicleLog log = ChronicleLog.open(disk.resolve("log"), OPTIONS, null)) {
       TestLogs.append(log, 100);
-      log.force();
+      log.fsync();
       await().until(() -> log.sizeBytes() >= 2 << 20);
       for (int epoch = 2; epoch <= 3; epoch++) {
         fillUntilFree(0);
         TestLogs.append(log, epoch, 100);
-        log.force();
+        log.fsync();
       }
       assertThat(TestLogs.read(log, 0)).hasSize(3);
     }
@@ -170,7 +170,7 @@ final class FullDiskTest {
               }
             })
         .isInstanceOf(LogFullException.class);
-    log.force();
+    log.fsync();
     assertThat(log.durableEndOffset()).isEqualTo(log.endOffset());
     assertThat(TestLogs.read(log, 0)).hasSize((int) log.endOffset());
   }
@@ -184,7 +184,7 @@ final class FullDiskTest {
       for (int i = 0; i < 20; i++) {
         logs.forEach(log -> TestLogs.append(log, 40_000));
         journal.write(logs);
-        logs.forEach(ChronicleLog::force);
+        logs.forEach(ChronicleLog::fsync);
         if (i == 0) {
           await().until(() -> logs.stream().allMatch(log -> log.sizeBytes() >= 2 << 20));
         }
@@ -205,7 +205,7 @@ final class FullDiskTest {
     try (ChronicleLog log = ChronicleLog.open(disk.resolve("log"), OPTIONS, null)) {
       while (log.segments().size() < 2 || log.active().position() < 1 << 20) {
         TestLogs.append(log, 200_000);
-        log.force();
+        log.fsync();
       }
       ActiveSegment segment = log.active();
       long wantedEnd = segment.position() + OPTIONS.inFlightBytes();
@@ -225,7 +225,7 @@ final class FullDiskTest {
     for (long i = OPTIONS.inFlightBytes() / recordBytes; i > 1; i--) {
       TestLogs.append(log, 50_000);
     }
-    log.force();
+    log.fsync();
   }
 
   @Test
@@ -244,14 +244,14 @@ final class FullDiskTest {
       assertThat(Files.getFileStore(disk).getUsableSpace()).isZero();
       appendInFlight(log);
       TestLogs.append(log, 2, 50_000);
-      log.force();
+      log.fsync();
       end = log.endOffset();
       assertThat(log.durableEndOffset()).isEqualTo(end);
       assertThat(TestLogs.read(log, 0)).hasSize((int) end);
       Files.delete(disk.resolve("ballast"));
       await().until(() -> log.space() == LogSpace.AVAILABLE);
       TestLogs.append(log, 50_000);
-      log.force();
+      log.fsync();
       fillUntilFree(0);
     }
     try (ChronicleLog log = ChronicleLog.open(directory, OPTIONS, null)) {

@@ -112,7 +112,7 @@ final class JournalRecoveryTest {
 
   @Test
   void aTornLastGroupIsCutOff() throws IOException {
-    Files.delete(queue.resolve(DurableMark.NAME)); // its force has never ended
+    Files.delete(queue.resolve(DurableMark.NAME)); // its fsync has never ended
 
     loseOwnFiles();
     damageGroup(GROUPS - 1);
@@ -179,7 +179,7 @@ final class JournalRecoveryTest {
     try (SharedJournal shared = open();
         ChronicleLog log = open(logs.getFirst(), shared)) {
       TestLogs.append(log, 100);
-      log.force();
+      log.fsync();
       assertThat(journal).isEmptyDirectory();
     }
   }

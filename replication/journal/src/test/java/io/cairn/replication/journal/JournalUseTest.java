@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which file is forced for a group of logs, and how long the journal keeps a record. */
+/** Which file is fsynced for a group of logs, and how long the journal keeps a record. */
 @Timeout(120)
 final class JournalUseTest {
   private static final JournalOptions OPTIONS =
@@ -32,16 +32,16 @@ final class JournalUseTest {
   private List<ChronicleLog> logs;
   private volatile long usableBytes = Long.MAX_VALUE;
 
-  /** The logs whose records the test's thread has forced; the journal is "queue". */
-  private final List<String> forced = new ArrayList<>();
+  /** The logs whose records the test's thread has fsynced; the journal is "queue". */
+  private final List<String> fsynced = new ArrayList<>();
 
-  /** Without a permit, the open segment of log a cannot be forced in the background. */
+  /** Without a permit, the open segment of log a cannot be fsynced in the background. */
   private final Semaphore settling = new Semaphore(1);
 
   private final Disk disk =
       new WholeFileDisk() {
         @Override
-        public void force(FileChannel channel, Path file, boolean metadata) {
+        public void fsync(FileChannel channel, Path file, boolean metadata) {
           Path segment = file.resolveSibling("");
           if (Thread.currentThread().getName().startsWith(LogMaintenance.THREAD_PREFIX)) {
             if (segment.endsWith("a/seg-1-1-0")) {
@@ -49,12 +49,12 @@ final class JournalUseTest {
               settling.release();
             }
           } else if (!metadata) {
-            forced.add(segment.resolveSibling("").toFile().getName());
+            fsynced.add(segment.resolveSibling("").toFile().getName());
           }
         }
 
         @Override
-        public void forceDirectory(Path directory) {}
+        public void fsyncDirectory(Path directory) {}
 
         @Override
         public FreeSpace freeSpace(Path directory) {
@@ -78,7 +78,7 @@ final class JournalUseTest {
     journal.close();
   }
 
-  /** Writes a value of each size to the log of that index, 0 for none. Returns what was forced. */
+  /** Writes a value of each size to the log of that index, 0 for none. Returns what was fsynced. */
   private List<String> write(int... valueBytes) {
     List<ChronicleLog> group = new ArrayList<>();
     for (int i = 0; i < valueBytes.length; i++) {
@@ -87,11 +87,11 @@ final class JournalUseTest {
         group.add(logs.get(i));
       }
     }
-    forced.clear();
+    fsynced.clear();
     journal.write(group);
-    group.forEach(ChronicleLog::force);
+    group.forEach(ChronicleLog::fsync);
     assertThat(logs).allMatch(log -> log.durableEndOffset() == log.endOffset());
-    return forced;
+    return fsynced;
   }
 
   private Path firstSegment() {
@@ -99,7 +99,7 @@ final class JournalUseTest {
   }
 
   @Test
-  void oneForceServesAllButLongRuns() {
+  void oneFsyncServesAllButLongRuns() {
     assertThat(write(100)).containsExactly("a");
     assertThat(root.resolve("journal")).doesNotExist();
     assertThat(write(100, 100, 100)).containsExactly("queue");
@@ -138,7 +138,7 @@ final class JournalUseTest {
   }
 
   @Test
-  void aRecordStaysUntilItsOwnFileIsForcedAndTheJournalDoesNotGrowMeanwhile() {
+  void aRecordStaysUntilItsOwnFileIsFsyncedAndTheJournalDoesNotGrowMeanwhile() {
     settling.acquireUninterruptibly();
     write(100, 100);
     int groups = 0;
@@ -151,6 +151,6 @@ final class JournalUseTest {
     await()
         .pollInSameThread()
         .until(() -> write(0, 100, 100).contains("queue") && Files.notExists(firstSegment()));
-    assertThat(logs.getFirst().active().isForced()).isTrue();
+    assertThat(logs.getFirst().active().isFsynced()).isTrue();
   }
 }

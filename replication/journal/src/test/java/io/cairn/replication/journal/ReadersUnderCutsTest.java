@@ -95,7 +95,7 @@ final class ReadersUnderCutsTest {
       log.reset(start, random.nextInt(), log.lastEpoch());
       mustBeNewer(0, round);
     } else if (round % 15 == 0) {
-      log.force();
+      log.fsync();
       log.trim(log.endOffset());
     } else {
       List<LogRecord> records = TestLogs.read(log, log.startOffset());

@@ -34,7 +34,7 @@ final class RecoveryTest {
       for (int i = 0; i < RECORDS; i++) {
         TestLogs.append(log, 3_000);
         if (i < DURABLE) {
-          log.force();
+          log.fsync();
         }
       }
       TestLogs.copy(directory, killed);
@@ -44,9 +44,9 @@ final class RecoveryTest {
   }
 
   @Test
-  void theRecoveredFileIsForcedBeforeItIsSealed() throws IOException {
+  void theRecoveredFileIsFsyncedBeforeItIsSealed() throws IOException {
     new LogRecovery(killed, disk).recover();
-    assertThat(disk.forces)
+    assertThat(disk.fsyncs)
         .containsExactly(
             Segment.CYCLE_FILE + "+",
             "seg-1-1-0/",
@@ -56,15 +56,15 @@ final class RecoveryTest {
   }
 
   /**
-   * A failed force marks its pages as clean, so a later force skips them unless they are rewritten.
+   * A failed fsync marks its pages as clean, so a later fsync skips them unless they are rewritten.
    */
   @Test
-  void whatIsNotKnownToBeOnDiskIsWrittenAgainBeforeTheForce() throws IOException {
+  void whatIsNotKnownToBeOnDiskIsWrittenAgainBeforeTheFsync() throws IOException {
     Path file = Segment.cycleFile(killed.resolve("seg-1-1-0"));
     byte[] before = Files.readAllBytes(file);
     new LogRecovery(killed, disk).recover();
     for (int i = 0; i < RECORDS; i++) {
-      assertThat(isWrittenBeforeAnyForce(records.get(i))).as("record " + i).isEqualTo(i >= DURABLE);
+      assertThat(isWrittenBeforeAnyFsync(records.get(i))).as("record " + i).isEqualTo(i >= DURABLE);
     }
     assertThat(Files.readAllBytes(file)).isEqualTo(Arrays.copyOf(before, (int) Files.size(file)));
   }
@@ -73,7 +73,7 @@ final class RecoveryTest {
   void withoutAMarkEverythingIsWrittenAgain() throws IOException {
     Files.delete(killed.resolve(DurableMark.NAME));
     new LogRecovery(killed, disk).recover();
-    assertThat(records).allMatch(this::isWrittenBeforeAnyForce);
+    assertThat(records).allMatch(this::isWrittenBeforeAnyFsync);
   }
 
   @Test
@@ -84,7 +84,7 @@ final class RecoveryTest {
     JournalOptions options = new JournalOptions(64 << 20, 32 << 20, 0, 8 << 20, 1 << 20, 0);
     ChronicleLog log = ChronicleLog.open(directory, options, null, TestLogs.UNSAFE);
     TestLogs.append(log, 100);
-    log.force();
+    log.fsync();
     log.abandon();
 
     long before = bytesRead(ownIo);
@@ -105,11 +105,11 @@ final class RecoveryTest {
     assertThat(leftover).exists();
   }
 
-  private boolean isWrittenBeforeAnyForce(LogInspector.RecordFound found) {
+  private boolean isWrittenBeforeAnyFsync(LogInspector.RecordFound found) {
     LogRecord record = found.record();
     long end = found.position() + Entry.OVERHEAD_BYTES + record.lengthBytes();
     return disk.writes.stream()
         .anyMatch(
-            w -> w.forcesBefore() == 0 && w.covers(Segment.CYCLE_FILE, found.position(), end));
+            w -> w.fsyncsBefore() == 0 && w.covers(Segment.CYCLE_FILE, found.position(), end));
   }
 }

@@ -52,7 +52,7 @@ final class SegmentsTest {
         written.add(TestLogs.append(log, 2, 5_000));
       }
       assertThat(log.segments()).hasSizeBetween(5, 12);
-      assertThat(log.durableEndOffset()).as("sealed segments are forced").isBetween(1L, 199L);
+      assertThat(log.durableEndOffset()).as("sealed segments are fsynced").isBetween(1L, 199L);
       assertThat(log.epochHistory()).containsExactly(new ReplicaLog.EpochStart(2, 0));
       for (long from : new long[] {0, 57, 150, 199}) {
         assertThat(TestLogs.read(log, from).stream().map(LogRecord::crc))
@@ -95,7 +95,7 @@ final class SegmentsTest {
       for (int bytes : valueBytes) {
         crcs.add(TestLogs.append(log, bytes).crc());
       }
-      log.force();
+      log.fsync();
       log.abandon();
     }
     try (ChronicleLog log = open(TestLogs.SMALL)) {
@@ -148,11 +148,11 @@ final class SegmentsTest {
   @Test
   void aLogThatRestsAfterEachRecordMakesFewSegments() {
     try (ChronicleLog log = open(TestLogs.SMALL)) {
-      for (int i = 0; i < 2 * ChronicleLog.MOST_SEGMENTS_AT_REST; i++) {
+      for (int i = 0; i < 2 * ChronicleLog.MAX_SEGMENTS_AT_REST; i++) {
         TestLogs.append(log, 100);
         log.rest();
       }
-      assertThat(log.segments()).hasSize(ChronicleLog.MOST_SEGMENTS_AT_REST);
+      assertThat(log.segments()).hasSize(ChronicleLog.MAX_SEGMENTS_AT_REST);
     }
   }
 
@@ -189,7 +189,7 @@ final class SegmentsTest {
       for (int i = 0; i < 200; i++) {
         TestLogs.append(log, 5_000);
       }
-      log.force();
+      log.fsync();
       long second = log.segments().get(1).baseOffset();
       ReplicaLog.Reader reader = log.read(0);
       assertThat(reader.nextOrNull()).isNotNull();
@@ -287,7 +287,7 @@ final class SegmentsTest {
       for (int i = 0; i < records; i++) {
         TestLogs.append(log, i % 500);
       }
-      log.force();
+      log.fsync();
       assertThat(reading.join()).isEqualTo(records);
     }
   }

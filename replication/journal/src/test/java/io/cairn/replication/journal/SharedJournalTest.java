@@ -28,7 +28,7 @@ class SharedJournalTest {
 
   @TempDir Path root;
 
-  /** Passes everything on to another disk, and counts how often the journal is forced. */
+  /** Passes everything on to another disk, and counts how often the journal is fsynced. */
   private static class Observed implements Disk {
     private final CrashDisk disk;
     final AtomicInteger groups = new AtomicInteger();
@@ -45,27 +45,27 @@ class SharedJournalTest {
     }
 
     @Override
-    public void force(FileChannel channel, Path file, boolean metadata) throws IOException {
-      beforeForce(file);
-      disk.force(channel, file, metadata);
+    public void fsync(FileChannel channel, Path file, boolean metadata) throws IOException {
+      beforeFsync(file);
+      disk.fsync(channel, file, metadata);
       groups.addAndGet(isJournal(file) ? 1 : 0);
     }
 
     @Override
-    public void forcePages(
+    public void fsyncPages(
         FileChannel channel, Path file, MappedByteBuffer mapping, int start, int end)
         throws IOException {
-      beforeForce(file);
-      disk.forcePages(channel, file, mapping, start, end);
+      beforeFsync(file);
+      disk.fsyncPages(channel, file, mapping, start, end);
       groups.addAndGet(isJournal(file) ? 1 : 0);
     }
 
     @SuppressWarnings("UnusedVariable") // subclasses use the file
-    void beforeForce(Path file) throws IOException {}
+    void beforeFsync(Path file) throws IOException {}
 
     @Override
-    public void forceDirectory(Path directory) throws IOException {
-      disk.forceDirectory(directory);
+    public void fsyncDirectory(Path directory) throws IOException {
+      disk.fsyncDirectory(directory);
     }
 
     @Override
@@ -97,8 +97,8 @@ class SharedJournalTest {
       }
     }
 
-    void force() {
-      log.force();
+    void fsync() {
+      log.fsync();
       durable = log.durableEndOffset();
     }
 
@@ -112,7 +112,7 @@ class SharedJournalTest {
     }
   }
 
-  /** In each round, appends to a random subset of the logs and forces them through the journal. */
+  /** In each round, appends to a random subset of the logs and fsyncs them through the journal. */
   private static final class Writer extends Thread {
     private final SharedJournal journal;
     private final List<Written> logs;
@@ -133,7 +133,7 @@ class SharedJournalTest {
           List<Written> group = logs.stream().filter(log -> random.nextInt(3) > 0).toList();
           group.forEach(written -> written.append(random));
           journal.write(group.stream().map(written -> written.log).toList());
-          group.forEach(Written::force);
+          group.forEach(Written::fsync);
         }
       } catch (ReplicaLog.LogFailedException powerCut) {
         // What is durable by now must stay.
@@ -144,7 +144,7 @@ class SharedJournalTest {
       logs.get(log).check(after);
     }
 
-    boolean hasForcedAll() {
+    boolean hasFsyncedAll() {
       return logs.stream().allMatch(written -> written.durable == written.log.endOffset());
     }
   }
@@ -186,7 +186,7 @@ class SharedJournalTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
-  void allLogsKeepWhatTheyForcedThroughAPowerCut(long seed) throws Exception {
+  void allLogsKeepWhatTheyFsyncedThroughAPowerCut(long seed) throws Exception {
     Random random = new Random(seed);
     Path before = Files.createDirectory(root.resolve("before"));
     Path after = root.resolve("after");
@@ -234,10 +234,10 @@ class SharedJournalTest {
     assertThat(root.resolve("journal")).isEmptyDirectory();
   }
 
-  /** If the journal fails, each log forces its own file, as if there were no journal. */
+  /** If the journal fails, each log fsyncs its own file, as if there were no journal. */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void aJournalThatFailsCostsNothing(boolean whenForced) throws Exception {
+  void aJournalThatFailsCostsNothing(boolean whenFsynced) throws Exception {
     Path before = Files.createDirectory(root.resolve("before"));
     Path after = root.resolve("after");
     Writer writer;
@@ -246,15 +246,15 @@ class SharedJournalTest {
       Disk disk =
           new Observed(crashing) {
             @Override
-            void beforeForce(Path file) throws IOException {
-              fail(isJournal(file) && whenForced);
+            void beforeFsync(Path file) throws IOException {
+              fail(isJournal(file) && whenFsynced);
             }
 
             @Override
             public void write(
                 FileChannel channel, Path file, ByteBuffer bytes, long position, int unitBytes)
                 throws IOException {
-              fail(isJournal(file) && !whenForced);
+              fail(isJournal(file) && !whenFsynced);
               super.write(channel, file, bytes, position, unitBytes);
             }
 
@@ -269,7 +269,7 @@ class SharedJournalTest {
       writer = start(before, journal, disk, new Random(1), 60);
       writer.join();
       assertThat(failures).hasPositiveValue();
-      assertThat(writer.hasForcedAll()).isTrue();
+      assertThat(writer.hasFsyncedAll()).isTrue();
       crashing.cutPower(before, after, new Random(2));
       close(writer, journal);
     }
@@ -283,18 +283,18 @@ class SharedJournalTest {
   }
 
   /**
-   * After a failed force, a file's contents are unknown. Nothing more may be appended to it,
+   * After a failed fsync, a file's contents are unknown. Nothing more may be appended to it,
    * because recovery stops reading at the first gap.
    */
   @Test
-  void nothingIsWrittenBehindAForceThatFailed() throws Exception {
-    AtomicInteger forces = new AtomicInteger();
+  void nothingIsWrittenBehindAnFsyncThatFailed() throws Exception {
+    AtomicInteger fsyncs = new AtomicInteger();
     try (CrashDisk crashing = CrashDisk.of(root)) {
       Disk disk =
           new Observed(crashing) {
             @Override
-            void beforeForce(Path file) throws IOException {
-              if (isJournal(file) && forces.incrementAndGet() == 10) {
+            void beforeFsync(Path file) throws IOException {
+              if (isJournal(file) && fsyncs.incrementAndGet() == 10) {
                 throw new IOException("planted");
               }
             }
@@ -302,8 +302,8 @@ class SharedJournalTest {
       SharedJournal journal = open(root, disk);
       Writer writer = start(root, journal, disk, new Random(1), 100);
       writer.join();
-      assertThat(forces).hasValue(10);
-      assertThat(writer.hasForcedAll()).isTrue();
+      assertThat(fsyncs).hasValue(10);
+      assertThat(writer.hasFsyncedAll()).isTrue();
       close(writer, journal);
     }
   }

@@ -26,14 +26,14 @@ final class TestLogs {
   static final JournalOptions FILES_ONLY =
       new JournalOptions(256 << 10, 64 << 10, 0, 512 << 10, 128 << 10, 0);
 
-  /** A disk whose forces take no time and protect nothing. */
+  /** A disk whose fsyncs take no time and protect nothing. */
   static final Disk UNSAFE =
       new WholeFileDisk() {
         @Override
-        public void force(FileChannel channel, Path file, boolean metadata) {}
+        public void fsync(FileChannel channel, Path file, boolean metadata) {}
 
         @Override
-        public void forceDirectory(Path directory) {}
+        public void fsyncDirectory(Path directory) {}
       };
 
   private TestLogs() {}

@@ -5,12 +5,12 @@ import java.nio.MappedByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 
-/** A disk on which all forces of a file go through {@link #force}, to be counted or to fail. */
+/** A disk on which all fsyncs of a file go through {@link #fsync}, to be counted or to fail. */
 interface WholeFileDisk extends Disk {
   @Override
-  default void forcePages(
+  default void fsyncPages(
       FileChannel channel, Path file, MappedByteBuffer mapping, int start, int end)
       throws IOException {
-    force(channel, file, false);
+    fsync(channel, file, false);
   }
 }

@@ -25,21 +25,21 @@ final class WrittenBytesTest {
   @TempDir Path root;
 
   private static final class CountingDisk implements Disk {
-    final AtomicLong wholeForces = new AtomicLong();
-    final AtomicLong forcedBytes = new AtomicLong();
+    final AtomicLong wholeFsyncs = new AtomicLong();
+    final AtomicLong fsyncedBytes = new AtomicLong();
     final AtomicLong zerosAhead = new AtomicLong();
     final AtomicLong writeCalls = new AtomicLong();
     volatile boolean canAllocate = true;
 
     @Override
-    public void force(FileChannel channel, Path file, boolean metadata) {
-      wholeForces.incrementAndGet();
+    public void fsync(FileChannel channel, Path file, boolean metadata) {
+      wholeFsyncs.incrementAndGet();
     }
 
     @Override
-    public void forcePages(
+    public void fsyncPages(
         FileChannel channel, Path file, MappedByteBuffer mapping, int start, int end) {
-      forcedBytes.addAndGet(end - start);
+      fsyncedBytes.addAndGet(end - start);
     }
 
     @Override
@@ -65,16 +65,16 @@ final class WrittenBytesTest {
   private static void write(ChronicleLog log, int records, int valueBytes) {
     for (int i = 0; i < records; i++) {
       TestLogs.append(log, valueBytes);
-      log.force();
+      log.fsync();
     }
   }
 
   @Test
-  void aForceTakesOnlyTheNewEntries() {
+  void anFsyncTakesOnlyTheNewEntries() {
     try (ChronicleLog log = ChronicleLog.open(root, OPTIONS, null, disk)) {
       write(log, 1_000, 100);
-      assertThat(disk.wholeForces).hasValueLessThan(30);
-      assertThat(disk.forcedBytes).hasValueLessThanOrEqualTo(log.active().position());
+      assertThat(disk.wholeFsyncs).hasValueLessThan(30);
+      assertThat(disk.fsyncedBytes).hasValueLessThanOrEqualTo(log.active().position());
     }
   }
 
@@ -115,19 +115,19 @@ final class WrittenBytesTest {
       ChronicleLog log = ChronicleLog.open(before, options, null, crashing);
       TestLogs.append(log, 1);
       log.active().fillTo(Long.MAX_VALUE);
-      log.force();
+      log.fsync();
       while (log.endOffset() < records) {
         TestLogs.append(log, 1);
         if (log.endOffset() % 5_000 == 0) {
-          log.force();
+          log.fsync();
         }
       }
       Path file = log.segments().get(0).file();
       log.abandon();
-      byte[] forced = crashing.forcedBytes(file);
-      assertThat(Arrays.mismatch(forced, Files.readAllBytes(file))).isBetween(0, Disk.PAGE_BYTES);
+      byte[] fsynced = crashing.fsyncedBytes(file);
+      assertThat(Arrays.mismatch(fsynced, Files.readAllBytes(file))).isBetween(0, Disk.PAGE_BYTES);
       TestLogs.copy(before, after);
-      Files.write(after.resolve(before.relativize(file)), forced);
+      Files.write(after.resolve(before.relativize(file)), fsynced);
     }
     assertThat(LogInspector.inspect(after, null, new LogInspector.Visitor() {}).corruptions())
         .isZero();

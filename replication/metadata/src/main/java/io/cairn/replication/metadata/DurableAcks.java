@@ -15,16 +15,16 @@ import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 
 /**
  * Lets a follower acknowledge only entries that are on its disk, and only in their leader's term.
- * Ratis does not wait for the force of entries that are repeated, or that follow a truncation. It
+ * Ratis does not wait for the fsync of entries that are repeated, or that follow a truncation. It
  * also appends outside its lock, so a vote or another stream's append can come in between.
  */
 final class DurableAcks implements ServerInterceptor {
-  private final LongSupplier forcedIndex;
+  private final LongSupplier fsyncedIndex;
   private final LongSupplier ownTerm;
   private final Object appending = new Object();
 
-  DurableAcks(LongSupplier forcedIndex, LongSupplier ownTerm) {
-    this.forcedIndex = forcedIndex;
+  DurableAcks(LongSupplier fsyncedIndex, LongSupplier ownTerm) {
+    this.fsyncedIndex = fsyncedIndex;
     this.ownTerm = ownTerm;
   }
 
@@ -62,16 +62,16 @@ final class DurableAcks implements ServerInterceptor {
     if (reply.getMatchIndex() == RaftLog.INVALID_LOG_INDEX) {
       return reply; // a refusal, or the answer to a heartbeat
     }
-    long forced = forcedIndex.getAsLong();
+    long fsynced = fsyncedIndex.getAsLong();
     long term = ownTerm.getAsLong();
-    return reply.getMatchIndex() <= forced && term <= leaderTerm
+    return reply.getMatchIndex() <= fsynced && term <= leaderTerm
         ? reply
         : reply.toBuilder()
             .setServerReply(reply.getServerReply().toBuilder().setSuccess(false))
             .setResult(term > leaderTerm ? AppendResult.NOT_LEADER : AppendResult.INCONSISTENCY)
             .setTerm(term)
             .setMatchIndex(RaftLog.INVALID_LOG_INDEX)
-            .setNextIndex(forced + 1)
+            .setNextIndex(fsynced + 1)
             .build();
   }
 }

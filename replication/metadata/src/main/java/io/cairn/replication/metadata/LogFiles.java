@@ -125,16 +125,16 @@ final class LogFiles {
    * Makes sure that Ratis finds the entries {@link #after} the snapshot on disk. An irregular log
    * gets them in one new segment, so a crash at any step loses none.
    *
-   * @param isUnforced true if the last entries may be only in the page cache, after a failed force
+   * @param mayBeUnsynced true if the last entries may be only in the page cache, after a failed fsync
    * @return the segments that must be removed before Ratis starts
    */
-  List<Path> prepare(long snapshotIndex, boolean isUnforced) throws IOException {
+  List<Path> prepare(long snapshotIndex, boolean mayBeUnsynced) throws IOException {
     List<LogEntryProto> kept = after(snapshotIndex);
     if (isRegular
-        && !isUnforced
+        && !mayBeUnsynced
         && !entries.isEmpty()
         && entries.lastKey() == snapshotIndex + kept.size()) {
-      DurableFiles.force(segments.getLast()); // a killed process may not have
+      DurableFiles.fsync(segments.getLast()); // a killed process may not have
       return List.of();
     }
     List<Path> replaced = new ArrayList<>(segments);

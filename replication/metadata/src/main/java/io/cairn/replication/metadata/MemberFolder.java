@@ -80,7 +80,7 @@ record MemberFolder(Path root, Path group) {
     DurableFiles.createDirectory(aside);
     for (Path path : paths) {
       DurableFiles.move(path, aside.resolve(path.getFileName()));
-      DurableFiles.forceDirectory(path.resolveSibling(""));
+      DurableFiles.fsyncDirectory(path.resolveSibling(""));
     }
   }
 }

@@ -28,7 +28,7 @@ final class MemberInspection {
   private final @Nullable LogEntryProto members;
   private final Mark found;
   private final boolean isWhole;
-  private final boolean isUnforced;
+  private final boolean mayBeUnsynced;
   private final boolean hasPromises;
 
   MemberInspection(MemberFolder folder) throws IOException {
@@ -68,7 +68,7 @@ final class MemberInspection {
       findings.add(
           folder.group(), "lacks the agreed changes from number " + (lastIndex + 1) + " on");
     }
-    isUnforced = mark != null && lastIndex > mark.lastIndex();
+    mayBeUnsynced = mark != null && lastIndex > mark.lastIndex();
     isWhole = hasEntries && hasTerm && (members != null || snapshotIndex < 0);
     found =
         new Mark(Math.max(Math.max(votedTerm, logTerm), mark == null ? 0 : mark.term()), lastIndex);
@@ -163,7 +163,7 @@ final class MemberInspection {
       DurableFiles.write(folder.members(), ByteBuffer.wrap(members.toByteArray()));
     }
     List<Path> unusable = new ArrayList<>(snapshots.prepare());
-    unusable.addAll(log.prepare(snapshotIndex(), isUnforced));
+    unusable.addAll(log.prepare(snapshotIndex(), mayBeUnsynced));
     hardState.reset(found, members);
     folder.setAside(unusable);
   }

@@ -49,9 +49,9 @@ final class MetadataFile {
             == RaftHardState.crc(bytes, HEADER_BYTES, bytes.length);
   }
 
-  /** Replaces the file, which stays as it was if this throws. Call {@link #forceName} next. */
+  /** Replaces the file, which stays as it was if this throws. Call {@link #fsyncDirectory} next. */
   static void replace(Path file, ClusterMetadata metadata) throws IOException {
-    DurableFiles.writeWithUnforcedName(file, ByteBuffer.wrap(bytes(metadata)));
+    DurableFiles.writeWithoutDirectoryFsync(file, ByteBuffer.wrap(bytes(metadata)));
   }
 
   static byte[] bytes(ClusterMetadata metadata) {
@@ -60,17 +60,17 @@ final class MetadataFile {
     return bytes.put(MAGIC).putInt(RaftHardState.crc(content, 0, content.length)).put(content).array();
   }
 
-  static void forceName(Path file) throws IOException {
-    DurableFiles.forceDirectory(file.resolveSibling(""));
+  static void fsyncDirectory(Path file) throws IOException {
+    DurableFiles.fsyncDirectory(file.resolveSibling(""));
   }
 
-  /** Forces a file that Ratis has written, and the directories that lead to it. */
-  static void force(Path file) throws IOException {
-    DurableFiles.force(file);
+  /** Fsyncs a file that Ratis has written, and the directories that lead to it. */
+  static void fsync(Path file) throws IOException {
+    DurableFiles.fsync(file);
     Path directory = file.toAbsolutePath().getParent();
     if (directory != null) {
-      DurableFiles.forceDirectory(directory);
-      DurableFiles.forceDirectory(directory.resolve(".."));
+      DurableFiles.fsyncDirectory(directory);
+      DurableFiles.fsyncDirectory(directory.resolve(".."));
     }
   }
 }

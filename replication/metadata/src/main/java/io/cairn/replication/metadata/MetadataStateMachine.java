@@ -65,7 +65,7 @@ final class MetadataStateMachine extends BaseStateMachine {
   /** The truncations that Ratis has made in memory, but not yet on disk. */
   private int queuedTruncations; // guarded by promises
 
-  private volatile long forcedLimit = Long.MAX_VALUE; // written under the lock of promises
+  private volatile long fsyncedLimit = Long.MAX_VALUE; // written under the lock of promises
 
   MetadataStateMachine(Owner owner, RaftHardState hardState) {
     this.hardState = hardState;
@@ -110,8 +110,8 @@ final class MetadataStateMachine extends BaseStateMachine {
             () -> {
               SingleFileSnapshotInfo snapshot = storage.loadLatestSnapshot();
               if (snapshot != null) {
-                // Ratis does not force the snapshot that the leader sent, yet it discards the log.
-                MetadataFile.force(snapshot.getFile().getPath());
+                // Ratis does not fsync the snapshot that the leader sent, yet it discards the log.
+                MetadataFile.fsync(snapshot.getFile().getPath());
                 hardState.noteSnapshot(snapshot.getIndex());
               }
               load(snapshot);
@@ -189,7 +189,7 @@ final class MetadataStateMachine extends BaseStateMachine {
   }
 
   /**
-   * Ratis calls this before it forces its log. It waits for the result after the force, and before
+   * Ratis calls this before it fsyncs its log. It waits for the result after the fsync, and before
    * it counts the entries as durable. That wait is the only hook between the two.
    */
   @Override
@@ -199,9 +199,9 @@ final class MetadataStateMachine extends BaseStateMachine {
       public @Nullable Void get() throws ExecutionException {
         try {
           synchronized (hardState) {
-            long limit = queuedTruncations == 0 ? Long.MAX_VALUE : forcedLimit;
-            hardState.noteForced(Math.min(lastIndex, limit));
-            forcedLimit = limit;
+            long limit = queuedTruncations == 0 ? Long.MAX_VALUE : fsyncedLimit;
+            hardState.noteFsynced(Math.min(lastIndex, limit));
+            fsyncedLimit = limit;
           }
           return null;
         } catch (IOException e) {
@@ -218,7 +218,7 @@ final class MetadataStateMachine extends BaseStateMachine {
   public CompletableFuture<Void> truncate(long firstIndex) {
     synchronized (hardState) {
       queuedTruncations++;
-      forcedLimit = Math.min(forcedLimit, firstIndex - 1);
+      fsyncedLimit = Math.min(fsyncedLimit, firstIndex - 1);
     }
     noteOrStop(() -> hardState.noteTruncation(firstIndex));
     return new CompletableFuture<>() {
@@ -232,9 +232,9 @@ final class MetadataStateMachine extends BaseStateMachine {
     };
   }
 
-  /** Beyond this index, the entries that Ratis counts as forced may be truncated ones. */
-  long forcedLimit() {
-    return forcedLimit;
+  /** Beyond this index, the entries that Ratis counts as fsynced may be truncated ones. */
+  long fsyncedLimit() {
+    return fsyncedLimit;
   }
 
   @Override

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A checksummed copy of the Raft state that a member must never lose. Ratis' own files cannot show that they are
  * complete, and a full disk empties some of them. Each note is on disk before another member can
- * rely on it. Any thread.
+ * rely on it. Thread-safe.
  *
  * <pre>
  *   promises   the newest term, and the last index that may have been acknowledged
@@ -80,14 +80,14 @@ final class RaftHardState {
     }
   }
 
-  /** Call it after the entry is forced, and before it is acknowledged. */
-  synchronized void noteForced(long index) throws IOException {
+  /** Call it after the entry is fsynced, and before it is acknowledged. */
+  synchronized void noteFsynced(long index) throws IOException {
     note(new Mark(mark.term, index));
   }
 
-  /** Call it after the leader's snapshot is forced. */
+  /** Call it after the leader's snapshot is fsynced. */
   synchronized void noteSnapshot(long index) throws IOException {
-    noteForced(Math.max(mark.lastIndex, index));
+    noteFsynced(Math.max(mark.lastIndex, index));
   }
 
   /** Call it before the entries from this index on are removed. */

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RatisConnectionLimit extends ChannelInboundHandlerAdapter {
   /** Each other member needs three, and one more while it looks for a fault. */
-  private static final int MOST_CONNECTIONS = 64;
+  private static final int MAX_CONNECTIONS = 64;
 
   private static final long KEEP_ALIVE_SECONDS = 60;
 
@@ -95,7 +95,7 @@ final class RatisConnectionLimit extends ChannelInboundHandlerAdapter {
       }
       var unlimited = (ChannelFactory<ServerChannel>) field("channelFactory").get(server);
       return server
-          .channelFactory(of(unlimited, new ConnectionTable(() -> MOST_CONNECTIONS)))
+          .channelFactory(of(unlimited, new ConnectionTable(() -> MAX_CONNECTIONS)))
           // Otherwise the calls of a member that has lost power would stay open for hours.
           .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS);
     } catch (ReflectiveOperationException e) {

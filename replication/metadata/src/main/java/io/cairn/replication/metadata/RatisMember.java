@@ -93,7 +93,7 @@ final class RatisMember implements AutoCloseable {
     this.callIds = callIds;
     group = RatisSettings.group(options);
     RaftProperties properties = RatisSettings.properties(options);
-    DurableAcks acks = new DurableAcks(() -> forcedIndex(machine), this::term);
+    DurableAcks acks = new DurableAcks(() -> fsyncedIndex(machine), this::term);
     watch = new QuorumMonitor(options.self().nodeId());
     BooleanSupplier declinesRole = () -> standsAside.getAsBoolean() || watch.isCutOff();
     Parameters parameters =
@@ -135,8 +135,8 @@ final class RatisMember implements AutoCloseable {
             () -> tick(restart), TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  private long forcedIndex(MetadataStateMachine machine) {
-    return Math.min(machine.forcedLimit(), division.getRaftLog().getFlushIndex());
+  private long fsyncedIndex(MetadataStateMachine machine) {
+    return Math.min(machine.fsyncedLimit(), division.getRaftLog().getFlushIndex());
   }
 
   private long term() {

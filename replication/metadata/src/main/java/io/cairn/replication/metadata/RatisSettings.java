@@ -111,7 +111,7 @@ final class RatisSettings {
         properties, SizeInBytes.valueOf(BUFFER_BYTES.getSize() + 1_024));
     RaftServerConfigKeys.Log.setPurgeGap(properties, Math.min(1_024, storage.snapshotEvery()));
     RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(properties, true);
-    // Ratis then waits for MetadataStateMachine.flush after its force, not before.
+    // Ratis then waits for MetadataStateMachine.flush after its fsync, not before.
     RaftServerConfigKeys.Log.StateMachineData.setSync(properties, false);
     // Otherwise a follower drops an append that begins where one under way does, and acknowledges
     // all of its entries.

@@ -256,7 +256,7 @@ final class RatisSupervisor implements AutoCloseable {
       try { // memory has what the files have lost
         long lastIndex = current.machine.takeSnapshot();
         if (leadsAlone) { // it has confirmed only what it has applied
-          hardState.noteForced(lastIndex);
+          hardState.noteFsynced(lastIndex);
         }
         hardState.rewrite();
       } catch (IOException e) {

@@ -20,7 +20,7 @@ final class Replies {
   /** The total number of shards in the metadata versions that replies keep, which takes about 5 MB. */
   private static final int KEPT_SHARDS = 100_000;
 
-  private static final int MOST_KEPT = 1_000;
+  private static final int MAX_KEPT = 1_000;
 
   private final Supplier<ClusterMetadata> newest;
   private final ArrayDeque<Reply> kept = new ArrayDeque<>();
@@ -33,7 +33,7 @@ final class Replies {
     Reply reply = new Reply(result);
     if (result instanceof ChangeResult.Applied applied) {
       int shards = Math.max(1, applied.metadata().shards().size());
-      while (kept.size() >= Math.clamp(KEPT_SHARDS / shards, 1, MOST_KEPT)) {
+      while (kept.size() >= Math.clamp(KEPT_SHARDS / shards, 1, MAX_KEPT)) {
         kept.remove().result = null;
       }
       kept.add(reply);

@@ -91,7 +91,7 @@ final class SnapshotFiles {
         write(wanted, Files.readAllBytes(newest));
         unusable.remove(wanted);
       }
-      MetadataFile.force(wanted);
+      MetadataFile.fsync(wanted);
     }
     return unusable;
   }
@@ -99,7 +99,7 @@ final class SnapshotFiles {
   /** Writes the digest first, so that no snapshot is ever without one. */
   static MD5Hash write(Path file, byte[] bytes) throws IOException {
     DurableFiles.createDirectory(file.resolveSibling(""));
-    DurableFiles.writeWithUnforcedName(digestFile(file), ByteBuffer.wrap(digestLine(file, bytes)));
+    DurableFiles.writeWithoutDirectoryFsync(digestFile(file), ByteBuffer.wrap(digestLine(file, bytes)));
     DurableFiles.write(file, ByteBuffer.wrap(bytes));
     return digest(bytes);
   }

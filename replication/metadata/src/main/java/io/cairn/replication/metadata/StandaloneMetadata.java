@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * The metadata of a standalone node, kept in one file. The node is ready at once, and is always the controller. One thread applies and persists the changes in order.
  *
  * <p>Each change writes a whole new file. If that fails, as on a full disk, the old file stays and
- * only this change fails. A failed force of the directory is final, because nobody knows then which
+ * only this change fails. A failed fsync of the directory is final, because nobody knows then which
  * of the two files the disk has.
  */
 public final class StandaloneMetadata implements MetadataQuorum {
@@ -82,7 +82,7 @@ public final class StandaloneMetadata implements MetadataQuorum {
       if (outcome instanceof ChangeResult.Applied applied
           && applied.metadata().version() > publisher.current().version()) {
         MetadataFile.replace(file, applied.metadata());
-        forceName();
+        fsyncDirectory();
         publisher.announce(applied.metadata());
       }
       result.complete(outcome);
@@ -93,7 +93,7 @@ public final class StandaloneMetadata implements MetadataQuorum {
               .formatted(file, e.getMessage()),
           e);
     } catch (Throwable e) {
-      // A violated invariant or a failed force ends the thread. The proposer must know.
+      // A violated invariant or a failed fsync ends the thread. The proposer must know.
       failure = e;
       result.completeExceptionally(e);
       throw e;
@@ -113,15 +113,15 @@ public final class StandaloneMetadata implements MetadataQuorum {
       return List.of();
     }
     MetadataFile.replace(file, known);
-    MetadataFile.forceName(file);
+    MetadataFile.fsyncDirectory(file);
     return List.of(file + " is missing or damaged");
   }
 
-  private void forceName() {
+  private void fsyncDirectory() {
     try {
-      MetadataFile.forceName(file);
+      MetadataFile.fsyncDirectory(file);
     } catch (IOException e) {
-      throw new UncheckedIOException("the directory of " + file + " cannot be forced: " + e, e);
+      throw new UncheckedIOException("the directory of " + file + " cannot be fsynced: " + e, e);
     }
   }
 

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The test is the leader of one member, and repeats entries while that member forces them. */
+/** The test is the leader of one member, and repeats entries while that member fsyncs them. */
 class RepeatedAppendsTest {
   private RatisCluster cluster;
   private ManagedChannel channel;
@@ -51,7 +51,7 @@ class RepeatedAppendsTest {
   void aRepeatWithMoreEntriesIsAppendedWhole() throws Exception {
     CompletableFuture<AppendEntriesReplyProto> first;
     CompletableFuture<AppendEntriesReplyProto> longer;
-    synchronized (lockOfForces()) {
+    synchronized (lockOfFsyncs()) {
       first = stream.append(2);
       longer = stream.append(3);
       stream.heartbeat();
@@ -62,10 +62,10 @@ class RepeatedAppendsTest {
   }
 
   @Test
-  void aRepeatOnANewStreamIsNotAcknowledgedBeforeTheForce() throws Exception {
+  void aRepeatOnANewStreamIsNotAcknowledgedBeforeTheFsync() throws Exception {
     Stream other = new Stream(1);
     CompletableFuture<AppendEntriesReplyProto> first;
-    synchronized (lockOfForces()) {
+    synchronized (lockOfFsyncs()) {
       first = stream.append(2);
       stream.heartbeat();
       AppendEntriesReplyProto early = other.append(2).join();
@@ -77,7 +77,7 @@ class RepeatedAppendsTest {
   }
 
   @Test
-  void replacedEntriesDoNotCountAsForced() throws Exception {
+  void replacedEntriesDoNotCountAsFsynced() throws Exception {
     assertThat(stream.append(5).join().getMatchIndex()).isEqualTo(4);
     Stream next = new Stream(2);
     CompletableFuture<Void> both;
@@ -111,8 +111,8 @@ class RepeatedAppendsTest {
     return part(part(division.getRaftLog(), "fileLogWorker"), "writeTasks");
   }
 
-  /** A force ends only when {@link RaftHardState} has noted it. */
-  private Object lockOfForces() throws Exception {
+  /** An fsync ends only when {@link RaftHardState} has noted it. */
+  private Object lockOfFsyncs() throws Exception {
     return part(part(cluster.member(1), "supervisor"), "hardState");
   }
 
@@ -131,7 +131,7 @@ class RepeatedAppendsTest {
       this.term = term;
     }
 
-    /** Returns once the member has read all earlier requests. It waits for no force. */
+    /** Returns once the member has read all earlier requests. It waits for no fsync. */
     AppendEntriesReplyProto heartbeat() {
       return append(0).join();
     }

@@ -240,7 +240,7 @@ final class AnswerBug {
                           setup.options().replication()),
                       setup.start()))));
 
-  /** I8: the limit on records not yet forced to disk is too high. */
+  /** I8: the limit on records not yet fsynced is too high. */
   static final PlantedBug RECORDS_UNDER_WAY_NOT_BOUNDED =
       new PlantedBug(
           "I8: too many records wait for the disk",

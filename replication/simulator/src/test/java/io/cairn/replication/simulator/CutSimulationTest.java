@@ -24,7 +24,7 @@ class CutSimulationTest {
   }
 
   @Test
-  void eachScanOfOneMomentReadsTheStoresAtSuchACut() {
+  void eachSnapshotReadReadsTheStoresAtSuchACut() {
     run(Trait.MOMENTS, Event.MOMENTS_SCANNED);
   }
 

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Bugs in log and store. */
 final class DiskBug {
-  /** Trap 2: a failed force counts as a successful one. */
-  static final PlantedBug FAILED_FORCE_IGNORED =
+  /** Trap 2: a failed fsync counts as a successful one. */
+  static final PlantedBug FAILED_FSYNC_IGNORED =
       new PlantedBug(
           "I1: a follower acknowledged the log",
           PLAIN.with(FAILING_DISKS),
@@ -30,9 +30,9 @@ final class DiskBug {
                 private boolean failed;
 
                 @Override
-                public void force() {
+                public void fsync() {
                   try {
-                    super.force();
+                    super.fsync();
                   } catch (LogFailedException ignored) {
                     failed = true;
                   }
@@ -77,7 +77,7 @@ final class DiskBug {
   /** Recovery removes the last record as if it were torn. */
   static final PlantedBug LAST_RECORD_CUT_OFF =
       new PlantedBug(
-          "I5: forced records are missing after a restart",
+          "I5: fsynced records are missing after a restart",
           PLAIN,
           new Parts() {
 
@@ -85,8 +85,8 @@ final class DiskBug {
             public SimulatedLog log(SimulatedDisk disk) {
               if (!disk.records.isEmpty()) {
                 disk.records.remove(disk.records.size() - 1);
-                disk.forced = Math.min(disk.forced, disk.records.size());
-                disk.forcedEndOffset = disk.startOffset;
+                disk.fsynced = Math.min(disk.fsynced, disk.records.size());
+                disk.fsyncedEndOffset = disk.startOffset;
               }
               return new SimulatedLog(disk);
             }

@@ -66,7 +66,7 @@ final class OperatorBug {
   /** A node creates a missing folder of a shard again, and keeps its identity. */
   static final PlantedBug MISSING_FOLDER_MADE_ANEW =
       new PlantedBug(
-          "I5: forced records are missing after a restart",
+          "I5: fsynced records are missing after a restart",
           PLAIN.with(OPERATOR_FAULTS),
           new Parts() {
             @Override

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class OrdinaryLifeSimulationTest {
   private static final long FIRST_SEED = Long.getLong("cairn.first.seed", 1);
-  private static final int MOST_SEEDS = Integer.getInteger("cairn.life.seeds", Integer.MAX_VALUE);
+  private static final int MAX_SEEDS = Integer.getInteger("cairn.life.seeds", Integer.MAX_VALUE);
 
   @ParameterizedTest
   @CsvSource({"3, 6, 24", "5, 10, 24"})
@@ -38,7 +38,7 @@ class OrdinaryLifeSimulationTest {
   @ParameterizedTest
   @CsvSource({"30, 90, 1", "5, 40, 6", "3, 24, 12"})
   void weeksPassQuietly(int nodes, int shards, int seeds) {
-    for (long seed = FIRST_SEED; seed < FIRST_SEED + Math.min(seeds, MOST_SEEDS); seed++) {
+    for (long seed = FIRST_SEED; seed < FIRST_SEED + Math.min(seeds, MAX_SEEDS); seed++) {
       Chance chance = new Chance(~seed);
       double peakLoad = chance.pick(List.of(0.02, 0.3, 0.6, 0.8));
       boolean hasFarSite = nodes == 3 && chance.perMille(300);
@@ -68,7 +68,7 @@ class OrdinaryLifeSimulationTest {
   @ParameterizedTest
   @CsvSource({"3, 1, 6", "6, 1, 6", "6, 12, 3"})
   void weeksPassQuietlyOnSlowDisks(int nodes, int shards, int seeds) {
-    for (long seed = FIRST_SEED; seed < FIRST_SEED + Math.min(seeds, MOST_SEEDS); seed++) {
+    for (long seed = FIRST_SEED; seed < FIRST_SEED + Math.min(seeds, MAX_SEEDS); seed++) {
       double peakLoad = new Chance(~seed).pick(List.of(0.3, 0.5, 0.75));
       live(new Setup(seed, nodes, shards, peakLoad, false, false, true), 14 * 24);
     }

@@ -37,8 +37,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Bugs in the messages between replicas. */
 final class PeerBug {
-  /** Trap 1: a follower acknowledges records that it has appended and not forced. */
-  static final PlantedBug FOLLOWER_ACKNOWLEDGES_BEFORE_THE_FORCE =
+  /** Trap 1: a follower acknowledges records that it has appended and not fsynced. */
+  static final PlantedBug FOLLOWER_ACKNOWLEDGES_BEFORE_THE_FSYNC =
       new PlantedBug(
           "I1: a follower acknowledged the log",
           PLAIN,

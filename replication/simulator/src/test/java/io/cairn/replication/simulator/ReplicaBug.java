@@ -81,7 +81,7 @@ final class ReplicaBug {
               }));
 
   /** Trap 1: the log reports records as durable that it has only appended. */
-  static final PlantedBug ACKNOWLEDGED_BEFORE_THE_FORCE =
+  static final PlantedBug ACKNOWLEDGED_BEFORE_THE_FSYNC =
       new PlantedBug(
           "I4: the high watermark is ",
           Bias.NONE.with(ONE_SHARD, ONE_REPLICA).without(SPARE_NODES),
@@ -98,8 +98,8 @@ final class ReplicaBug {
                 }
               }));
 
-  /** A retry is answered at once, although the original write is not yet forced to disk. */
-  static final PlantedBug RETRY_ANSWERED_BEFORE_THE_FORCE =
+  /** A retry is answered at once, although the original write is not yet fsynced. */
+  static final PlantedBug RETRY_ANSWERED_BEFORE_THE_FSYNC =
       new PlantedBug(
           "I1: a write was confirmed",
           PLAIN,

@@ -8,14 +8,13 @@ import net.jpountz.lz4.LZ4Factory;
 
 /**
  * Writes LZ4 frames of independent blocks into one buffer. Values that are compressed or encrypted
- * already do not shrink, so after each failed attempt more blocks are stored as they are. One
- * thread at a time.
+ * already do not shrink, so after each failed attempt more blocks are stored as they are. Not thread-safe.
  */
 final class BlockOutput {
   /** The magic number, the flags for independent blocks of 64 KiB, and their checksum. */
   private static final byte[] FRAME_HEADER = HexFormat.of().parseHex("04224d18604082");
 
-  private static final int MOST_SKIPPED_BLOCKS = 15;
+  private static final int MAX_SKIPPED_BLOCKS = 15;
 
   /** The library's pure Java code, which needs no file in the temporary folder. */
   private final LZ4Compressor lz4 = LZ4Factory.safeInstance().fastCompressor();
@@ -76,7 +75,7 @@ final class BlockOutput {
     int shrunk = lz4.compress(block.array(), 0, length, compressed, 0);
     if (shrunk >= length - length / 16) {
       blocksToSkip = failures;
-      failures = Math.min(failures + 1, MOST_SKIPPED_BLOCKS);
+      failures = Math.min(failures + 1, MAX_SKIPPED_BLOCKS);
       return false;
     }
     failures = 0;

@@ -55,7 +55,7 @@ public final class DirectoryTarget implements Target {
       } finally {
         Files.deleteIfExists(temporary);
       }
-      DurableFiles.forceDirectory(folder);
+      DurableFiles.fsyncDirectory(folder);
     } catch (FileAlreadyExistsException | AccessDeniedException named) {
       throw named;
     } catch (IOException failed) {

@@ -11,7 +11,7 @@ public record Gap(Kind kind, Range keys) {
     MISSING,
     /** A salvage left out a write, because the decision of its transaction is missing. */
     IN_DOUBT,
-    /** A salvage read these keys from a replica that may lack confirmed writes. */
+    /** A salvage read these keys from a replica that may lack acknowledged writes. */
     BEHIND,
     /** A restore of these keys was unfinished. */
     RESTORING

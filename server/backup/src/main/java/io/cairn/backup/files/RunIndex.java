@@ -35,7 +35,7 @@ public final class RunIndex implements AutoCloseable {
   /**
    * The most changes between rising and unordered keys. In a sorted run, a shard's changes come before or after its full copy. More changes would cause many short reads.
    */
-  private static final int MOST_TURNS = 2;
+  private static final int MAX_TURNS = 2;
 
   private final RunReader reader;
   private final Predicate<StoredChange> isSelected;
@@ -114,7 +114,7 @@ public final class RunIndex implements AutoCloseable {
       if (blockStart > end || end - start >= LARGE_EXTENT_BYTES) {
         endExtent(part);
         turns = 0;
-      } else if (isInOrder != isOrdered && !isSmall() && turns < MOST_TURNS) {
+      } else if (isInOrder != isOrdered && !isSmall() && turns < MAX_TURNS) {
         turns++;
         endExtent(part);
       }

@@ -31,7 +31,7 @@ public final class RunWriter {
   private static final long CHECK_BYTES = 8 << 20;
 
   /** A small file counts as this size, which limits the number of requests. */
-  private static final long LEAST_FILE_BYTES = 64 << 10;
+  private static final long MIN_FILE_BYTES = 64 << 10;
 
   /** The number of files that each check lists: a whole run of the default schedule, in four requests. */
   private static final int CHECK_FILES = 4000;
@@ -169,7 +169,7 @@ public final class RunWriter {
     long readBytes = 0;
     for (int i = 0; i < lastPart && readBytes < CHECK_BYTES; i++) {
       lastCheckedPart = lastCheckedPart % lastPart + 1;
-      readBytes += Math.max(LEAST_FILE_BYTES, reader.part(lastCheckedPart).file().length);
+      readBytes += Math.max(MIN_FILE_BYTES, reader.part(lastCheckedPart).file().length);
     }
   }
 

@@ -70,12 +70,12 @@ final class NewDirectory implements Closeable {
   /** Makes {@link #result} the content of the directory, durably. */
   void finish() throws IOException {
     for (Path entry : entries(result())) {
-      DurableFiles.moveUnforced(entry, path.resolve(entry.toFile().getName()));
+      DurableFiles.moveWithoutFsync(entry, path.resolve(entry.toFile().getName()));
     }
-    DurableFiles.forceDirectory(result());
-    DurableFiles.forceDirectory(path);
+    DurableFiles.fsyncDirectory(result());
+    DurableFiles.fsyncDirectory(path);
     DurableFiles.delete(unfinished);
-    DurableFiles.forceDirectory(path);
+    DurableFiles.fsyncDirectory(path);
   }
 
   private static void deleteAllBut(Path kept, Path folder) throws IOException {

@@ -15,7 +15,7 @@ import java.util.TreeSet;
 
 /**
  * The stopped nodes of one cluster with hashed shards, or a standalone one. Checks that none is
- * missing, because any of them may be the only one with a confirmed write.
+ * missing, because any of them may be the only one with an acknowledged write.
  */
 final class OldNodes {
   private final List<StoppedNode> nodes;

@@ -47,7 +47,7 @@ public final class Salvage {
    * @param bounds above the version of each key that was found; they cover every key
    * @param missing the ranges that no replica has in full. Keys that were found there may be old.
    * @param inDoubt the keys whose transaction is left out, because its decision may be lost
-   * @param behind the other ranges that may lack confirmed writes
+   * @param behind the other ranges that may lack acknowledged writes
    * @param mayLackMajority true if the members that were left out could have acknowledged writes on
    *     their own, to any key
    */
@@ -59,12 +59,12 @@ public final class Salvage {
       KeySelection behind,
       boolean mayLackMajority) {
 
-    /** Returns the keys that are not missing, but may lack confirmed writes for any reason. */
+    /** Returns the keys that are not missing, but may lack acknowledged writes for any reason. */
     public KeySelection mayBeOutdated() {
       return mayLackMajority ? KeySelection.ALL.without(missing) : behind;
     }
 
-    /** True unless the salvage is sure to have every confirmed write. */
+    /** True unless the salvage is sure to have every acknowledged write. */
     public boolean hasGaps() {
       return !missing.isEmpty() || !inDoubt.isEmpty() || !mayBeOutdated().isEmpty();
     }

@@ -144,7 +144,7 @@ final class SalvageSources {
     return KeySelection.of(keys);
   }
 
-  /** True if nothing suggests that the shard has confirmed writes after the end of its history. */
+  /** True if nothing suggests that the shard has acknowledged writes after the end of its history. */
   boolean isInSync(ShardHistory shard) {
     ShardMetadata agreed = agreedOrNull(shard);
     return !isMerged(shard.shard())

@@ -36,7 +36,7 @@ public record StoppedReplica(
           .thenComparingLong(StoppedReplica::logEndOffset);
 
   /** With less, a store may be unable to write its buffers. */
-  private static final long LEAST_FREE_BYTES = 256 << 20;
+  private static final long MIN_FREE_BYTES = 256 << 20;
 
   static StoppedReplica read(int nodeId, int shard, Path folder, Path journal) throws IOException {
     EndCheck check = new EndCheck();
@@ -160,7 +160,7 @@ public record StoppedReplica(
 
   /** Waits while the store is busy, but not for free space. */
   private static void apply(StoreWriter writer, Path directory) {
-    if (!writer.apply(() -> directory.toFile().getUsableSpace() < LEAST_FREE_BYTES)) {
+    if (!writer.apply(() -> directory.toFile().getUsableSpace() < MIN_FREE_BYTES)) {
       throw new StoreException(
           StoreException.Category.NO_SPACE, "the disk of " + directory + " is full");
     }

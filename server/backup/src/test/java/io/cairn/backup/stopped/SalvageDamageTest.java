@@ -78,7 +78,7 @@ class SalvageDamageTest {
         store(live, 1, append(high, put("n1001", "later"), delete("n1002"), clear("n28", "n29")));
         append(high, put("n1003", "first"), delete("n1004"));
         append(high, put("n1005", "second"), clear("n26", "n27"));
-        high.force();
+        high.fsync();
       }
       try (ChronicleLog high = ChronicleLog.open(live.resolve("shards/1/log"), LOG, journal)) {
         append(low, put("b", "journaled"));
@@ -205,7 +205,7 @@ class SalvageDamageTest {
   void amidAMergeTheCopiedKeysCountOnceItIsAgreed() throws IOException {
     try (ChronicleLog log = ChronicleLog.open(data.resolve("shards/1/log"), LOG, null)) {
       append(log, imported("a", "stored"), imported("b", "journaled"));
-      log.force();
+      log.fsync();
     }
     DurableFiles.delete(data.resolve("shards/0"));
     assertThat(salvage("a copy", data).missing().contains(key("a"))).isTrue();

@@ -91,12 +91,12 @@ final class BenchRun implements PacedLoop.Sender {
     next = workload.next();
   }
 
-  /** Ends the run early. Any thread. */
+  /** Ends the run early. May be called from any thread. */
   void stop() {
     loop.stop();
   }
 
-  /** Returns the numbers of operations so far. Any thread. */
+  /** Returns the numbers of operations so far. May be called from any thread. */
   Recording.SoFar soFar() {
     return recording.soFar();
   }

@@ -3,7 +3,7 @@ package io.cairn.cli.bench;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Chooses keys by their numbers. For one thread. */
+/** Chooses keys by their numbers. Only one thread may use it. */
 interface KeyChooser {
 
   /** The largest number of keys. */

@@ -46,7 +46,7 @@ import picocli.CommandLine.Mixin;
 final class ClusterVerifyCommand extends ClientCommand {
   private static final int ATTEMPTS = 20;
   private static final long LOOK_MILLIS = 100;
-  private static final Duration LEAST_SILENCE = Duration.ofSeconds(30);
+  private static final Duration MIN_SILENCE = Duration.ofSeconds(30);
   private static final Duration BETWEEN_LINES = Duration.ofSeconds(10);
 
   @Mixin ShardsOption shards;
@@ -204,7 +204,7 @@ final class ClusterVerifyCommand extends ClientCommand {
 
   /** Waits until all have answered, or one has missed the offset. */
   private void await(List<ReplicaDigest> replicas, String title) throws InterruptedException {
-    Duration silence = timeout == null ? LEAST_SILENCE : timeout;
+    Duration silence = timeout == null ? MIN_SILENCE : timeout;
     for (ReplicaDigest replica : replicas) {
       while (!replica.awaitEnd(LOOK_MILLIS, silence)) {
         if (replicas.stream().anyMatch(one -> one.is(DIGEST_STATE_MISSED))) {

@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 
 /** Prints the round trips between the nodes: a matrix for a few nodes, a summary for many. */
 final class LinkTable {
-  private static final int MOST_COLUMNS = 7;
+  private static final int MAX_COLUMNS = 7;
 
   private LinkTable() {}
 
@@ -28,7 +28,7 @@ final class LinkTable {
             .distinct()
             .sorted()
             .toList();
-    if (nodeIds.size() <= MOST_COLUMNS) {
+    if (nodeIds.size() <= MAX_COLUMNS) {
       matrix(links, nodeIds).print(out);
     } else if (all) {
       Table table = new Table("link", "round trip");

@@ -26,11 +26,11 @@ record StatusScreen(DataOut out, boolean all) {
   static final int FEW_SHARDS = 8;
 
   private static final int SHARDS_WITH_FOLLOWERS = 3;
-  private static final int MOST_PROBLEMS = 5;
-  private static final int MOST_EFFECTS = 4;
-  private static final int MOST_ADVICE = 3;
-  private static final int MOST_NODES = 12;
-  private static final int MOST_TROUBLED_SHARDS = 3;
+  private static final int MAX_PROBLEMS = 5;
+  private static final int MAX_EFFECTS = 4;
+  private static final int MAX_ADVICE = 3;
+  private static final int MAX_NODES = 12;
+  private static final int MAX_TROUBLED_SHARDS = 3;
   private static final String ALWAYS_SHOWN = "min-insync-replicas";
 
   /**
@@ -40,7 +40,7 @@ record StatusScreen(DataOut out, boolean all) {
     DescribeResponse agreed = view.agreed();
     out.println(verdict(diagnosis, agreed.getShardsCount()));
     printProblems("", diagnosis);
-    printSome("advice: ", diagnosis.advice(), MOST_ADVICE);
+    printSome("advice: ", diagnosis.advice(), MAX_ADVICE);
     out.println("");
     out.println(
         String.format(
@@ -115,14 +115,14 @@ record StatusScreen(DataOut out, boolean all) {
 
   void printProblems(String indent, Diagnosis diagnosis) {
     List<Diagnosis.Problem> problems = diagnosis.problems();
-    for (Diagnosis.Problem problem : some(problems, MOST_PROBLEMS)) {
+    for (Diagnosis.Problem problem : some(problems, MAX_PROBLEMS)) {
       out.println(indent + "problem: " + problem.cause());
-      printSome(indent + "         ", problem.effects(), MOST_EFFECTS);
+      printSome(indent + "         ", problem.effects(), MAX_EFFECTS);
       if (problem.kind().printsRemedy()) {
         out.println(indent + "         " + problem.kind().remedy);
       }
     }
-    printRest(indent + "problem: ", problems, MOST_PROBLEMS);
+    printRest(indent + "problem: ", problems, MAX_PROBLEMS);
   }
 
   private void printSome(String label, List<String> lines, int most) {
@@ -160,12 +160,12 @@ record StatusScreen(DataOut out, boolean all) {
             "version",
             "up");
     List<NodeDescription> nodes = new ArrayList<>(view.nodes());
-    if (some(nodes, MOST_NODES).size() < nodes.size()) {
+    if (some(nodes, MAX_NODES).size() < nodes.size()) {
       nodes.sort(
           Comparator.comparing(
               node -> node.getAlive() && view.statuses().containsKey(node.getNodeId())));
     }
-    for (NodeDescription node : some(nodes, MOST_NODES)) {
+    for (NodeDescription node : some(nodes, MAX_NODES)) {
       StatusResponse status = view.statuses().get(node.getNodeId());
       long led =
           view.agreed().getShardsList().stream()
@@ -187,7 +187,7 @@ record StatusScreen(DataOut out, boolean all) {
           status == null ? "-" : Units.millis(status.getUptimeMillis()));
     }
     table.print(out);
-    printRest("  ", nodes, MOST_NODES);
+    printRest("  ", nodes, MAX_NODES);
   }
 
   /** Returns a few unserved shards if there are many shards. The problems sum up the others. */
@@ -201,7 +201,7 @@ record StatusScreen(DataOut out, boolean all) {
     }
     return agreed.getShardsList().stream()
         .filter(shard -> diagnosis.unserved().contains(shard.getShard()))
-        .limit(MOST_TROUBLED_SHARDS)
+        .limit(MAX_TROUBLED_SHARDS)
         .toList();
   }
 

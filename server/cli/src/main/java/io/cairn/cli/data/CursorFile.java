@@ -45,6 +45,6 @@ record CursorFile(Path path) {
       Channels.newOutputStream(channel).write(line.getBytes(ISO_8859_1));
       channel.force(false);
     }
-    DurableFiles.moveUnforced(next, path);
+    DurableFiles.moveWithoutFsync(next, path);
   }
 }

@@ -101,7 +101,7 @@ public final class ExportCommand extends BulkCommand {
   @Mixin RangeOptions range;
   @Mixin BytesOption bytes;
   @Mixin LevelOption consistency;
-  @Mixin SnapshotReadOption moment;
+  @Mixin SnapshotReadOption snapshotRead;
 
   @Override
   protected void checkArguments() {
@@ -118,7 +118,7 @@ public final class ExportCommand extends BulkCommand {
   }
 
   private ScanOptions options() {
-    return moment.addTo(ScanOptions.in(range.range(bytes)).at(consistency.level), true);
+    return snapshotRead.addTo(ScanOptions.in(range.range(bytes)).at(consistency.level), true);
   }
 
   private RowFormat format() {
@@ -190,7 +190,7 @@ public final class ExportCommand extends BulkCommand {
     }
   }
 
-  /** Writes a temporary file beside the target, syncs it, renames it, and syncs the folder. */
+  /** Writes a temporary file beside the target, fsyncs it, renames it, and fsyncs the folder. */
   private Totals replaceFile(CairnClient client, Path target, Progress progress)
       throws IOException {
     refuseOverwrite(target);

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class ImportRun implements BulkWriter.Listener<ImportRun.NumberedRow> {
 
   private static final long PAUSE_MILLIS = 500;
-  private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   /**
    * @param value null if the row has expired. Its key is then deleted, as it would have been if the
@@ -192,7 +192,7 @@ final class ImportRun implements BulkWriter.Listener<ImportRun.NumberedRow> {
    */
   static boolean deservesRepetition(BulkWriter.FailedBatch failedBatch) {
     return failedBatch.failure() instanceof BelowLevelException
-        && failedBatch.failedNanos() - failedBatch.beganNanos() < PATIENCE_NANOS;
+        && failedBatch.failedNanos() - failedBatch.beganNanos() < TIMEOUT_NANOS;
   }
 
   long confirmedRows() {

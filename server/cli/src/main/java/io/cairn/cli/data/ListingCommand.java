@@ -27,7 +27,7 @@ abstract class ListingCommand extends ClientCommand {
 
   @Mixin BytesOption bytes;
   @Mixin ReadLevelOption consistency;
-  @Mixin SnapshotReadOption moment;
+  @Mixin SnapshotReadOption snapshotRead;
   @Mixin DataFormat format;
 
   @Override
@@ -53,6 +53,6 @@ abstract class ListingCommand extends ClientCommand {
       throw CliException.usage("--limit must be 0 (for all) or more, not " + limit + ".");
     }
     ScanOptions options = ScanOptions.in(range.range(bytes)).limit(limit).at(consistency.level());
-    return moment.addTo(reverse ? options.reversed() : options, false);
+    return snapshotRead.addTo(reverse ? options.reversed() : options, false);
   }
 }

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Puts new keys at one consistency level and a fixed rate, or slower if answers do not keep up.
- * Remembers the confirmed puts and the longest time without a confirmation.
+ * Remembers the acknowledged puts and the longest time without a confirmation.
  */
 final class DemoLoad {
 
@@ -98,7 +98,7 @@ final class DemoLoad {
     return keys.numbers();
   }
 
-  /** Resets the longest measured time without a confirmed put to 0. */
+  /** Resets the longest measured time without an acknowledged put to 0. */
   void forgetGaps() {
     keys.forgetGaps();
   }

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The rows of a table, as cells of text. For one thread. */
+/** The rows of a table, as cells of text. Only one thread may use it. */
 interface CellReader {
 
   /** Returns the cells of the next row, or null at the end. Throws as a {@link RowReader} does. */

@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads lines that end with LF or CR LF, or with CR if the text has no LF. The longest allowed line
- * limits the memory it uses. For one thread.
+ * limits the memory it uses. Only one thread may use it.
  */
 public final class LineReader {
 

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The text from which rows are parsed. Its start is read ahead, so a file of the wrong kind is
- * refused before any of it is used. Does not close the file. For one thread.
+ * refused before any of it is used. Does not close the file. Only one thread may use it.
  */
 public final class RowInput extends Reader {
 

@@ -3,7 +3,7 @@ package io.cairn.cli.rows;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** The rows of a file, one after the other. For one thread. */
+/** The rows of a file, one after the other. Only one thread may use it. */
 public interface RowReader {
 
   /**

@@ -12,7 +12,7 @@ import org.apache.commons.csv.QuoteMode;
 
 /**
  * Writes rows so that import reads the same bytes back, without an option beyond the notation. So a
- * row that would look like a spreadsheet's header or quotes is escaped. For one thread.
+ * row that would look like a spreadsheet's header or quotes is escaped. Only one thread may use it.
  */
 public final class RowWriter {
 

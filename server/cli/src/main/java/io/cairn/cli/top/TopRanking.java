@@ -15,12 +15,12 @@ import java.util.stream.Stream;
 /** The busiest keys, prefixes, callers and connections among either the reads or the writes. */
 final class TopRanking {
   /** The smallest share that is shown. A smaller one would rest on so few sampled calls that it could be chance. */
-  private static final double LEAST_SHARE = 0.01;
+  private static final double MIN_SHARE = 0.01;
 
   /** A prefix is left out if a longer prefix has this fraction of its traffic. */
   private static final double NEARLY_ALL = 0.95;
 
-  private static final int MOST_PREFIXES_OF_A_KEY = 8;
+  private static final int MAX_PREFIXES_OF_A_KEY = 8;
 
   enum Kind {
     KEY,
@@ -56,7 +56,7 @@ final class TopRanking {
     for (SampledCall call : sample) {
       ByteString key = call.getKey();
       add(Kind.KEY, new Name(escaped(key), call.hasCutKeyCrc(), call.getCutKeyCrc()), call);
-      for (int i = 0, found = 0; i < key.size() && found < MOST_PREFIXES_OF_A_KEY; i++) {
+      for (int i = 0, found = 0; i < key.size() && found < MAX_PREFIXES_OF_A_KEY; i++) {
         if (delimiters.indexOf(key.byteAt(i) & 0xff) >= 0) {
           found++;
           add(Kind.PREFIX, new Name(escaped(key.substring(0, i + 1))), call);
@@ -108,7 +108,7 @@ final class TopRanking {
   List<Row> busiest(Kind kind, int limit) {
     List<Row> large =
         rows.getOrDefault(kind, Map.of()).values().stream()
-            .filter(row -> share(row) >= LEAST_SHARE)
+            .filter(row -> share(row) >= MIN_SHARE)
             .toList();
     List<Row> shown = new ArrayList<>(large);
     if (kind == Kind.PREFIX) {
@@ -133,7 +133,7 @@ final class TopRanking {
 
   private static Stream<Row> first(List<Row> rows, ToDoubleFunction<Row> share, int limit) {
     return rows.stream()
-        .filter(row -> share.applyAsDouble(row) >= LEAST_SHARE)
+        .filter(row -> share.applyAsDouble(row) >= MIN_SHARE)
         .sorted(descending(share))
         .limit(limit);
   }

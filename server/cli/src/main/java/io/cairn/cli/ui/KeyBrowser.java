@@ -69,7 +69,7 @@ record KeyBrowser(CairnClient client) {
     });
   }
 
-  /** A node refuses a range that reaches beyond the user's rights. */
+  /** A node refuses a range that reaches beyond the user's permissions. */
   private List<KeyRange> readableParts(byte[] start, byte[] end) {
     DescribeResponse cluster = client.describe();
     if (!cluster.hasReadable()) {

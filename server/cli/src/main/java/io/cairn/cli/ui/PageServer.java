@@ -28,7 +28,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves the page and its data on loopback, with the rights of a client.
+ * Serves the page and its data on loopback, with the permissions of a client.
  *
  * <p>Other users of the machine and any web site can reach loopback. So every path begins with a
  * random secret, and a request must name a loopback host.

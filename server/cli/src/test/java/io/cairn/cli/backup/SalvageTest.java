@@ -186,7 +186,7 @@ class SalvageTest {
               log.lastRecordCrc(),
               System.currentTimeMillis(),
               List.of(operations)));
-      log.force();
+      log.fsync();
     }
   }
 

@@ -26,7 +26,7 @@ final class MirrorFeed {
 
   private static final long BARRIER_PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** A watch that stays behind the leaders for so long reconnects: its node may be cut off. */
+  /** A watch that stays behind the leaders for this long reconnects: its node may be cut off. */
   private static final long BEHIND_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /** The longest pause between loads that the cluster serves but the mirror cannot use, such as those that are too large. */

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeoutException;
  */
 final class OpenResources {
   /** How long a close waits for the user's code, and then again for the nodes. */
-  static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
+  static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   static final CompletableFuture<?> DONE = CompletableFuture.completedFuture(null);
 
@@ -88,13 +88,13 @@ final class OpenResources {
       isEnding = true;
       all = List.copyOf(open);
     }
-    await(allOf(all.stream().map(Resource::stop).toList()), PATIENCE_NANOS);
+    await(allOf(all.stream().map(Resource::stop).toList()), TIMEOUT_NANOS);
     all.forEach(Resource::leave);
     List<CompletableFuture<?>> writes;
     synchronized (this) {
       writes = List.copyOf(lastWrites);
     }
-    await(allOf(writes), PATIENCE_NANOS);
+    await(allOf(writes), TIMEOUT_NANOS);
     writes.forEach(write -> write.complete(null));
     ended.complete(true);
     return ended;

@@ -74,7 +74,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
   private final List<Span> read = new ArrayList<>();
 
   /** True once a snapshot read has received a chunk. Until then it may start over with another snapshot. */
-  private boolean hasMoment;
+  private boolean hasSnapshot;
 
   private boolean finished;
   private @Nullable CairnException failed;
@@ -109,12 +109,12 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
    */
   private static final class Current<Q, A, T> {
     private @Nullable ScanStream<Q, A, T> stream;
-    private volatile @Nullable SnapshotReadHandle moment;
+    private volatile @Nullable SnapshotReadHandle snapshot;
 
     synchronized void closeAll() {
       close();
-      SnapshotReadHandle open = moment;
-      moment = null;
+      SnapshotReadHandle open = snapshot;
+      snapshot = null;
       if (open != null) {
         open.close();
       }
@@ -158,9 +158,9 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
   }
 
   private void advance() throws InterruptedException {
-    SnapshotReadHandle moment = current.moment;
+    SnapshotReadHandle snapshot = current.snapshot;
     if ((options.limit() > 0 && returned >= options.limit())
-        || (moment != null && !moment.hasPart())) {
+        || (snapshot != null && !snapshot.hasPart())) {
       close();
     } else if (current.stream == null) {
       open();
@@ -197,9 +197,9 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     if (client.isClosed()) {
       throw fail(Failures.closedMeanwhile(), null);
     }
-    SnapshotReadHandle moment = current.moment;
-    if (moment != null) {
-      openPart(moment);
+    SnapshotReadHandle snapshot = current.snapshot;
+    if (snapshot != null) {
+      openPart(snapshot);
       return;
     }
     ShardMap map = map();
@@ -226,17 +226,17 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     if (leaders == null || node.forwards()) {
       openStream(node, request(map));
     } else {
-      takeMoment(node, leaders);
+      takeSnapshot(node, leaders);
     }
   }
 
-  private void takeMoment(Node node, SnapshotReadLeaders leaders) throws InterruptedException {
+  private void takeSnapshot(Node node, SnapshotReadLeaders leaders) throws InterruptedException {
     Probe lost = leaders.lostProbeOrNull(Math.min(retries.leftNanos(), retries.attemptNanos()));
     FailureStatus failure;
     if (lost == null) {
-      SnapshotReadHandle moment = new SnapshotReadHandle(node, client.principal(), options, rpc.keysOnly());
-      current.moment = moment;
-      failure = moment.takeOrRefuse(retries.attemptNanos(), retries.leftNanos());
+      SnapshotReadHandle snapshot = new SnapshotReadHandle(node, client.principal(), options, rpc.keysOnly());
+      current.snapshot = snapshot;
+      failure = snapshot.takeOrRefuse(retries.attemptNanos(), retries.leftNanos());
     } else {
       failure = lost.lossOrNull();
     }
@@ -248,8 +248,8 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     }
   }
 
-  private void openPart(SnapshotReadHandle moment) throws InterruptedException {
-    MomentPart part = moment.part();
+  private void openPart(SnapshotReadHandle snapshot) throws InterruptedException {
+    MomentPart part = snapshot.part();
     if (map().nodeOrNull(part.getNodeId()) == null) {
       client.cluster().awaitRefresh();
     }
@@ -259,7 +259,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
       return;
     }
     node.reconnect();
-    openStream(node, rpc.request().apply(rest(part.getRange()).setMoment(moment.id()).build()));
+    openStream(node, rpc.request().apply(rest(part.getRange()).setMoment(snapshot.id()).build()));
   }
 
   private void openStream(Node node, Q request) {
@@ -349,7 +349,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
   private void takeEvent(ScanStream<Q, A, T> open) throws InterruptedException {
     retries.beginWaiting();
     // No other node has the snapshot, and a node that forwards is silent while it takes one.
-    boolean isPatient = hasMoment || (options.oneMoment() && open.node.forwards());
+    boolean isPatient = hasSnapshot || (options.oneMoment() && open.node.forwards());
     Event event =
         open.events.poll(
             isPatient ? client.options().deadline().toNanos() : retries.attemptNanos(),
@@ -375,9 +375,9 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     current.close();
     retries.onProgress();
     KeyRange rest = open.rest;
-    SnapshotReadHandle moment = current.moment;
-    if (moment != null) {
-      moment.onPartRead();
+    SnapshotReadHandle snapshot = current.snapshot;
+    if (snapshot != null) {
+      snapshot.onPartRead();
     } else if (rest == null) {
       finished = true;
     } else {
@@ -418,10 +418,10 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
       onHeader.accept(message);
     }
     open.hasAnswered = true;
-    hasMoment = options.oneMoment();
-    SnapshotReadHandle moment = current.moment;
-    if (moment != null) {
-      moment.onChunk();
+    hasSnapshot = options.oneMoment();
+    SnapshotReadHandle snapshot = current.snapshot;
+    if (snapshot != null) {
+      snapshot.onChunk();
     }
     open.call.request(1);
   }
@@ -437,10 +437,10 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     // A part that has not begun may still be held: its node may be busy, or not connected yet.
     boolean isUnread = current.stream == null || !current.stream.hasAnswered;
     boolean mayAskAgain =
-        !hasMoment
+        !hasSnapshot
             || (isUnread
                 && (retries.failures() < PART_RETRIES || failure.failure() == Failure.OVERLOADED));
-    if (hasMoment) {
+    if (hasSnapshot) {
       current.close();
     } else {
       current.closeAll();
@@ -452,13 +452,13 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     boolean mayPass =
         failure.failure().isRetryable()
             || failure.failure() == Failure.OTHER_CLUSTER
-            || (failure.failure() == Failure.MOMENT_LOST && !hasMoment);
+            || (failure.failure() == Failure.MOMENT_LOST && !hasSnapshot);
     if (mayPass && !mayAskAgain) {
-      throw fail(FailureStatus.momentLost(failure.message()), cause);
+      throw fail(FailureStatus.snapshotLost(failure.message()), cause);
     }
     if (!retries.awaitNext(node, failure, mayPass)) {
       FailureStatus told = retries.withStory(failure);
-      throw fail(mayPass && hasMoment ? FailureStatus.momentLost(told.message()) : told, cause);
+      throw fail(mayPass && hasSnapshot ? FailureStatus.snapshotLost(told.message()) : told, cause);
     }
   }
 

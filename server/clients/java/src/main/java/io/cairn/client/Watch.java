@@ -224,7 +224,7 @@ public final class Watch implements AutoCloseable {
   public void close() {
     streams.close();
     if (kept != null && !isReporter()) {
-      client.awaitIfMayBlock(saved, OpenResources.PATIENCE_NANOS);
+      client.awaitIfMayBlock(saved, OpenResources.TIMEOUT_NANOS);
     }
   }
 }

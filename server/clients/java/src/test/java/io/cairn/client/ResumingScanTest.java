@@ -55,7 +55,7 @@ class ResumingScanTest extends FakeClusterTest {
   }
 
   @Test
-  void aScanOfOneMomentBeginsAgainOnlyBeforeItsFirstChunk() {
+  void aSnapshotReadBeginsAgainOnlyBeforeItsFirstChunk() {
     node.scanFaults.add(new FakeNode.ScanFault(0, Status.UNAVAILABLE));
     node.scanFaults.add(new FakeNode.ScanFault(3, Status.UNAVAILABLE));
 

@@ -20,8 +20,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The nodes of an {@link Installation}, each on a host of its own. They end with this process. Any
- * thread.
+ * The nodes of an {@link Installation}, each on a host of its own. They end with this process. Thread-safe.
  */
 public final class Cluster {
   private static final int POLL_MILLIS = 100;

@@ -64,7 +64,7 @@ public record Installation(
       "nodes=3 shards=4 sync=0 round-trip=0 processors=0 memory=0 tls=false cold=false probe= disk=machine small=false level="
           + NEWEST_LEVEL;
 
-  private static final int MOST_DRAWS = 1_000;
+  private static final int MAX_DRAWS = 1_000;
 
   /** Where the nodes keep their data. */
   public enum Disk {
@@ -96,7 +96,7 @@ public record Installation(
       long seed, Map<String, String> fixed, Predicate<Installation> isSuitable) {
     SplittableRandom random = new SplittableRandom(seed);
     return Stream.generate(() -> of(traits(random, fixed)))
-        .limit(MOST_DRAWS)
+        .limit(MAX_DRAWS)
         .filter(isSuitable)
         .findFirst();
   }

@@ -42,7 +42,7 @@ import java.util.stream.Stream;
 
 /**
  * A node on its host, with its disk. Questions go to its management address, which no fault
- * affects. Any thread.
+ * affects. Thread-safe.
  */
 public final class Member {
   public static final int CLIENT_PORT = 7400;

@@ -26,7 +26,7 @@ import java.util.Objects;
  */
 final class Ageing {
   /** Fewer samples could not tell a leak from noise. */
-  private static final int LEAST_SAMPLES = 90;
+  private static final int MIN_SAMPLES = 90;
 
   private static final int LONGEST_SAMPLE_MILLIS = 10_000;
   private static final int REBOOT_MILLIS = 30_000;
@@ -110,9 +110,9 @@ final class Ageing {
   private void serve(DailyLoad load, SlowReaders readers, Process follow)
       throws IOException, InterruptedException {
     readers.start();
-    long millis = 1_000L * Math.max(LEAST_SAMPLES, trial.round().options().holdSeconds());
+    long millis = 1_000L * Math.max(MIN_SAMPLES, trial.round().options().holdSeconds());
     // The time that a node needs to come back does not count, because no sample is taken in it.
-    long samples = Math.max(LEAST_SAMPLES, millis / LONGEST_SAMPLE_MILLIS);
+    long samples = Math.max(MIN_SAMPLES, millis / LONGEST_SAMPLE_MILLIS);
     int faults = 0;
     for (long taken = 1; taken <= samples; taken++) {
       Waits.pauseMillis(millis / samples);

@@ -33,7 +33,7 @@ import java.util.function.BooleanSupplier;
  */
 final class Backups {
   private static final long CUT_EVERY_MILLIS = 3_000;
-  private static final int LEAST_SECONDS = 10;
+  private static final int MIN_SECONDS = 10;
   private static final int LOST_NODES = 2;
 
   /** With fewer cuts than one in this time, the backups count as broken. */
@@ -70,7 +70,7 @@ final class Backups {
 
   private void follow() throws IOException, InterruptedException {
     Moment began = Moment.now();
-    BooleanSupplier isOver = () -> !trial.round().goesOn() && began.ageSeconds() > LEAST_SECONDS;
+    BooleanSupplier isOver = () -> !trial.round().goesOn() && began.ageSeconds() > MIN_SECONDS;
     for (boolean isLast = false; !isLast; ) {
       Process follow = startFollow();
       try {

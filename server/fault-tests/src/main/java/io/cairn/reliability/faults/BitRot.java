@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class BitRot {
   /** The start of a file is enough, and the rest of an open segment is zeros. */
-  private static final int MOST_BYTES = 4 << 20;
+  private static final int MAX_BYTES = 4 << 20;
 
   private BitRot() {}
 
@@ -113,7 +113,7 @@ final class BitRot {
   private static boolean flip(Path file, Random random) throws IOException {
     try (FileChannel channel =
         FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
-      ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(MOST_BYTES, channel.size()));
+      ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(MAX_BYTES, channel.size()));
       channel.read(bytes, 0);
       int[] used = IntStream.range(0, bytes.position()).filter(i -> bytes.get(i) != 0).toArray();
       if (used.length == 0) {

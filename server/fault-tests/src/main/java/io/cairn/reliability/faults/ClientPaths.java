@@ -18,7 +18,7 @@ import java.util.List;
 
 /** Rows in which the nodes reach each other well, and the client has the problem. */
 final class ClientPaths {
-  private static final int MOST_MEGABITS = 100;
+  private static final int MAX_MEGABITS = 100;
   private static final int CONTROL_SECONDS = 3;
   private static final int BUSY_VALUE_BYTES = 20_000;
 
@@ -92,9 +92,9 @@ final class ClientPaths {
                     BUSY_VALUE_BYTES,
                     64,
                     started -> end.isAfter(Moment.now()));
-        int megabits = (int) Math.max(1, Math.min(MOST_MEGABITS, megabits(control) / 2));
+        int megabits = (int) Math.max(1, Math.min(MAX_MEGABITS, megabits(control) / 2));
         trial.figure("a link of " + megabits + " Mbit/s");
-        fillLink(site, trial, client, leader, megabits, inFlight * megabits / MOST_MEGABITS);
+        fillLink(site, trial, client, leader, megabits, inFlight * megabits / MAX_MEGABITS);
       } catch (CairnException failed) {
         trial.expect(false, "the client gets no lock: " + failed);
       }

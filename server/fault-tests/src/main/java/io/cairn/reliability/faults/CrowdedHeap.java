@@ -46,7 +46,7 @@ final class CrowdedHeap {
   private static final int LARGE_KEYS = 64;
   private static final int PAUSE_MILLIS = 800;
   private static final Duration LOAD = Duration.ofSeconds(60);
-  private static final int PATIENCE_SECONDS = 120;
+  private static final int TIMEOUT_SECONDS = 120;
   private static final ByteString SMALL = ByteString.copyFrom(new byte[100]);
   private static final ByteString LARGE = ByteString.copyFrom(new byte[1_000_000]);
 
@@ -69,7 +69,7 @@ final class CrowdedHeap {
             "placement-hold",
             "on"); // or the controller would spread the leaders of a busy node again
     CrowdedHeap heap = new CrowdedHeap(site);
-    site.cluster().await("one node that leads all shards", PATIENCE_SECONDS, heap::leadsAll);
+    site.cluster().await("one node that leads all shards", TIMEOUT_SECONDS, heap::leadsAll);
     trial.begin("the heap of node " + LEADER + " fills up", site.cluster().ids());
     int watches = heap.watchUntilRefused();
     trial.expect(watches > 0, "no watch was opened");
@@ -78,7 +78,7 @@ final class CrowdedHeap {
     site.cluster()
         .await(
             "a large put",
-            PATIENCE_SECONDS,
+            TIMEOUT_SECONDS,
             () -> heap.leadsAll() && statusOf(heap.largePut(0)).isOk());
     heap.channel.shutdownNow();
     site.roles().set("placement-hold", "off");
@@ -140,7 +140,7 @@ final class CrowdedHeap {
                 isOpen.complete(false);
               }
             });
-    return isOpen.completeOnTimeout(false, PATIENCE_SECONDS, TimeUnit.SECONDS);
+    return isOpen.completeOnTimeout(false, TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 
   private void load() throws InterruptedException {
@@ -168,7 +168,7 @@ final class CrowdedHeap {
     }
   }
 
-  /** Starts a thread that keeps so many calls under way, whether they succeed or not. */
+  /** Starts a thread that keeps this many calls under way, whether they succeed or not. */
   private Thread send(String kind, int underWay, IntFunction<ListenableFuture<?>> calls) {
     Semaphore free = new Semaphore(underWay);
     Thread sender =

@@ -27,7 +27,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Measures each background job with a tenth of the data, and then with all of it. The first is the
- * control: no job may need much more processor time for each byte of the second.
+ * control: no job may need much more CPU time for each byte of the second.
  */
 final class JobCosts {
   private static final int EXPIRING_KEYS_PER_MIB = 100;
@@ -35,7 +35,7 @@ final class JobCosts {
   /**
    * A deeper tree and cold caches cost something. A job that grew with the square would need 10.
    */
-  private static final double MOST_TIMES_FOR_A_BYTE = 3;
+  private static final double MAX_TIMES_FOR_A_BYTE = 3;
 
   private interface Job {
     void run() throws IOException, InterruptedException;
@@ -123,6 +123,6 @@ final class JobCosts {
             seconds,
             meter.mostMemoryMib(),
             small == null ? "" : "; for each byte " + Trial.number(times) + " times as much"));
-    trial.expect(times <= MOST_TIMES_FOR_A_BYTE, "the " + name + " grows faster than the data");
+    trial.expect(times <= MAX_TIMES_FOR_A_BYTE, "the " + name + " grows faster than the data");
   }
 }

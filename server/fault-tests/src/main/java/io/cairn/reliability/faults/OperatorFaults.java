@@ -17,7 +17,7 @@ import java.io.IOException;
 
 /** Changes that an operator may make at any time. They harm no node, so no call may fail. */
 final class OperatorFaults {
-  private static final int MOST_SHARDS = 24;
+  private static final int MAX_SHARDS = 24;
 
   private OperatorFaults() {}
 
@@ -60,9 +60,9 @@ final class OperatorFaults {
             .setSetSetting(SetSetting.newBuilder().setName("read-lease").setValue(lease)));
   }
 
-  /** Divides a shard at one of the keys under test, unless there are enough shards already. */
+  /** Splits a shard at one of the keys under test, unless there are enough shards already. */
   static void split(Site site, Trial trial) {
-    if (site.roles().newest().getShardsCount() < MOST_SHARDS) {
+    if (site.roles().newest().getShardsCount() < MAX_SHARDS) {
       String at = Registers.anyPlace(site.homes().size(), trial.random());
       trial.tell("a shard is divided at " + at);
       var _ = site.roles().change(splitAt(at));

@@ -15,7 +15,7 @@ import io.cairn.v1.ShardDescription;
  * for one machine.
  */
 final class Reshaper {
-  private static final int LEAST_SECONDS = 15;
+  private static final int MIN_SECONDS = 15;
   private static final int SPLIT_SECONDS = 10;
   private static final int MOVE_SECONDS = 30;
 
@@ -36,7 +36,7 @@ final class Reshaper {
     int splits = 0;
     int moves = 0;
     for (;
-        trial.round().goesOn() || trial.start().ageSeconds() < LEAST_SECONDS;
+        trial.round().goesOn() || trial.start().ageSeconds() < MIN_SECONDS;
         Waits.pauseMillis(1_000)) {
       if (roles.awaitedSeconds() >= YIELD_SECONDS) {
         continue;

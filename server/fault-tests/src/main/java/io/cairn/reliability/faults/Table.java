@@ -67,7 +67,7 @@ public final class Table {
     groups.put(
         "rare",
         List.of(
-            // A node that is cut off may lack confirmed writes, and must not be the survivor.
+            // A node that is cut off may lack acknowledged writes, and must not be the survivor.
             Row.of("salvage", Backups::salvage, PROCESSES, NETWORK, BACKUP)
                 .needing(THREE.and(NEWEST)),
             Row.of("ageing", Ageing::run, PROCESSES, CALLS, BACKUP).needing(MUCH_DATA).measured(),

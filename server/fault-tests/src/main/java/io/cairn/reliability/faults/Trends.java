@@ -9,10 +9,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** Samples of figures that must level off under a steady load. One thread. */
+/** Samples of figures that must level off under a steady load. Only one thread may use it. */
 final class Trends {
   /** The share by which a figure may grow in half of a run. */
-  private static final double MOST_GROWTH = 0.05;
+  private static final double MAX_GROWTH = 0.05;
 
   private record Series(double noise, double ceiling, List<Double> samples) {
     /** The median passes over a restart or a large compaction. */
@@ -38,7 +38,7 @@ final class Trends {
     /** The first quarter is left to caches and logs. A leak also goes on in the second half. */
     boolean grows() {
       double growth = Math.min(slope(2), slope(3)) * samples.size() / 2;
-      return isMissing() || growth > Math.max(MOST_GROWTH * median(2), noise);
+      return isMissing() || growth > Math.max(MAX_GROWTH * median(2), noise);
     }
 
     boolean isMissing() {

@@ -122,7 +122,7 @@ public final class Trial {
     return choices.get(random.nextInt(choices.size()));
   }
 
-  /** Returns the leader of some home, or in one of so many cases any node. */
+  /** Returns the leader of some home, or in one of this many cases any node. */
   int leaderOrAny(int oneIn) {
     return random.nextInt(oneIn) == 0
         ? anyOf(site.cluster().ids())

@@ -8,9 +8,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 
-/** The violations of a round, and the nodes that its faults have hit. Any thread. */
+/** The violations of a round, and the nodes that its faults have hit. Thread-safe. */
 public final class Verdict {
-  private static final int MOST_CHARACTERS = 2_000;
+  private static final int MAX_CHARACTERS = 2_000;
 
   private final Set<Integer> harmed = new ConcurrentSkipListSet<>();
   private final Set<Alarm> caused = ConcurrentHashMap.newKeySet();
@@ -25,7 +25,7 @@ public final class Verdict {
   /** Fails the round. Violations that differ only in numbers print once. */
   public void fail(String violation) {
     if (kinds.add(violation.replaceAll("\\d+", ""))) {
-      note("WRONG: " + Ascii.truncate(violation, MOST_CHARACTERS, "..."));
+      note("WRONG: " + Ascii.truncate(violation, MAX_CHARACTERS, "..."));
     }
   }
 

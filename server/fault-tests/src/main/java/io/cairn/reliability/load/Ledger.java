@@ -38,7 +38,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes keys, and remembers what each of them may hold: its last confirmed write, or one whose
+ * Writes keys, and remembers what each of them may hold: its last acknowledged write, or one whose
  * outcome is unknown. A value is derived from its key and the number of its write, and cannot be
  * compressed. Any thread, but a key has only one write under way at a time.
  */
@@ -52,7 +52,7 @@ public final class Ledger {
   private static final int POINT_READS = 3_200;
   private static final int POINT_READS_AT_ONCE = 50;
   private static final int LARGEST_POINT_READ = 64 << 10;
-  private static final int MOST_COMPLAINTS = 20;
+  private static final int MAX_COMPLAINTS = 20;
 
   /** Sends one write. */
   public interface Sender {
@@ -125,7 +125,7 @@ public final class Ledger {
 
   /**
    * @param name a part of each key, which tells them from those of others
-   * @param lateSeconds a failed write may still arrive for so long
+   * @param lateSeconds a failed write may still arrive for this long
    */
   Ledger(String name, int lateSeconds) {
     this.name = name;
@@ -306,7 +306,7 @@ public final class Ledger {
       }
     });
     unseen.forEach((key, state) -> judge(key, state, null, ANY_VERSION).ifPresent(wrong::add));
-    return wrong.stream().limit(MOST_COMPLAINTS).toList();
+    return wrong.stream().limit(MAX_COMPLAINTS).toList();
   }
 
   private Optional<String> judge(String key, State state, byte @Nullable [] value, long version) {

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/** A list of failures, each with its time. Any thread. */
+/** A list of failures, each with its time. Thread-safe. */
 public final class Mishaps {
   private record Mishap(Moment at, String what) {}
 

@@ -7,7 +7,7 @@ import java.util.Locale;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.stream.Stream;
 
-/** The successful calls of one kind in one home. Any thread. */
+/** The successful calls of one kind in one home. Thread-safe. */
 public final class Series {
   /** The time between two successful calls of one series. */
   public record Stop(String series, double seconds) {

@@ -137,7 +137,7 @@ final class Transfers {
   }
 
   /**
-   * Reads all accounts with a scan of one moment. The history has it as a transaction that only
+   * Reads all accounts with a snapshot read. The history has it as a transaction that only
    * reads.
    */
   private void scanAll(CairnClient client, boolean reverse) {

@@ -40,8 +40,8 @@ import java.util.regex.Pattern;
  */
 public final class Overload {
   private static final int OFFERED_TIMES = 3;
-  private static final double LEAST_SHARE = 0.7;
-  private static final double LEAST_QUICK_SHARE = 0.7;
+  private static final double MIN_SHARE = 0.7;
+  private static final double MIN_QUICK_SHARE = 0.7;
   private static final Duration DEADLINE = Duration.ofSeconds(1);
   private static final int UNDER_WAY = 40_000;
   private static final int SECONDS = 12;
@@ -49,7 +49,7 @@ public final class Overload {
   private static final String PLAIN = ", plain";
 
   /** Beyond this capacity a stub of grpc-java would overload itself; see {@link WireCalls}. */
-  private static final int MOST_OF_STUB = 1_000;
+  private static final int MAX_OF_STUB = 1_000;
 
   private static final Duration WARM_UP = Duration.ofSeconds(60);
 
@@ -177,7 +177,7 @@ public final class Overload {
           !load.has(CLIENT, cases) || holds(load.name + CLIENT, capacity, calls(hasty, value));
       boolean plainHolds =
           !load.has(PLAIN, cases)
-              || (capacity < MOST_OF_STUB
+              || (capacity < MAX_OF_STUB
                   ? holds(load.name + PLAIN + " stub", capacity, plainCalls(value))
                   : holds(load.name + PLAIN + " calls", capacity, wireCalls(wire, value)));
       return clientHolds && plainHolds;
@@ -249,7 +249,7 @@ public final class Overload {
         timeline.answersBySecond(),
         failures.quickShare(),
         failures.byReason);
-    return done >= LEAST_SHARE * capacity && failures.quickShare() >= LEAST_QUICK_SHARE;
+    return done >= MIN_SHARE * capacity && failures.quickShare() >= MIN_QUICK_SHARE;
   }
 
   /** The failures of the calls that begin once the queues have filled. */

@@ -30,7 +30,7 @@ public final class ScaleOut {
    * machine is more than 70 % busy. So a read takes a millisecond longer after each period in which
    * more than this share was used. One node's rate falls in proportion.
    */
-  private static final double MOST_PROCESSOR_SHARE = 0.6;
+  private static final double MAX_PROCESSOR_SHARE = 0.6;
 
   private static final OperatingSystemMXBean MACHINE =
       ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
@@ -122,7 +122,7 @@ public final class ScaleOut {
         return true;
       }
       before = now;
-      if (used > MOST_PROCESSOR_SHARE) {
+      if (used > MAX_PROCESSOR_SHARE) {
         disk.delayReads(++readMillis);
       }
     }

@@ -60,7 +60,7 @@ final class ConfirmedWrites {
   /**
    * Reads all keys. Returns false if the store answers with an error.
    *
-   * @throws Finding if it answers, but without a confirmed write
+   * @throws Finding if it answers, but without an acknowledged write
    */
   boolean areServedBy(CairnClient client) {
     boolean areAll = true;

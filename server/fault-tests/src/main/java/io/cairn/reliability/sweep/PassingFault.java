@@ -36,10 +36,10 @@ final class PassingFault {
       Pattern.compile("msync .*|\\w*sync .*(\\.sst|MANIFEST-\\d+)");
 
   /** The rounds of work after which an operation counts as not reached. */
-  private static final int MOST_ROUNDS = 60;
+  private static final int MAX_ROUNDS = 60;
 
   /** So many writes fail in a row only if the shard does not serve, however busy the machine. */
-  private static final int MOST_UNEXPLAINED = 15;
+  private static final int MAX_UNEXPLAINED = 15;
 
   /** A stopped store is not noticed by writes until this much waits for it. */
   private static final long UNAPPLIED_BYTES = 1 << 20;
@@ -80,7 +80,7 @@ final class PassingFault {
     patient.disk.failAt(number, fault);
     AtomicInteger rounds = new AtomicInteger();
     patient.poll(
-        "meets the fault", () -> !work() || hasStruck() || rounds.incrementAndGet() > MOST_ROUNDS);
+        "meets the fault", () -> !work() || hasStruck() || rounds.incrementAndGet() > MAX_ROUNDS);
     if (lasts) {
       rounds.set(0);
       patient.poll("works on", () -> !work() || rounds.incrementAndGet() > 5);
@@ -179,7 +179,7 @@ final class PassingFault {
     boolean isWritten = patient.writes.add(patient.client(), pairs, 8 << 10);
     unexplained = isWritten || !patient.runs() || !claimsToServe() ? 0 : unexplained + 1;
     Finding.unless(
-        unexplained < MOST_UNEXPLAINED,
+        unexplained < MAX_UNEXPLAINED,
         "the status says that the shard can be written, but: " + patient.writes.lastError());
     return isWritten;
   }

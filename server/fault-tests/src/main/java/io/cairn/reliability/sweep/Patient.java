@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 final class Patient implements AutoCloseable {
   static final int ID = 1;
 
-  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(60);
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(60);
 
   /** Even a refused change costs three nodes an entry, which each later start replays. */
   private static final long REPEAT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -256,7 +256,7 @@ final class Patient implements AutoCloseable {
   }
 
   /**
-   * Waits until the node is well, serves all confirmed writes as the leader, and takes new ones.
+   * Waits until the node is well, serves all acknowledged writes as the leader, and takes new ones.
    */
   void awaitHealed() {
     await("is well and serves", () -> isWell() && isLedBy(ID) && writes.areServedBy(client()));
@@ -282,7 +282,7 @@ final class Patient implements AutoCloseable {
         Finding.unless(
             peer.failureOrNull() == null, "a sound node has stopped: " + peer.failureOrNull());
       }
-      if (System.nanoTime() - began > PATIENCE_NANOS) {
+      if (System.nanoTime() - began > TIMEOUT_NANOS) {
         throw new Finding(
             "the node never "
                 + what

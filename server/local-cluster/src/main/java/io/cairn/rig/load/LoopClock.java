@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 /** The time source of a {@link PacedLoop}, which also parks and wakes the single sending thread. */
 public interface LoopClock {
 
-  /** As {@link System#nanoTime}. Any thread. */
+  /** As {@link System#nanoTime}. May be called from any thread. */
   long nanoTime();
 
   /**
@@ -15,7 +15,7 @@ public interface LoopClock {
    */
   void parkUntil(long nanos);
 
-  /** Wakes the sending thread. If it is not waiting, its next wait returns at once. Any thread. */
+  /** Wakes the sending thread. If it is not waiting, its next wait returns at once. May be called from any thread. */
   void wake();
 
   /** Returns the real clock, for one loop. */

@@ -159,7 +159,7 @@ public final class PacedLoop {
     }
   }
 
-  /** Ends the sending early. Any thread. */
+  /** Ends the sending early. May be called from any thread. */
   public void stop() {
     stopped = true;
     clock.wake();

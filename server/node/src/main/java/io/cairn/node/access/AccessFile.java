@@ -44,7 +44,7 @@ final class AccessFile {
   private final Map<String, User> byToken = new HashMap<>();
   private final Map<String, User> byCertificate = new HashMap<>();
 
-  /** The rights of each combination of roles, which all users with that combination share. */
+  /** The permissions of each combination of roles, which all users with that combination share. */
   private final Map<Set<String>, User> byRoles = new HashMap<>();
 
   private long grantedPrefixes;

@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
-/** The table of the rights that each call needs. */
+/** The table of the permissions that each call needs. */
 final class AccessRules {
 
   /**

@@ -95,7 +95,7 @@ public final class CallOrigin {
   }
 
   /**
-   * Returns the origin of a call that says that a node has passed it on. If callers have rights,
+   * Returns the origin of a call that says that a node has passed it on. If callers have permissions,
    * only a node is believed, so that no user can hide from a sample.
    */
   CallOrigin asRelayed() {

@@ -13,7 +13,7 @@ import io.grpc.StatusRuntimeException;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** A call with one answer. Its service gets the request only if the user has the rights. */
+/** A call with one answer. Its service gets the request only if the user has the permissions. */
 final class GuardedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
   /** Hands the trace to the service. gRPC's Context would cost several objects for each call. */
   static final ThreadLocal<Trace> STARTING = ThreadLocal.withInitial(() -> Trace.NONE);

@@ -73,7 +73,7 @@ final class GuardedStream<Q, R> extends SimpleForwardingServerCall<Q, R> {
     };
   }
 
-  /** Ends the call unless the user has the rights for it. Any thread. */
+  /** Ends the call unless the user has the permissions for it. May be called from any thread. */
   synchronized void check() {
     admitted = origin.user();
     FailureStatus refusal =

@@ -26,7 +26,7 @@ public final class Principals {
   private static final String NODE = "node:";
   private static final String ANONYMOUS = "anonymous:";
 
-  /** Has no rights at a node with an access file. */
+  /** Has no permissions at a node with an access file. */
   static final String INVALID = TOKEN;
 
   private static final Context.Key<String> CURRENT =

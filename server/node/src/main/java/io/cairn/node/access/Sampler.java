@@ -34,13 +34,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Sampler {
   /** Each recording takes up to about 5 MB. */
-  private static final int MOST_RECORDINGS = 4;
+  private static final int MAX_RECORDINGS = 4;
 
   private volatile Recording[] recordings = {}; // written under the lock
 
   /** Returns null if too many recordings are under way. */
   public synchronized @Nullable Recording beginOrNull() {
-    if (recordings.length >= MOST_RECORDINGS) {
+    if (recordings.length >= MAX_RECORDINGS) {
       return null;
     }
     Recording recording = new Recording();

@@ -1,4 +1,4 @@
-/** Internal: users and their rights, the check of every call, and the logs of who did what. */
+/** Internal: users and their permissions, the check of every call, and the logs of who did what. */
 @NullMarked
 package io.cairn.node.access;
 

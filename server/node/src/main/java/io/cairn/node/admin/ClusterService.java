@@ -61,7 +61,7 @@ import java.util.function.Consumer;
  * must not wait behind reads of data.
  */
 public final class ClusterService extends ClusterGrpc.ClusterImplBase {
-  private static final int MOST_WAITING = 1_000;
+  private static final int MAX_WAITING = 1_000;
 
   private final NodeView node;
   private final Shards shards;
@@ -92,7 +92,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
             1,
             0,
             TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(MOST_WAITING),
+            new LinkedBlockingQueue<>(MAX_WAITING),
             NodeThread.factory("cairn-status", shards.failStop()));
   }
 

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * Answers {@code Cluster/Digest}: one call at a time, on a thread of its own, at a limited rate.
  */
 final class Digests implements AutoCloseable {
-  private static final int MOST_WAITING = 8;
+  private static final int MAX_WAITING = 8;
   private static final long LOOK_MILLIS = 100;
   private static final int REACH_LOOKS = 20;
   private static final long PROGRESS_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -51,7 +51,7 @@ final class Digests implements AutoCloseable {
 
   void begin(DigestRequest request, ServerCallStreamObserver<DigestResponse> caller) {
     caller.setOnCancelHandler(() -> {});
-    if (thread.getQueue().size() >= MOST_WAITING) {
+    if (thread.getQueue().size() >= MAX_WAITING) {
       caller.onError(
           FailureStatus.ofRead(
                   Failure.OVERLOADED, "Other replicas are being verified: try again later.")

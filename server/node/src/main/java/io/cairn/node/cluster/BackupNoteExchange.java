@@ -36,7 +36,7 @@ public final class BackupNoteExchange {
   private static final Logger LOG = LoggerFactory.getLogger(BackupNoteExchange.class);
 
   private static final long TIMEOUT_MILLIS = 10_000;
-  private static final int MOST_WAITING = 1_000;
+  private static final int MAX_WAITING = 1_000;
 
   private static final FailureStatus BUSY =
       FailureStatus.ofRead(
@@ -48,7 +48,7 @@ public final class BackupNoteExchange {
   private static final FailureStatus TOO_MANY =
       FailureStatus.ofRead(
           Failure.INVALID_OPERATION,
-          BackupNotes.MOST_RESTORES
+          BackupNotes.MAX_RESTORES
               + " restores are unfinished: repeat them, or run cairn backup dismiss restore.");
 
   private final BackupNotes notes;
@@ -57,7 +57,7 @@ public final class BackupNoteExchange {
   private final @Nullable PeerNetwork network;
   private final NodeThread thread;
   private final BackupNoteReplicator rounds;
-  private final Semaphore places = new Semaphore(MOST_WAITING);
+  private final Semaphore places = new Semaphore(MAX_WAITING);
 
   private boolean isSaved = true;
 

@@ -34,8 +34,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks an operator's change before it is proposed, by asking the affected nodes whether their disks allow it. The metadata cannot tell that. A node objects to leading a shard of which it has no store, and
- * to a split that does not fit on its disk. The {@link ForcedLeaderRule} compares their logs. Any
- * thread.
+ * to a split that does not fit on its disk. The {@link ForcedLeaderRule} compares their logs. Thread-safe.
  *
  * @param reserveBytes the free space below which this node refuses puts
  * @param shards gives null until they are open
@@ -156,7 +155,7 @@ public record ChangePreflight(
 
   // Answering
 
-  /** True if the question is about this node's disk, and not about a caller's rights. */
+  /** True if the question is about this node's disk, and not about a caller's permissions. */
   static boolean isFor(AccessQuestion question) {
     return question.hasChange() && question.getPrincipal().isEmpty();
   }

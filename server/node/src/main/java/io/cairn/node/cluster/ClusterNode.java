@@ -321,7 +321,7 @@ public final class ClusterNode implements AutoCloseable {
     return started == null ? Placement.Plan.NONE : started.placementPlan();
   }
 
-  /** Returns the metadata port of each member of the quorum. Any thread. */
+  /** Returns the metadata port of each member of the quorum. May be called from any thread. */
   public Map<Integer, Integer> metadataPorts() {
     NodeConfig.Cluster cluster = config.cluster();
     if (cluster == null || network == null) {
@@ -332,7 +332,7 @@ public final class ClusterNode implements AutoCloseable {
     return ports;
   }
 
-  /** Returns the links of the cluster, as this node sees them. Any thread. */
+  /** Returns the links of the cluster, as this node sees them. May be called from any thread. */
   public LinkStatus links() {
     Membership started = membership;
     return started != null ? started.links() : isAlone() ? LinkStatus.ALONE : LinkStatus.UNKNOWN;

@@ -179,7 +179,7 @@ final class Membership {
     }
   }
 
-  /** Returns a sentence if this node's wall clock differs from the others. Any thread. */
+  /** Returns a sentence if this node's wall clock differs from the others. May be called from any thread. */
   List<String> clockProblems() {
     return clock.problems();
   }
@@ -197,7 +197,7 @@ final class Membership {
     idleTimers.every(thread, TICK_MILLIS, Timeouts.HEARTBEAT_TICKS, this::onTick);
   }
 
-  /** Proposes a change for the replica of a shard. Any thread. */
+  /** Proposes a change for the replica of a shard. May be called from any thread. */
   void propose(int shard, MetadataChange change) {
     thread.execute(() ->
         propose(
@@ -209,7 +209,7 @@ final class Membership {
             }));
   }
 
-  /** Proposes the in-sync replicas of a shard, batched with other shards' proposals. Any thread. */
+  /** Proposes the in-sync replicas of a shard, batched with other shards' proposals. May be called from any thread. */
   void proposeIsr(AlterIsr change) {
     thread.execute(
         () -> member.proposeIsr(change.shard(), upkeep.disk().excuseOrNull(change, metadata)));
@@ -225,14 +225,13 @@ final class Membership {
     return registrar.isRegistered();
   }
 
-  /** Returns the controller's last plan; an empty one on other nodes. Any thread. */
+  /** Returns the controller's last plan; an empty one on other nodes. May be called from any thread. */
   Placement.Plan placementPlan() {
     return member.controller().placementPlan();
   }
 
   /**
-   * Returns the time until the feature level is raised automatically, or -1 if no raise is due. Any
-   * thread.
+   * Returns the time until the feature level is raised automatically, or -1 if no raise is due. May be called from any thread.
    */
   long millisUntilLevelRises() {
     long ticksLeft = member.controller().ticksUntilLevelRises();
@@ -339,7 +338,7 @@ final class Membership {
   /**
    * Passes metadata from the quorum or from the answer to a proposal to the cluster's thread.
    * Versions may arrive out of order. Only the newest waiting version is kept: a failure causes
-   * hundreds of versions a second, and the thread must still send heartbeats. Any thread.
+   * hundreds of versions a second, and the thread must still send heartbeats. May be called from any thread.
    */
   private void hear(ClusterMetadata newer) {
     ClusterMetadata waiting =

@@ -13,8 +13,8 @@ import org.slf4j.LoggerFactory;
  */
 final class MetadataScrub {
   private static final Logger LOG = LoggerFactory.getLogger(MetadataScrub.class);
-  private static final long LEAST_MILLIS = 1_000;
-  private static final long MOST_MILLIS = 60_000;
+  private static final long MIN_MILLIS = 1_000;
+  private static final long MAX_MILLIS = 60_000;
 
   /** Reads the files, repairs them, and returns a sentence for each that was damaged. */
   interface Check {
@@ -29,7 +29,7 @@ final class MetadataScrub {
 
   void start(NodeThread thread, long everyMillis) {
     if (everyMillis > 0) {
-      thread.every(Math.clamp(everyMillis, LEAST_MILLIS, MOST_MILLIS), this::scrub);
+      thread.every(Math.clamp(everyMillis, MIN_MILLIS, MAX_MILLIS), this::scrub);
     }
   }
 

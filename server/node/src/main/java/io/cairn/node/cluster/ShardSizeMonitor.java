@@ -67,7 +67,7 @@ final class ShardSizeMonitor {
     }
   }
 
-  /** See {@link SplitPlanner#problemOrNull}. Any thread. */
+  /** See {@link SplitPlanner#problemOrNull}. May be called from any thread. */
   List<String> problems() {
     return problems;
   }

@@ -42,7 +42,7 @@ public final class BackupNotes {
   private static final Logger LOG = LoggerFactory.getLogger(BackupNotes.class);
 
   /** The limit of unfinished restores, and that of ended notes. */
-  public static final int MOST_RESTORES = 64;
+  public static final int MAX_RESTORES = 64;
 
   private static final long GRACE_MILLIS = Duration.ofMinutes(10).toMillis();
   private static final long NIGHTLY_MILLIS = Duration.ofHours(26).toMillis();
@@ -96,7 +96,7 @@ public final class BackupNotes {
         Stream.concat(notes.stream(), others.stream()).sorted(NEWEST_FIRST).toList()) {
       boolean isNewest =
           subjects.add(note.hasRestore() ? note.getRestore().getKeys() : note.getSubjectCase());
-      if (isNewest && (!note.getEnded() || ended++ < MOST_RESTORES)) {
+      if (isNewest && (!note.getEnded() || ended++ < MAX_RESTORES)) {
         merged.add(note);
       }
     }
@@ -142,7 +142,7 @@ public final class BackupNotes {
         status().getUnfinishedRestoresList().stream()
             .filter(one -> !one.getKeys().equals(keys))
             .count();
-    if (others >= MOST_RESTORES) {
+    if (others >= MAX_RESTORES) {
       return false;
     }
     add(

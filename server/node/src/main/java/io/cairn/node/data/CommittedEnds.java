@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The file {@code shards.properties}: the shards that have a folder, each with the end offset of
  * its committed operations. It is written about once a minute. It may be behind a folder, but never
- * ahead of it. One thread at a time.
+ * ahead of it. Not thread-safe.
  */
 final class CommittedEnds {
   private static final Logger LOG = LoggerFactory.getLogger(CommittedEnds.class);

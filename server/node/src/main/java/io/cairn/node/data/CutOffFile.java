@@ -20,7 +20,7 @@ import java.util.List;
  * A file that keeps operations after they were cut off from a shard's log. Another node now leads
  * without them. Some may have been acknowledged: as EVENTUAL, or see {@link InDoubtReports}. If an
  * operation was offered to the new leader to be written again, a later line reports the outcome.
- * The node appends one JSON object a line, syncs the file, and never reads it:
+ * The node appends one JSON object a line, fsyncs the file, and never reads it:
  *
  * <pre>
  *   {"offset":17,"epoch":3,"timestamp":1700000000000,"operation":"PUT","key_base64":"…","value_base64":"…"}
@@ -75,7 +75,7 @@ public record CutOffFile(Path path) {
       }
       channel.force(true);
     }
-    DurableFiles.forceDirectory(path.resolveSibling(""));
+    DurableFiles.fsyncDirectory(path.resolveSibling(""));
   }
 
   private static void appendLine(StringBuilder lines, LogRecord record, OperationCursor cursor) {

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The log and the store of a damaged replica that is closed, and about to be replaced or deleted.
- * They may be the last copy of confirmed writes, because a leader was elected without them. So they
+ * They may be the last copy of acknowledged writes, because a leader was elected without them. So they
  * are set aside unless the rule of {@link DamagedReplicaState} shows that they are not (I16).
  *
  * <pre>
@@ -138,7 +138,7 @@ public final class DamagedReplica {
       }
     }
     Path scratch = log.resolveSibling("scratch");
-    DurableFiles.createUnforcedDirectory(scratch);
+    DurableFiles.createDirectoryWithoutFsync(scratch);
     try (SalvageReader stored =
         SalvageReader.openOrNull(store, scratch, Long.MAX_VALUE, any -> {})) {
       return stored == null ? 0 : stored.appliedOffset();
@@ -155,7 +155,7 @@ public final class DamagedReplica {
       Path moved = folder.resolve(part.toFile().getName());
       if (Files.exists(part) && Files.notExists(moved)) {
         DurableFiles.move(part, moved);
-        DurableFiles.forceDirectory(part.resolveSibling(""));
+        DurableFiles.fsyncDirectory(part.resolveSibling(""));
       }
     }
     int number = 1;

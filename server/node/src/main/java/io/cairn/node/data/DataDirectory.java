@@ -141,7 +141,7 @@ public final class DataDirectory implements AutoCloseable {
             SharedJournal.useMark(path.resolve(JOURNAL)),
             QuorumFiles.promises(path.resolve(CLUSTER_METADATA)))) {
       if (DurableFiles.delete(note)) {
-        DurableFiles.forceDirectory(note.resolveSibling(""));
+        DurableFiles.fsyncDirectory(note.resolveSibling(""));
       }
     }
   }

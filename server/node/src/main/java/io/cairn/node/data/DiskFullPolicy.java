@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
  */
 public final class DiskFullPolicy {
   /** A disk with less free space counts as full, because the work that filled it may have deleted this much again when it failed. */
-  private static final long LEAST_BYTES = 64 << 20;
+  private static final long MIN_BYTES = 64 << 20;
 
   private static final long FORGIVEN_NANOS = TimeUnit.MINUTES.toNanos(10);
 
@@ -52,7 +52,7 @@ public final class DiskFullPolicy {
       return false;
     }
     DiskErrors.Room room = DiskErrors.Room.of(directory, () -> lacksInodes(true));
-    if (DiskErrors.SYSTEM.isFull(failed, room, LEAST_BYTES) || isCertain) {
+    if (DiskErrors.SYSTEM.isFull(failed, room, MIN_BYTES) || isCertain) {
       return true;
     }
     long now = System.nanoTime();

@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps the {@link ReplicaHistory} of each shard beyond its log, so that a replica that returns after any
- * absence can be compared with it. Any thread.
+ * absence can be compared with it. Thread-safe.
  *
  * <pre>
  *   shards/N/epochs   written before the log is trimmed, and when a snapshot replaces the log

@@ -69,7 +69,7 @@ public final class SecurityMarkers {
     if (holds && !Files.exists(fact)) {
       DurableFiles.write(fact, "");
     } else if (!holds && DurableFiles.delete(fact)) {
-      DurableFiles.forceDirectory(fact.resolveSibling(""));
+      DurableFiles.fsyncDirectory(fact.resolveSibling(""));
     }
   }
 }

@@ -34,7 +34,7 @@ public final class SelfTest {
    * @throws NodeStartException if data would not be safe here
    */
   public static List<String> run(Path directory) {
-    checkWriteForceRead(directory, true);
+    checkWriteFsyncRead(directory, true);
     String system = System.getProperty("os.name");
     if (!system.equals("Linux")) {
       LOG.warn(
@@ -62,10 +62,10 @@ public final class SelfTest {
    * @throws NodeStartException with the cause and the cure, if the disk is full or fails now
    */
   public static void checkWrites(Path directory) {
-    checkWriteForceRead(directory, false);
+    checkWriteFsyncRead(directory, false);
   }
 
-  private static void checkWriteForceRead(Path directory, boolean triesLinks) {
+  private static void checkWriteFsyncRead(Path directory, boolean triesLinks) {
     Path probe = directory.resolve("self-test.tmp");
     byte[] written = new byte[PROBE_BYTES];
     for (int i = 0; i < written.length; i++) {

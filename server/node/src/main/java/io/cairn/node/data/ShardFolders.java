@@ -132,7 +132,7 @@ public final class ShardFolders {
       DurableFiles.write(folder(shard).resolve(OWNER), storeId + "\n");
     }
     if (!ends.shards().contains(shard)) {
-      DurableFiles.forceDirectory(directory.resolve("shards")); // an earlier attempt may not have
+      DurableFiles.fsyncDirectory(directory.resolve("shards")); // an earlier attempt may not have
       note(shard, 0);
     }
   }
@@ -261,7 +261,7 @@ public final class ShardFolders {
     if (damage != null) {
       DurableFiles.write(file, damage + "\n");
     } else if (DurableFiles.delete(file)) {
-      DurableFiles.forceDirectory(folder(shard));
+      DurableFiles.fsyncDirectory(folder(shard));
     }
   }
 
@@ -309,11 +309,11 @@ public final class ShardFolders {
       Path renamed =
           folder.resolveSibling(
               shard + "." + System.currentTimeMillis() + "-" + deleted.size() + DELETED);
-      DurableFiles.moveUnforced(folder, renamed);
+      DurableFiles.moveWithoutFsync(folder, renamed);
       deleted.add(renamed);
     }
     if (!deleted.isEmpty()) {
-      DurableFiles.forceDirectory(folder.resolveSibling(""));
+      DurableFiles.fsyncDirectory(folder.resolveSibling(""));
     }
     numbers.remove(shard);
     ends.remove(shard);

@@ -53,7 +53,7 @@ public final class DiskEngines implements Engines {
    * Tests set this, so that a large disk which other files have nearly filled counts as a small one
    * with room. Placement would otherwise refuse to move shards there.
    */
-  private static final long MOST_DISK_BYTES =
+  private static final long MAX_DISK_BYTES =
       (long) Integer.getInteger("cairn.disk.gib", 1 << 30) << 30;
 
   private static final Logger LOG = LoggerFactory.getLogger(DiskEngines.class);
@@ -285,8 +285,8 @@ public final class DiskEngines implements Engines {
   public Placement.Disk disk() throws IOException {
     FileStore fileStore = Files.getFileStore(directory.path());
     return new Placement.Disk(
-        Math.min(fileStore.getTotalSpace(), MOST_DISK_BYTES),
-        Math.min(fileStore.getUsableSpace(), MOST_DISK_BYTES));
+        Math.min(fileStore.getTotalSpace(), MAX_DISK_BYTES),
+        Math.min(fileStore.getUsableSpace(), MAX_DISK_BYTES));
   }
 
   @Override
@@ -334,7 +334,7 @@ public final class DiskEngines implements Engines {
   }
 
   @Override
-  public void force(List<ReplicaLog> logs) {
+  public void fsync(List<ReplicaLog> logs) {
     if (directory.identity().level() >= FeatureLevel.JOURNAL_QUEUE) {
       journal.write(logs);
     }

@@ -103,7 +103,7 @@ final class ShardFiles {
           consent);
     }
     DurableFiles.delete(consent);
-    DurableFiles.forceDirectory(consent.resolveSibling(""));
+    DurableFiles.fsyncDirectory(consent.resolveSibling(""));
   }
 
   /** See {@link io.cairn.node.shard.Engines#repairLog}. */

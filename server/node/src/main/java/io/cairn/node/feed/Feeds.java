@@ -30,8 +30,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All change feeds of the node: admits them, limits their memory and open files, and ends them. Any
- * thread.
+ * All change feeds of the node: admits them, limits their memory and open files, and ends them. Thread-safe.
  */
 final class Feeds implements AutoCloseable {
 
@@ -41,7 +40,7 @@ final class Feeds implements AutoCloseable {
               + " leaves: watch fewer keys or shards, try another node, or raise CAIRN_HEAP.");
 
   /** Each kept log reader has an open file, and a buffer of this size. */
-  private static final int MOST_READERS = 64;
+  private static final int MAX_READERS = 64;
 
   private static final long READER_BYTES = 256 << 10;
   private static final long END_MILLIS = 2_000;
@@ -172,7 +171,7 @@ final class Feeds implements AutoCloseable {
    * position. Returns the bytes for {@link #onReaderTaken}. If they do not fit, closes the reader.
    */
   long keepOrRelease(ShardFeed feed) {
-    long bytes = Math.max(readers.most() / MOST_READERS, READER_BYTES + feed.heldBytes());
+    long bytes = Math.max(readers.most() / MAX_READERS, READER_BYTES + feed.heldBytes());
     if (feed.isReading() && readers.tryTake(bytes)) {
       return bytes;
     }

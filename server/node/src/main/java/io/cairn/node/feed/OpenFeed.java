@@ -76,13 +76,13 @@ abstract class OpenFeed implements Holder {
   /** Frees what the feed may not keep between two turns. */
   abstract void afterTurn();
 
-  /** True if {@link #afterTurn} has something to free when the client stalls. Any thread. */
+  /** True if {@link #afterTurn} has something to free when the client stalls. May be called from any thread. */
   abstract boolean holdsMuch();
 
   /** Frees everything, because the feed has ended. */
   abstract void release();
 
-  /** The most operations that this feed has yet to read in any one shard here. Any thread. */
+  /** The most operations that this feed has yet to read in any one shard here. May be called from any thread. */
   abstract long lag();
 
   /** Must have returned true before {@link #begin}. */
@@ -106,7 +106,7 @@ abstract class OpenFeed implements Holder {
     askForTurn();
   }
 
-  /** Ends the feed soon, with this failure. Any thread. */
+  /** Ends the feed soon, with this failure. May be called from any thread. */
   final void refuse(FailureStatus status) {
     refusal.compareAndSet(null, status);
     askForTurn();

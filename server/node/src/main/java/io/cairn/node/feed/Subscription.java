@@ -47,7 +47,7 @@ final class Subscription extends OpenFeed {
       sentEndOffset = feed.place().bound().offset();
     }
 
-    /** The number of operations that the feed has yet to read in this shard. Any thread. */
+    /** The number of operations that the feed has yet to read in this shard. May be called from any thread. */
     private long lag() {
       return parked ? 0 : Math.max(0, feeds.shard().status().highWatermark() - sentEndOffset);
     }
@@ -65,7 +65,7 @@ final class Subscription extends OpenFeed {
   private static final int BURST_BYTES = 256 << 10;
 
   /** Limits a turn that joins the changes of many shards. */
-  private static final int MOST_GROUPS = 128;
+  private static final int MAX_GROUPS = 128;
 
   private final FeedMessage.Options options;
   private volatile List<Part> parts = List.of();
@@ -124,7 +124,7 @@ final class Subscription extends OpenFeed {
   private boolean advanceParts() {
     int mostSteps =
         unsent.joinsShards()
-            ? Math.max(MESSAGES_PER_TURN, Math.min(MOST_GROUPS, parts.size()))
+            ? Math.max(MESSAGES_PER_TURN, Math.min(MAX_GROUPS, parts.size()))
             : MESSAGES_PER_TURN;
     for (int step = 0; step < mostSteps; step++) {
       if (!isTaken()) {

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The node's budget of bytes in flight, which bounds all queues that requests pass through. A call
  * that returns values holds its {@link Share} until the answer has been sent. Other writes hold
- * their bytes until they are answered. Any thread.
+ * their bytes until they are answered. Thread-safe.
  */
 public final class Admission {
   /**
@@ -82,7 +82,7 @@ public final class Admission {
 
   /**
    * Keeps results that their clients do not read from displacing other calls. They raise the limit,
-   * to twice its size if the heap has room. Beyond that their streams give way. One thread.
+   * to twice its size if the heap has room. Beyond that their streams give way. Only one thread may call it.
    */
   public void onTick(long nowNanos) {
     Map<Results, Long> unread = new HashMap<>();

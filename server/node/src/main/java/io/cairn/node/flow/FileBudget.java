@@ -25,8 +25,8 @@ public final class FileBudget {
   /** A shard's log, and its store without the table files. */
   static final int SHARD_FILES = 15;
 
-  /** RocksDB keeps at least so many table files of a store open. */
-  static final int LEAST_TABLE_FILES = 10;
+  /** RocksDB keeps at least this many table files of a store open. */
+  static final int MIN_TABLE_FILES = 10;
 
   /** Stays free for the files that the node opens until the next check. */
   private static final int SPARE_FILES = 100;
@@ -83,16 +83,16 @@ public final class FileBudget {
   }
 
   private static long neededFiles(int shards) {
-    return NODE_FILES + (long) (SHARD_FILES + LEAST_TABLE_FILES) * shards;
+    return NODE_FILES + (long) (SHARD_FILES + MIN_TABLE_FILES) * shards;
   }
 
-  /** Returns how many table files each of so many stores may keep open. */
+  /** Returns how many table files each of this many stores may keep open. */
   public int tableFiles(int shards) {
     long left = limit - NODE_FILES - (long) SHARD_FILES * shards;
     // At least half is left for clients. A power of two seldom changes, and each change writes a
     // file.
     long forTables = Math.max(0, Math.min(left / 2, left - clients.size()));
-    long share = Math.max(LEAST_TABLE_FILES, Long.highestOneBit(forTables / shards));
+    long share = Math.max(MIN_TABLE_FILES, Long.highestOneBit(forTables / shards));
     return (int) Math.min(Integer.MAX_VALUE, share);
   }
 
@@ -133,7 +133,7 @@ public final class FileBudget {
     problem = found;
   }
 
-  /** Says that the files are about to run out, or returns null. Any thread. */
+  /** Says that the files are about to run out, or returns null. May be called from any thread. */
   public @Nullable String problemOrNull() {
     return problem;
   }

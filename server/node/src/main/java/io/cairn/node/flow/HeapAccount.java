@@ -6,7 +6,7 @@ import java.util.Arrays;
 /**
  * The heap that a node's work may fill. Each {@link Use} has an {@link Account} that gets what the
  * others have left, so an idle node has room for any one kind of burst, and all kinds together
- * still fit. {@link HeapBudget} has the sizes. Any thread.
+ * still fit. {@link HeapBudget} has the sizes. Thread-safe.
  */
 public final class HeapAccount {
   /** A kind of work that draws on the account. */

@@ -97,7 +97,7 @@ public record HeapBudget(long heapBytes, NodeConfig config) {
     return Math.min(16 << 20, heapBytes / 64);
   }
 
-  /** Returns a sentence for the operator if the heap is too small for so many shards, or null. */
+  /** Returns a sentence for the operator if the heap is too small for this many shards, or null. */
   public @Nullable String problemOrNull(int shards) {
     long most = mostBytes(HeapAccount.Use.SHARDS) / SHARD_BYTES;
     return shards <= most

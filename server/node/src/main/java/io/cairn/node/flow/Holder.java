@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A stream that holds a part of a resource until its client reads, and can be evicted to free it. Thread-safe. */
 public interface Holder {
-  /** A stream counts as idle once its client has taken nothing for so long. */
+  /** A stream counts as idle once its client has taken nothing for this long. */
   long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** How long its client has taken nothing although there is more; 0 if it is reading. */
@@ -20,7 +20,7 @@ public interface Holder {
     return idlestOrNull(holders, IDLE_NANOS, nowNanos);
   }
 
-  /** The same among those that have been idle for at least so long. Of equals, it is the first. */
+  /** The same among those that have been idle for at least this long. Of equals, it is the first. */
   static <H extends Holder> @Nullable H idlestOrNull(
       Collection<H> holders, long leastNanos, long nowNanos) {
     H idlest = null;

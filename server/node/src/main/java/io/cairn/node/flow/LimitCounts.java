@@ -6,7 +6,7 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
 
-/** Counts refusals and delays by the {@link Limit} that caused them. Any thread. */
+/** Counts refusals and delays by the {@link Limit} that caused them. Thread-safe. */
 public final class LimitCounts {
   private final Map<Limit, Counter> refusals;
   private final Map<Limit, Counter> delays;

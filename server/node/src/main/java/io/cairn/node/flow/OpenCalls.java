@@ -5,7 +5,7 @@ import java.util.concurrent.atomic.AtomicLong;
 /**
  * Limits the heap of the client port's calls and their parsed requests. It also covers those that
  * {@link Admission} never sees: a request whose client does not end it, a pipelined message that
- * waits for its answers to be read, and the calls of services without a budget. Any thread.
+ * waits for its answers to be read, and the calls of services without a budget. Thread-safe.
  */
 public final class OpenCalls {
   /** The approximate heap of an open call in gRPC and Netty, with a small request. */

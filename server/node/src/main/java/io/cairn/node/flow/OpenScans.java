@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Limits the number of open scans: each needs one of a few slots ({@link Place}). If all are taken,
  * a new scan takes over the slot of a scan whose client has not read for a second. Otherwise, scans
- * that a program forgot to close would block all others. Any thread.
+ * that a program forgot to close would block all others. Thread-safe.
  */
 public final class OpenScans {
   private final Account slots;

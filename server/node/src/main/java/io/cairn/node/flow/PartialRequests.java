@@ -7,7 +7,7 @@ import java.util.concurrent.atomic.AtomicLong;
 /**
  * Limits the requests that are still in network buffers. {@link Admission} sees a request when its
  * client has ended it, but HTTP/2 interleaves the calls of a connection, so hundreds of large ones
- * could take all buffers before that. Any thread.
+ * could take all buffers before that. Thread-safe.
  */
 public final class PartialRequests {
   private final BufferPoolMXBean buffers =

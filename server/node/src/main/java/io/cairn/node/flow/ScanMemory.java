@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Only idle streams should be reset: scans that are being read would resume at once, and reset
  * each other again before any message arrives. So a large message needs a reservation, and waits in
- * line for it while the messages that are on their way fill the memory. Any thread.
+ * line for it while the messages that are on their way fill the memory. Thread-safe.
  */
 public final class ScanMemory {
   /** A message up to this size needs no reservation. */
@@ -32,7 +32,7 @@ public final class ScanMemory {
   public static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   /** Heartbeats change a window too, but by much less. */
-  private static final int LEAST_MOVE_BYTES = 1 << 10;
+  private static final int MIN_MOVE_BYTES = 1 << 10;
 
   private final long limitBytes;
   private final LongSupplier nanoTime;
@@ -66,7 +66,7 @@ public final class ScanMemory {
       rollCallNanos = nowNanos;
       for (Claim holder : holders) {
         int window = holder.responseFlow.window().getAsInt();
-        if (Math.abs((long) window - holder.window) >= LEAST_MOVE_BYTES) {
+        if (Math.abs((long) window - holder.window) >= MIN_MOVE_BYTES) {
           holder.window = window;
           holder.movedNanos = nowNanos;
         }

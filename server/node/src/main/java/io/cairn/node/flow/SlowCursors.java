@@ -32,11 +32,11 @@ public final class SlowCursors {
 
   public static final long CHECK_MILLIS = 200;
 
-  /** A cursor counts as slow once it has been open for so many checks. */
+  /** A cursor counts as slow once it has been open for this many checks. */
   static final int SLOW_CHECKS = 5;
 
-  /** Kept values may take so many times the size of their stores. */
-  private static final int MOST_COPIES = 3;
+  /** Kept values may take this many times the size of their stores. */
+  private static final int MAX_COPIES = 3;
 
   /** However small the stores are, kept values may take this much of a disk that has room. */
   private static final long ALLOWED_BYTES = 256 << 20;
@@ -50,8 +50,8 @@ public final class SlowCursors {
   /** A measurement is accurate to about the limit divided by this number. */
   private static final int SAMPLES_PER_LIMIT = 16;
 
-  private static final int LEAST_SAMPLES = 16;
-  private static final int MOST_SAMPLES = 2048;
+  private static final int MIN_SAMPLES = 16;
+  private static final int MAX_SAMPLES = 2048;
 
   /** Measurements take at most the elapsed time divided by this number. */
   private static final int TIME_PARTS = 10;
@@ -93,14 +93,14 @@ public final class SlowCursors {
     long diskBytes = subjects.stream().mapToLong(Subject::diskBytes).sum();
     // No reader keeps more than one copy, and no store keeps more than it has.
     boolean mayHaveTooManyCopies =
-        diskBytes > allowedBytes && subjects.stream().anyMatch(s -> s.slow.size() > MOST_COPIES);
+        diskBytes > allowedBytes && subjects.stream().anyMatch(s -> s.slow.size() > MAX_COPIES);
     long began = nanos.getAsLong();
     if (diskBytes <= limitBytes && !mayHaveTooManyCopies) {
       measured = Map.of();
     } else if (measuring.isDue(began)) {
       measure(subjects, Math.min(limitBytes, diskBytes) / SAMPLES_PER_LIMIT);
       measuring.onWork(began, nanos.getAsLong() - began);
-      revokeBeyond(Math.min(limitBytes, Math.max(allowedBytes, MOST_COPIES * copyBytes())));
+      revokeBeyond(Math.min(limitBytes, Math.max(allowedBytes, MAX_COPIES * copyBytes())));
     }
   }
 
@@ -134,7 +134,7 @@ public final class SlowCursors {
     Map<Sampling, Map<Set<OpenCursor>, Long>> newer = new HashMap<>();
     for (Subject subject : subjects) {
       long wanted = 2 * Long.highestOneBit(subject.diskBytes / Math.max(1, sampleBytes));
-      int samples = Math.clamp(wanted, LEAST_SAMPLES, MOST_SAMPLES);
+      int samples = Math.clamp(wanted, MIN_SAMPLES, MAX_SAMPLES);
       Sampling sampling = new Sampling(subject, samples);
       try {
         Map<Set<OpenCursor>, Long> known = measured.get(sampling);

@@ -19,9 +19,9 @@ public final class WriteMemory {
   private static final Logger LOG = LoggerFactory.getLogger(WriteMemory.class);
 
   /** An empty write buffer takes a little memory too, which no flush frees. */
-  private static final long LEAST_BYTES = 32 << 10;
+  private static final long MIN_BYTES = 32 << 10;
 
-  /** A store is idle when it has not been written for so many checks. */
+  /** A store is idle when it has not been written for this many checks. */
   private static final int IDLE_CHECKS = 10;
 
   private record Use(KeyValueStore store, long appliedOffset, long bytes, long writtenCheck) {}
@@ -62,7 +62,7 @@ public final class WriteMemory {
   private void flushDownTo(long mostBytes, List<Use> some) {
     long bytes = bytes(some);
     for (Use use : some.stream().sorted(Comparator.comparingLong(Use::bytes).reversed()).toList()) {
-      if (bytes <= mostBytes || use.bytes < LEAST_BYTES) {
+      if (bytes <= mostBytes || use.bytes < MIN_BYTES) {
         break;
       }
       try {

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The state that all forwarded calls share. Its {@link Relay} is made for the first of them,
  * because many nodes never forward. It calls other nodes in the name of each caller, and with
- * forwarding turned off, or as the {@linkplain Routing#LAST_HOP last hop} of a detour. Any thread.
+ * forwarding turned off, or as the {@linkplain Routing#LAST_HOP last hop} of a detour. Thread-safe.
  */
 public final class Forwarder implements AutoCloseable {
 

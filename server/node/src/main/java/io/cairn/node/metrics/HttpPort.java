@@ -46,12 +46,12 @@ import org.slf4j.LoggerFactory;
 @SuppressWarnings("FutureReturnValueIgnored") // nothing is left to do if a close fails
 public final class HttpPort implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(HttpPort.class);
-  private static final int MOST_CONNECTIONS = 32;
+  private static final int MAX_CONNECTIONS = 32;
   private static final int BACKLOG = 1_024;
   private static final int SLICE_BYTES = 64 << 10;
 
   /** The time that a caller has to send its request, and to take each slice of the answer. */
-  private static final long PATIENCE_SECONDS = 5;
+  private static final long TIMEOUT_SECONDS = 5;
 
   /** Answers a request. Several threads may call it at once. */
   public interface Handler {
@@ -72,7 +72,7 @@ public final class HttpPort implements AutoCloseable {
     this.handler = handler;
     workers = Executors.newCachedThreadPool(threads);
     loop = new NioEventLoopGroup(1, threads);
-    ConnectionTable table = new ConnectionTable(() -> MOST_CONNECTIONS);
+    ConnectionTable table = new ConnectionTable(() -> MAX_CONNECTIONS);
     ChannelFuture bound =
         new ServerBootstrap()
             .group(loop)
@@ -108,7 +108,7 @@ public final class HttpPort implements AutoCloseable {
   /** Closes the port and its connections, and returns when the port is free. */
   @Override
   public void close() {
-    loop.shutdownGracefully(0, PATIENCE_SECONDS, SECONDS).awaitUninterruptibly();
+    loop.shutdownGracefully(0, TIMEOUT_SECONDS, SECONDS).awaitUninterruptibly();
     workers.shutdown();
   }
 
@@ -156,7 +156,7 @@ public final class HttpPort implements AutoCloseable {
     Caller(Channel channel) {
       this.channel = channel;
       Future<?> deadline =
-          channel.eventLoop().schedule(this::closeUnlessAsked, PATIENCE_SECONDS, SECONDS);
+          channel.eventLoop().schedule(this::closeUnlessAsked, TIMEOUT_SECONDS, SECONDS);
       channel.closeFuture().addListener(_ -> deadline.cancel(false));
     }
 
@@ -219,7 +219,7 @@ public final class HttpPort implements AutoCloseable {
 
     private void write(HttpObject part) throws IOException {
       ChannelFuture written = channel.writeAndFlush(part);
-      if (!written.awaitUninterruptibly(PATIENCE_SECONDS, SECONDS) || !written.isSuccess()) {
+      if (!written.awaitUninterruptibly(TIMEOUT_SECONDS, SECONDS) || !written.isSuccess()) {
         throw new IOException("the caller does not take the answer", written.cause());
       }
     }

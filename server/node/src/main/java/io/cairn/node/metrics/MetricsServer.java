@@ -21,11 +21,11 @@ public final class MetricsServer implements AutoCloseable {
   private static final String PROMETHEUS = "text/plain; version=0.0.4; charset=utf-8";
 
   /** An answer with the metrics may take megabytes. Probes never wait for a scrape. */
-  private static final int MOST_SCRAPES = 4;
+  private static final int MAX_SCRAPES = 4;
 
   private static final long SCRAPE_WAIT_SECONDS = 2;
 
-  private final Semaphore scrapes = new Semaphore(MOST_SCRAPES, true);
+  private final Semaphore scrapes = new Semaphore(MAX_SCRAPES, true);
   private final HttpPort server;
 
   /**

@@ -37,7 +37,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 
-/** All meters of a node, in one registry. Any thread. */
+/** All meters of a node, in one registry. Thread-safe. */
 public final class NodeMetrics implements AutoCloseable {
 
   /** The kinds of calls. Each has its own timer. */

@@ -18,13 +18,13 @@ import org.jspecify.annotations.Nullable;
  */
 record RequestHead(String method, URI uri, @Nullable String host) {
   /** For the request line, which may hold a key, and again for the headers with all cookies. */
-  private static final int MOST_BYTES = 256 << 10;
+  private static final int MAX_BYTES = 256 << 10;
 
   static HttpServerCodec newCodec() {
     HttpDecoderConfig config =
         new HttpDecoderConfig()
-            .setMaxInitialLineLength(MOST_BYTES)
-            .setMaxHeaderSize(MOST_BYTES)
+            .setMaxInitialLineLength(MAX_BYTES)
+            .setMaxHeaderSize(MAX_BYTES)
             .setHeadersFactory(new OnlyHost());
     try {
       config.setStrictLineParsing(false); // probes written for netcat end their lines with LF

@@ -219,7 +219,7 @@ public final class ShardMetrics {
     expiryLagMillis.set(lateMillis);
   }
 
-  /** Records the size of the group of records that one sync made durable. */
+  /** Records the size of the group of records that one fsync made durable. */
   public void group(int records, int operations, long bytes) {
     groupRecords.record(records);
     groupOperations.record(operations);

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Finds the other nodes' client ports that accept no connection. It only completes TCP's handshake,
- * which the kernel answers however busy the node is. Any thread.
+ * which the kernel answers however busy the node is. Thread-safe.
  */
 public final class ClientPorts implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ClientPorts.class);

@@ -36,7 +36,7 @@ public final class ClusterIdCheck implements ClientInterceptor, ServerIntercepto
   private static final Metadata.Key<String> SENDER = key("cairn-sender");
   private static final Metadata.Key<String> STRANGER = key("cairn-stranger");
 
-  private static final int MOST_LOGGED = 100;
+  private static final int MAX_LOGGED = 100;
 
   /** In place of an id: the sender was never a member of a metadata quorum. */
   private static final String NEW = "new";
@@ -115,7 +115,7 @@ public final class ClusterIdCheck implements ClientInterceptor, ServerIntercepto
     Sender caller = Sender.ofOrNull(headers);
     if (caller == null || !accepts(self, caller)) {
       String problem = caller == null ? OldPeers.UNNAMED_REFUSAL : stranger(self, caller);
-      if (logged.size() < MOST_LOGGED && logged.add(problem)) {
+      if (logged.size() < MAX_LOGGED && logged.add(problem)) {
         LOG.warn("Another node is refused: {}", problem);
       }
       Metadata trailers = new Metadata();

@@ -25,12 +25,12 @@ public record MemoryPlan(
    */
   static final long JAVA_BYTES = 200 * MIB;
 
-  static final long LEAST_CACHE_BYTES = 16 * MIB;
+  static final long MIN_CACHE_BYTES = 16 * MIB;
 
   /** Below what Java reports for the largest default heap, 1 GiB. */
   private static final long SMALL_HEAP_BYTES = 768 * MIB;
 
-  private static final long MOST_EMBEDDED_CACHE_BYTES = 256 * MIB;
+  private static final long MAX_EMBEDDED_CACHE_BYTES = 256 * MIB;
 
   public static MemoryPlan ofThisProcess(NodeConfig config) {
     return of(machineBytes(), Runtime.getRuntime().maxMemory(), config.storage());
@@ -47,14 +47,14 @@ public record MemoryPlan(
     if (storage.blockCacheBytes() == 0) {
       long most = heap < SMALL_HEAP_BYTES ? 4 * heap : available;
       long left = available - 2 * heap - writeBuffers - JAVA_BYTES;
-      blockCache = Math.max(LEAST_CACHE_BYTES, Math.min(most, Math.min(available / 4, left / 2)));
+      blockCache = Math.max(MIN_CACHE_BYTES, Math.min(most, Math.min(available / 4, left / 2)));
     }
     return new MemoryPlan(available, heap, heap, writeBuffers, blockCache);
   }
 
   /** The block cache of an embedded node; small, because the program needs the memory itself. */
   public static long embeddedBlockCacheBytes(long available) {
-    return Math.clamp(available / 32, LEAST_CACHE_BYTES, MOST_EMBEDDED_CACHE_BYTES);
+    return Math.clamp(available / 32, MIN_CACHE_BYTES, MAX_EMBEDDED_CACHE_BYTES);
   }
 
   /** The memory of the machine, or the lowest limit of the cgroups in which the process runs. */

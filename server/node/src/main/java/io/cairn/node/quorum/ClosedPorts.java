@@ -84,7 +84,7 @@ final class ClosedPorts {
         + " between all members, in both directions. If it is open, see that node's log.";
   }
 
-  /** Any thread. */
+  /** May be called from any thread. */
   List<String> problems() {
     return problems;
   }

@@ -49,7 +49,7 @@ public final class MetadataClient implements AutoCloseable {
   private static final int PING_CHECKS = 2;
   private static final int SILENT_CHECKS = 6;
 
-  /** A member that knows no controller for so long is probably cut off from the others. */
+  /** A member that knows no controller for this long is probably cut off from the others. */
   private static final int LEADERLESS_CHECKS = 3;
 
   private final DataDirectory directory;

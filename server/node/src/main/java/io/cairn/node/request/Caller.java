@@ -4,7 +4,7 @@ import io.cairn.node.trace.Trace;
 
 /**
  * Receives the answer to one request, which came as a single call or on a pipelined stream. It
- * takes one answer; later ones are dropped. Any thread.
+ * takes one answer; later ones are dropped. Thread-safe.
  */
 public interface Caller<R> extends Refusable {
 

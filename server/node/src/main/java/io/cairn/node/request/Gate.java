@@ -8,7 +8,7 @@ import io.cairn.node.flow.Limit;
 /**
  * The only entry point for requests that read or write data, whether they come as single calls or
  * on a pipelined stream. It checks a request, takes its share of the node's memory budget ({@link
- * Admission}), and starts it. Any thread.
+ * Admission}), and starts it. Thread-safe.
  */
 public record Gate(Admission admission, Answers answers) {
   private static final FailureStatus SHED =

@@ -375,7 +375,7 @@ final class PipelineStream implements StreamObserver<PipelineRequest>, Admission
     }
   }
 
-  /** Answers operations that have timed out. Any thread. */
+  /** Answers operations that have timed out. May be called from any thread. */
   void tick(long nowNanos) {
     List<PipelinedCaller<?>> late = new ArrayList<>();
     synchronized (lock) {

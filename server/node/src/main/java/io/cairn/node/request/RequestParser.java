@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * returns an empty request that no service sees.
  */
 final class RequestParser<Q> implements MethodDescriptor.Marshaller<Q> {
-  private static final int LEAST_MAX_ITEMS = 100_000;
+  private static final int MIN_MAX_ITEMS = 100_000;
 
   /** A key of a transaction may have two checks, a get and a write, which make seven items. */
   private static final int ITEMS_PER_KEY = 10;
@@ -73,7 +73,7 @@ final class RequestParser<Q> implements MethodDescriptor.Marshaller<Q> {
 
   static int maxItems(NodeConfig config) {
     int keys = Math.max(config.limits().maxKeysPerRequest(), config.feed().maxRanges());
-    return Math.max(LEAST_MAX_ITEMS, ITEMS_PER_KEY * keys);
+    return Math.max(MIN_MAX_ITEMS, ITEMS_PER_KEY * keys);
   }
 
   /** A request that has a lower limit of its own gets the reason and the setting of that limit. */

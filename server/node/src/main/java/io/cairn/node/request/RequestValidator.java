@@ -344,16 +344,16 @@ public record RequestValidator(NodeConfig.Limits limits) {
   }
 
   private @Nullable FailureStatus scanLevel(ScanQuery query) {
-    if (query.isOneMoment()) {
+    if (query.isSnapshotRead()) {
       return readLevel(Consistency.CONSISTENCY_STRONG, query.maxStalenessMillis());
     }
-    return query.moment() == 0
+    return query.snapshotId() == 0
         ? readLevel(query.consistency(), query.maxStalenessMillis())
         : FailureStatus.ofRead(
             Failure.INVALID_CONSISTENCY, "A scan that names a moment needs the level ONE_MOMENT.");
   }
 
-  public @Nullable FailureStatus moment(OpenMomentRequest request) {
+  public @Nullable FailureStatus snapshotRead(OpenMomentRequest request) {
     return first(range(request.getRange()), bound("The key to continue after", request.getAfter()));
   }
 

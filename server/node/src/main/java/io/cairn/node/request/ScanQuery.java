@@ -17,7 +17,7 @@ import java.util.List;
  * @param maxStalenessMillis how old the data of a session read may be; 0 for any age
  * @param partial true if the client asks other nodes for what this one does not have
  * @param namesShards true if the request has a list of shards, which is refused
- * @param moment the open moment of which the scan reads a part; 0 for none
+ * @param snapshotId the open snapshot read of which the scan reads a part; 0 for none
  */
 public record ScanQuery(
     KeyRange range,
@@ -29,7 +29,7 @@ public record ScanQuery(
     int maxStalenessMillis,
     boolean partial,
     boolean namesShards,
-    long moment) {
+    long snapshotId) {
 
   public static ScanQuery of(ScanRequest request) {
     return new ScanQuery(
@@ -59,7 +59,7 @@ public record ScanQuery(
         request.getMoment());
   }
 
-  public boolean isOneMoment() {
+  public boolean isSnapshotRead() {
     return consistency == Consistency.CONSISTENCY_ONE_MOMENT;
   }
 

@@ -33,7 +33,7 @@ public final class StreamWakeups {
   /**
    * Resets a stream that the client does not read, and frees its queued messages. An error status
    * would only wait behind those messages. So this cancels the context with a timeout, which makes
-   * gRPC reset the stream. Any thread.
+   * gRPC reset the stream. May be called from any thread.
    *
    * @return false if the stream cannot be reset
    */
@@ -45,7 +45,7 @@ public final class StreamWakeups {
     return false;
   }
 
-  /** Makes the sender look at the stream again. Any thread. */
+  /** Makes the sender look at the stream again. May be called from any thread. */
   public void wake() {
     sender.run();
   }

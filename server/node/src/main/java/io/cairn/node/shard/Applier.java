@@ -314,17 +314,17 @@ final class Applier {
     forgetBuffers();
   }
 
-  /** The total time of its turns. Any thread. */
+  /** The total time of its turns. May be called from any thread. */
   long workedNanos() {
     return workedNanos;
   }
 
-  /** The store's {@link KeyValueStore#backlog} at the last turn. Any thread. */
+  /** The store's {@link KeyValueStore#backlog} at the last turn. May be called from any thread. */
   int backlog() {
     return backlog;
   }
 
-  /** The reason why the store accepts no writes, or null. Any thread. */
+  /** The reason why the store accepts no writes, or null. May be called from any thread. */
   @Nullable String problemOrNull() {
     return writer.problemOrNull();
   }

@@ -21,13 +21,13 @@ final class ApplyRule {
   /** Batches stay small for this long after a call has needed the store or the whole tail. */
   static final int READ_TICKS = 100;
 
-  static final int MOST_TICKS = 20;
+  static final int MAX_TICKS = 20;
 
   /** Covers the steps of a split or a merge, some of which wait for the store. */
   static final int HURRY_TICKS = 60;
 
   /** The sweep must find a key this long before it expires. That is twice the longest wait. */
-  static final long NEAR_MILLIS = 2 * MOST_TICKS * Shards.TICK_MILLIS;
+  static final long NEAR_MILLIS = 2 * MAX_TICKS * Shards.TICK_MILLIS;
 
   private final Appliers appliers;
   private final OperationCursor cursor = new OperationCursor();
@@ -50,7 +50,7 @@ final class ApplyRule {
     this.shardMillis = shardMillis;
   }
 
-  /** Tells whether keys are about to be deleted for their expiry. Any thread. */
+  /** Tells whether keys are about to be deleted for their expiry. May be called from any thread. */
   void onSweep(boolean needsStore) {
     isSwept = needsStore;
   }
@@ -93,7 +93,7 @@ final class ApplyRule {
       isDue |=
           isSwept
               || hurryTicks > 0
-              || ++waitedTicks >= MOST_TICKS
+              || ++waitedTicks >= MAX_TICKS
               || (!isStream && appliers.takeSmallBatch());
     }
     hurryTicks = Math.max(0, hurryTicks - 1);

@@ -21,24 +21,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Saves how far each shard is committed. After a crash, the marks tell confirmed writes from those
+ * Saves how far each shard is committed. After a crash, the marks tell acknowledged writes from those
  * that a new leader may cut off, so that a leader on an old copy of its disk is noticed. A start
  * also replays the marked records into the stores, which would otherwise wait in the heap for a
- * leader. And if a log is lost, a mark tells a repair to which epoch the store's offset belongs.
- * Any thread.
+ * leader. And if a log is lost, a mark tells a repair to which epoch the store's offset belongs. Thread-safe.
  *
- * <p>Two files are overwritten in turn and in place, which takes one force and no free space. An
+ * <p>Two files are overwritten in turn and in place, which takes one fsync and no free space. An
  * entry has shard (4 bytes), epoch (8), end offset (8) and CRC32C (4), big-endian. Each intact
  * entry is true, however old.
  *
  * <p>New marks are written several times a second, which is enough if only the process crashes.
- * They are forced once a second, and whenever the node has applied some megabytes.
+ * They are fsynced once a second, and whenever the node has applied some megabytes.
  */
 public final class CommitMarks {
   private static final Logger LOG = LoggerFactory.getLogger(CommitMarks.class);
   private static final int CHECKED_BYTES = 20;
   private static final int ENTRY_BYTES = CHECKED_BYTES + Integer.BYTES;
-  private static final long FORCE_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long FSYNC_PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final Path directory;
   private final long stepBytes;
@@ -49,8 +48,8 @@ public final class CommitMarks {
 
   // Guarded by this
   private long saves;
-  private boolean isForced = true;
-  private long forcedAtNanos = System.nanoTime();
+  private boolean isFsynced = true;
+  private long fsyncedAtNanos = System.nanoTime();
   private boolean hasWarned;
 
   /** Reads the marks of these shards. */
@@ -135,19 +134,19 @@ public final class CommitMarks {
   /**
    * Writes the marks if they have changed.
    *
-   * @param isLast true to force them even if the last force was a moment ago
+   * @param isLast true to fsync them even if the last fsync was a moment ago
    */
   public synchronized void save(boolean isLast) {
-    boolean forces = isLast || System.nanoTime() - forcedAtNanos >= FORCE_NANOS;
-    if (hasNews || (forces && !isForced)) {
-      write(forces);
+    boolean mustFsync = isLast || System.nanoTime() - fsyncedAtNanos >= FSYNC_PERIOD_NANOS;
+    if (hasNews || (mustFsync && !isFsynced)) {
+      write(mustFsync);
     }
   }
 
-  /** Turns to the other file only after a force, so that a power cut cannot tear both. */
-  private void write(boolean forces) {
+  /** Turns to the other file only after an fsync, so that a power cut cannot tear both. */
+  private void write(boolean mustFsync) {
     hasNews = false;
-    if (forces) {
+    if (mustFsync) {
       unsavedBytes.set(0);
     }
     Path file = file(saves);
@@ -157,10 +156,10 @@ public final class CommitMarks {
       while (bytes.hasRemaining()) {
         channel.write(bytes);
       }
-      if (forces) {
+      if (mustFsync) {
         channel.force(false);
         if (saves < 2) {
-          DurableFiles.forceDirectory(directory);
+          DurableFiles.fsyncDirectory(directory);
         }
       }
       hasWarned = false;
@@ -171,10 +170,10 @@ public final class CommitMarks {
       }
       hasWarned = true;
     }
-    isForced = forces;
-    if (forces) {
+    isFsynced = mustFsync;
+    if (mustFsync) {
       saves++;
-      forcedAtNanos = System.nanoTime();
+      fsyncedAtNanos = System.nanoTime();
     }
   }
 

@@ -6,10 +6,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides what to answer when a leader refuses puts because its disk is full. The controller soon
  * chooses another leader, which takes a few heartbeats, so callers should try again. After {@link
- * #PATIENCE_NANOS}, probably no other replica can lead, and callers are told that the disk is full.
+ * #TIMEOUT_NANOS}, probably no other replica can lead, and callers are told that the disk is full.
  */
 final class DiskFullHandover {
-  static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(2);
+  static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   /** The time of the first refusal in this epoch and since the log's free space last changed. */
   private record Refusals(long epoch, long spaceSinceNanos, long sinceNanos) {}
@@ -26,6 +26,6 @@ final class DiskFullHandover {
       known = new Refusals(epoch, spaceSinceNanos, nowNanos);
       refusals = known;
     }
-    return nowNanos - known.sinceNanos() < PATIENCE_NANOS;
+    return nowNanos - known.sinceNanos() < TIMEOUT_NANOS;
   }
 }

@@ -157,12 +157,12 @@ public interface Engines extends AutoCloseable {
   ReplicaLog openLog(int shard);
 
   /**
-   * Makes the newest records of several logs durable, as far as one force can do that for all.
-   * Afterwards each log is still forced individually; for most of them nothing is left to do.
+   * Makes the newest records of several logs durable, as far as one fsync can do that for all.
+   * Afterwards each log is still fsynced individually; for most of them nothing is left to do.
    *
    * @param logs the calling thread is the only one that appends to them
    */
-  void force(List<ReplicaLog> logs);
+  void fsync(List<ReplicaLog> logs);
 
   /** Releases the resources that the stores share. Called after all stores are closed. */
   @Override

@@ -7,8 +7,8 @@ import java.util.concurrent.TimeUnit;
  */
 final class LingerPolicy {
 
-  static final long MOST_BYTES = 256 << 10;
-  static final long MOST_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+  static final long MAX_BYTES = 256 << 10;
+  static final long MAX_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   private int held;
   private long heldBytes;
@@ -27,10 +27,10 @@ final class LingerPolicy {
 
   /** Returns how much longer the proposals may wait for answers to others; 0 to release them. */
   long nanosToHold(long nowNanos) {
-    if (held >= underWay || heldBytes >= MOST_BYTES) {
+    if (held >= underWay || heldBytes >= MAX_BYTES) {
       return 0;
     }
-    long left = heldSinceNanos + MOST_NANOS - nowNanos;
+    long left = heldSinceNanos + MAX_NANOS - nowNanos;
     if (left <= 0) {
       onStall();
     }

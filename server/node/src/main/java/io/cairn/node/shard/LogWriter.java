@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * The node's log thread. It appends the queued records of all shards, makes them durable with one
- * force of the journal, and tells the replicas. Records that come meanwhile form the next group.
+ * fsync of the journal, and tells the replicas. Records that come meanwhile form the next group.
  *
  * <p>Work that would hold up the other shards goes to a pool: large records, new files, cuts, trims
  * and the wait for free space. Each log is in at most one of the two queues, once.
@@ -74,7 +74,7 @@ final class LogWriter extends Worker<ShardLog> {
       }
     }
     try {
-      engines.force(logs);
+      engines.fsync(logs);
     } catch (Throwable failure) {
       failStop.fail("Writing the journal failed", failure);
     }
@@ -86,7 +86,7 @@ final class LogWriter extends Worker<ShardLog> {
       ReplicaLog log = logs.get(i);
       if (appended.size() == 1 || log.durableEndOffset() == log.endOffset()) {
         appended.get(i).finishInGroup();
-      } else { // the journal did not take them, so the files are forced side by side
+      } else { // the journal did not take them, so the files are fsynced side by side
         inPool(appended.get(i)::finishInGroup, 0);
       }
     }

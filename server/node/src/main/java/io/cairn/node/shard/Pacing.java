@@ -86,7 +86,7 @@ final class Pacing {
         - (guard == null ? 0 : guard.look().count());
   }
 
-  /** Any thread. A rate of 0 ends the limit. */
+  /** May be called from any thread. A rate of 0 ends the limit. */
   void limitExpiring(double keysPerSecond) {
     expiringPerSecond = keysPerSecond;
   }

@@ -177,7 +177,7 @@ public final class ReconcilerDriver implements ReconcilerHost {
 
   /**
    * A replica that was away has not compared its log with the leader's, and may have the last copy
-   * of confirmed writes. So the leader is asked what it has.
+   * of acknowledged writes. So the leader is asked what it has.
    */
   @Override
   public void delete(int shard) {
@@ -198,7 +198,7 @@ public final class ReconcilerDriver implements ReconcilerHost {
     }
   }
 
-  /** Any thread. */
+  /** May be called from any thread. */
   private void delete(int shard, CommitMark committed, @Nullable ReplicaHistory successor) {
     if (successor == null) {
       end(shard, AGAIN_MILLIS);

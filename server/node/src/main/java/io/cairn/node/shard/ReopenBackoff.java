@@ -7,8 +7,8 @@ import java.util.concurrent.TimeUnit;
  * doubles each time that an attempt fails, or the store fails again soon after it.
  */
 final class ReopenBackoff {
-  private static final long LEAST_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
-  private static final long MOST_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final long MIN_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+  private static final long MAX_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   /** A store that works for this long after an attempt has recovered. */
   private static final long RECOVERED_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -25,7 +25,7 @@ final class ReopenBackoff {
     pauseNanos =
         nowNanos - attemptedNanos >= RECOVERED_NANOS
             ? 0
-            : Math.clamp(2 * pauseNanos, LEAST_NANOS, MOST_NANOS);
+            : Math.clamp(2 * pauseNanos, MIN_NANOS, MAX_NANOS);
     dueNanos = nowNanos + pauseNanos;
   }
 

@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Only one thread at a time has the turn, but any thread may take it while it is free: an event
  * loop, the ticker, the threads of log and store, or one of the node's helpers. This saves most of
- * the wake-ups of a write through three nodes. A wake-up takes a third as long as a sync.
+ * the wake-ups of a write through three nodes. A wake-up takes a third as long as an fsync.
  *
  * <p>The queue needs no limit of its own. Calls hold a share of the node's bytes in flight, and
  * log, store and flush have at most one report each under way.
@@ -232,7 +232,7 @@ final class ReplicaDriver extends Worker<ReplicaEvent> implements WriteDelay.Lis
     }
   }
 
-  /** False if its writes may take long, so that no others should wait for them. Any thread. */
+  /** False if its writes may take long, so that no others should wait for them. May be called from any thread. */
   boolean answersPromptly() {
     return answersPromptly;
   }

@@ -23,7 +23,7 @@ public interface ReplicaLinks {
   /** Asks the metadata quorum to make another replica the leader. Does not wait. */
   void resign(IsrChange.Resign change);
 
-  /** Proposes to the metadata quorum that the shard is divided or merged. Does not wait. */
+  /** Proposes to the metadata quorum that the shard is split or merged. Does not wait. */
   void propose(int shard, MetadataChange change);
 
   /** Replaces the shard by a snapshot of another node. Does not wait for it. */

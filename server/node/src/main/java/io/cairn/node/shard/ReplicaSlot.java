@@ -19,8 +19,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds a shard's replica on this node: a {@link RunningReplica}, or a placeholder that refuses all requests. It swaps between the two, and gives each the shard's keys and the newest metadata.
- * Any thread.
+ * Holds a shard's replica on this node: a {@link RunningReplica}, or a placeholder that refuses all requests. It swaps between the two, and gives each the shard's keys and the newest metadata. Thread-safe.
  */
 final class ReplicaSlot {
   private final int number;

@@ -30,7 +30,7 @@ final class ReplicaStore {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaStore.class);
 
   /** The longest time that a replay waits for a store that is full or busy. */
-  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private final int shard;
   private final ReplicaLog log;
@@ -133,7 +133,7 @@ final class ReplicaStore {
     long began = System.nanoTime();
     if (isCancelled.getAsBoolean()
         || !writer.apply(
-            () -> isCancelled.getAsBoolean() || System.nanoTime() - began > PATIENCE_NANOS)) {
+            () -> isCancelled.getAsBoolean() || System.nanoTime() - began > TIMEOUT_NANOS)) {
       throw new StoreException(
           StoreException.Category.BUSY, "the replay of its log could not be finished");
     }

@@ -30,7 +30,7 @@ public final class RequestedKeys {
   private static final int PERIOD = 10;
 
   /** Each side of the middle key must get at least this share of the requests. */
-  private static final double LEAST_SHARE = 0.25;
+  private static final double MIN_SHARE = 0.25;
 
   private volatile boolean looking;
 
@@ -119,7 +119,7 @@ public final class RequestedKeys {
    */
   static Key middle(List<Key> before, List<Key> after) {
     Key best = Key.EMPTY;
-    double bestDistance = 0.5 - LEAST_SHARE;
+    double bestDistance = 0.5 - MIN_SHARE;
     for (int i = 1; i < before.size(); i++) {
       Key last = before.get(i - 1);
       Key next = before.get(i);

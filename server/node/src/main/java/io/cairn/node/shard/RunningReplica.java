@@ -256,7 +256,7 @@ final class RunningReplica {
     }
   }
 
-  /** Returns the mark of the newest record that is known to be committed. Any thread. */
+  /** Returns the mark of the newest record that is known to be committed. May be called from any thread. */
   CommitMark committed() {
     long highWatermark = replica.status().highWatermark();
     return new CommitMark(
@@ -348,7 +348,7 @@ final class RunningReplica {
         && diskFullHandover.isAwaited(status.epoch(), shardLog.spaceSinceNanos(), nowNanos);
   }
 
-  /** True if a sync of the log takes longer than {@code log.slow-sync}. */
+  /** True if an fsync of the log takes longer than {@code log.slow-sync}. */
   boolean isDiskStalled() {
     return syncingMillis() > node.config.log().slowSyncMillis();
   }

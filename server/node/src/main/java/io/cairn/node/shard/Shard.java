@@ -354,13 +354,13 @@ public final class Shard {
     return own != null && own.mayHandOver(nowNanos);
   }
 
-  /** True if a sync of the log takes longer than {@code log.slow-sync}. */
+  /** True if an fsync of the log takes longer than {@code log.slow-sync}. */
   public boolean isDiskStalled() {
     RunningReplica own = slot.runningOrNull();
     return own != null && own.isDiskStalled();
   }
 
-  /** The time that the running sync of the log has taken so far; 0 if none runs. */
+  /** The time that the running fsync of the log has taken so far; 0 if none runs. */
   public long syncingMillis() {
     RunningReplica own = slot.runningOrNull();
     return own == null ? 0 : own.syncingMillis();

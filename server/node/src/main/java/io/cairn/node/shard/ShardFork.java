@@ -44,7 +44,7 @@ final class ShardFork {
       for (LogRecord record = reader.nextOrNull(); record != null; record = reader.nextOrNull()) {
         to.append(record);
       }
-      to.force();
+      to.fsync();
     } catch (ReplicaLog.OffsetOutOfRangeException cut) {
       throw new StoreClosedException("the log of its parent was cut meanwhile");
     }

@@ -142,12 +142,12 @@ final class ShardLog {
     return effect instanceof Effect.Append append ? append.record().lengthBytes() : 0;
   }
 
-  /** Schedules a turn if there is work, and the log has none. Any thread. */
+  /** Schedules a turn if there is work, and the log has none. May be called from any thread. */
   void begin() {
     if ((queue.isEmpty() && !isUpkeepDue && !isStopping) || !hasTurn.compareAndSet(false, true)) {
       return;
     }
-    if (isUpkeepDue || isStopping || queuedBytes.get() > SharedJournal.MOST_BYTES_OF_A_LOG) {
+    if (isUpkeepDue || isStopping || queuedBytes.get() > SharedJournal.MAX_BYTES_OF_A_LOG) {
       writer.inPool(this::workAlone, 0);
     } else {
       writer.inGroup(this);
@@ -177,7 +177,7 @@ final class ShardLog {
     return true;
   }
 
-  /** True if the effects only append, and little enough to be written and forced quickly. */
+  /** True if the effects only append, and little enough to be written and fsynced quickly. */
   private boolean isQuick() {
     long bytes = 0;
     for (int i = 0; i < effects.size(); i++) {
@@ -189,12 +189,12 @@ final class ShardLog {
       }
       bytes += append.record().lengthBytes();
     }
-    return bytes <= SharedJournal.MOST_BYTES_OF_A_LOG;
+    return bytes <= SharedJournal.MAX_BYTES_OF_A_LOG;
   }
 
-  /** Forces the records unless the journal has done so, reports them, and ends the turn. */
+  /** Fsyncs the records unless the journal has done so, reports them, and ends the turn. */
   void finishInGroup() {
-    guarded(this::force);
+    guarded(this::fsync);
     endTurn();
   }
 
@@ -210,7 +210,7 @@ final class ShardLog {
       take();
     }
     guarded(this::append);
-    guarded(this::force);
+    guarded(this::fsync);
     if (isLast) {
       close();
       return;
@@ -294,7 +294,7 @@ final class ShardLog {
     }
   }
 
-  /** Returns the damage that has ended this log, but not the node; else null. Any thread. */
+  /** Returns the damage that has ended this log, but not the node; else null. May be called from any thread. */
   @Nullable RuntimeException outlivedOrNull() {
     return outlived;
   }
@@ -334,7 +334,7 @@ final class ShardLog {
         : idleNanos > REST_NANOS && !log.isShortOfSpace();
   }
 
-  /** True if nothing has been written for a while. Any thread. */
+  /** True if nothing has been written for a while. May be called from any thread. */
   boolean isAtRest() {
     return resting;
   }
@@ -388,10 +388,10 @@ final class ShardLog {
     }
   }
 
-  /** Forces the appended records to disk, and reports them to the replica as durable. */
-  private void force() {
+  /** Fsyncs the appended records, and reports them to the replica as durable. */
+  private void fsync() {
     if (groupRecords > 0) {
-      log.force();
+      log.fsync();
       long synced = System.nanoTime() - syncBeganNanos;
       syncBeganNanos = 0;
       reportDurable();
@@ -441,7 +441,7 @@ final class ShardLog {
     return Math.min(trim.beforeOffset(isShort), pins.heldOffset(isShort));
   }
 
-  /** Keeps records for a copy of the store. Any thread. */
+  /** Keeps records for a copy of the store. May be called from any thread. */
   LogPins.Pin pin() {
     return pins.add();
   }
@@ -491,18 +491,18 @@ final class ShardLog {
   }
 
   /**
-   * The time at which the log's free space last changed, by {@link System#nanoTime}. Any thread.
+   * The time at which the log's free space last changed, by {@link System#nanoTime}. May be called from any thread.
    */
   long spaceSinceNanos() {
     return spaceSinceNanos;
   }
 
-  /** Bytes of records appended since the start. Any thread. */
+  /** Bytes of records appended since the start. May be called from any thread. */
   long appendedBytes() {
     return appendedBytes.get();
   }
 
-  /** The time that the running sync has taken so far; 0 if none runs. Any thread. */
+  /** The time that the running fsync has taken so far; 0 if none runs. May be called from any thread. */
   long syncingNanos() {
     long since = syncBeganNanos;
     return since == 0 ? 0 : System.nanoTime() - since;

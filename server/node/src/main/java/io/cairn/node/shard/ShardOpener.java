@@ -28,7 +28,7 @@ final class ShardOpener {
   private static final Logger LOG = LoggerFactory.getLogger(ShardOpener.class);
 
   /** The longest time that the replay waits for a store that is full or busy. */
-  private static final long PATIENCE_SECONDS = 300;
+  private static final long TIMEOUT_SECONDS = 300;
 
   private static final String START_AGAIN =
       "Nothing is lost: see that its disk has free space, then start again.";
@@ -193,7 +193,7 @@ final class ShardOpener {
   }
 
   private static void apply(Replica replica, StoreWriter writer) {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
     writer.apply(() -> {
       if (Thread.interrupted()) {
         throw NodeStartException.interrupted(new InterruptedException());
@@ -202,7 +202,7 @@ final class ShardOpener {
         throw new NodeStartException(
             writer.problemOrNull()
                 + ". This lasted "
-                + PATIENCE_SECONDS
+                + TIMEOUT_SECONDS
                 + " s while its log was replayed. "
                 + START_AGAIN);
       }

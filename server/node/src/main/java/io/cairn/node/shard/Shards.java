@@ -316,7 +316,7 @@ public final class Shards {
     onTick.add(task);
   }
 
-  /** Advances the time of all replicas by so many ticks. Called by one thread. */
+  /** Advances the time of all replicas by this many ticks. Called by one thread. */
   public void tick(int ticks) {
     long operations = 0;
     long held = 0;

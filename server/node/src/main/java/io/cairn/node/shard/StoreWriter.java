@@ -205,7 +205,7 @@ public final class StoreWriter implements AutoCloseable {
     }
   }
 
-  /** The reason why the store accepts no writes, or null. Any thread. */
+  /** The reason why the store accepts no writes, or null. May be called from any thread. */
   public @Nullable String problemOrNull() {
     return problem;
   }

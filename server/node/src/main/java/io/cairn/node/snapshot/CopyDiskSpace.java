@@ -113,7 +113,7 @@ final class CopyDiskSpace {
     return isLacking() && replicas.freeBytes() < reserveBytes;
   }
 
-  /** Says why the last copy was refused. Any thread. */
+  /** Says why the last copy was refused. May be called from any thread. */
   @Nullable String problemOrNull() {
     return problem;
   }

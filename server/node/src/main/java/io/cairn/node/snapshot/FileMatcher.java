@@ -23,7 +23,7 @@ import java.util.zip.CRC32C;
  * otherwise spend them all on reading the same files again.
  */
 final class FileMatcher {
-  private static final int MOST_REMEMBERED = 10_000;
+  private static final int MAX_REMEMBERED = 10_000;
 
   /** Hears of the progress, because reading the files of a large shard takes minutes. */
   interface Listener {
@@ -37,7 +37,7 @@ final class FileMatcher {
 
   private final Set<Match> matches =
       Collections.newSetFromMap(
-          CacheBuilder.newBuilder().maximumSize(MOST_REMEMBERED).<Match, Boolean>build().asMap());
+          CacheBuilder.newBuilder().maximumSize(MAX_REMEMBERED).<Match, Boolean>build().asMap());
 
   /** Returns the length of each received file with which the copy's file of that name begins. */
   Map<String, Long> reusable(

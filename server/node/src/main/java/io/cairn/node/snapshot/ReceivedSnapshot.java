@@ -90,7 +90,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
 
   private void markIncomplete() throws IOException {
     if (DurableFiles.delete(directory.resolve(COMPLETE))) {
-      DurableFiles.forceDirectory(directory);
+      DurableFiles.fsyncDirectory(directory);
     }
   }
 
@@ -297,7 +297,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
     if (!path.startsWith(store) || !files.add(file)) {
       throw new IOException("a file named " + file + " cannot be part of a store twice");
     }
-    DurableFiles.createUnforcedDirectory(path.resolveSibling(""));
+    DurableFiles.createDirectoryWithoutFsync(path.resolveSibling(""));
     FileChannel channel =
         DurableFiles.open(path, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
     open = channel;
@@ -306,7 +306,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
   }
 
   /**
-   * Forces and verifies the file that was written last. If all files were verified at the end, the
+   * Fsyncs and verifies the file that was written last. If all files were verified at the end, the
    * source's log could move past a large copy meanwhile.
    */
   private void closeFile() throws IOException {
@@ -357,7 +357,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
           StoreException.Category.CORRUPTION,
           "the copy ends at offset " + applied + ", not " + known.appliedOffset());
     }
-    DurableFiles.forceDirectory(directory.resolve("store"));
+    DurableFiles.fsyncDirectory(directory.resolve("store"));
     complete(directory, known, description);
   }
 
@@ -390,7 +390,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
             shard,
             folder -> {
               Path snapshot = folder.resolve(directory.snapshot(shard).getFileName());
-              DurableFiles.createUnforcedDirectory(snapshot);
+              DurableFiles.createDirectoryWithoutFsync(snapshot);
               Copy at = copy.apply(snapshot.resolve("store"));
               ReplicaHistory shared = history.upTo(at.previousEpoch(), at.appliedOffset());
               complete(snapshot, at, "history=" + shared.toText() + "\n");
@@ -443,9 +443,9 @@ public final class ReceivedSnapshot implements AutoCloseable {
     if (Files.exists(received)) { // first, because the old store may take the space for the rest
       Path store = snapshot.resolveSibling("store");
       DurableFiles.delete(store);
-      DurableFiles.moveUnforced(received, store);
+      DurableFiles.moveWithoutFsync(received, store);
     }
-    DurableFiles.forceDirectory(snapshot.resolveSibling(""));
+    DurableFiles.fsyncDirectory(snapshot.resolveSibling(""));
     try (ReplicaLog log = openOrRenew(directory.shards().log(shard), openLog)) {
       // The saved committed offset may decrease here, if an operator has forced another leader.
       directory.shards().note(shard, position.appliedOffset());
@@ -460,7 +460,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
     }
     directory.shards().noteDamage(shard, null);
     DurableFiles.delete(snapshot.resolve(COMPLETE));
-    DurableFiles.forceDirectory(snapshot); // else a later start would reset the log again
+    DurableFiles.fsyncDirectory(snapshot); // else a later start would reset the log again
     DurableFiles.delete(snapshot);
     return position;
   }

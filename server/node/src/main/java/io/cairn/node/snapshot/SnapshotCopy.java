@@ -88,7 +88,7 @@ final class SnapshotCopy implements AutoCloseable {
   static SnapshotCopy make(Shard shard, Path parent, int receiver, long begunOffset)
       throws IOException {
     String id = UUID.randomUUID().toString();
-    DurableFiles.createUnforcedDirectory(parent);
+    DurableFiles.createDirectoryWithoutFsync(parent);
     Path directory = parent.resolve(id);
     LogPins.Pin pin = shard.pinLog();
     try {

@@ -164,7 +164,7 @@ public final class SnapshotFetcher implements AutoCloseable {
     }
   }
 
-  /** Returns a sentence for each copy that does not fit on the disk. Any thread. */
+  /** Returns a sentence for each copy that does not fit on the disk. May be called from any thread. */
   public List<String> problems() {
     return unfinished.values().stream()
         .flatMap(copy -> Stream.ofNullable(copy.problemOrNull()))

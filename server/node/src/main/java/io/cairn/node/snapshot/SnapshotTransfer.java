@@ -88,7 +88,7 @@ final class SnapshotTransfer {
     return snapshot.receivedBytes();
   }
 
-  /** See {@link CopyDiskSpace#problemOrNull}. Any thread. */
+  /** See {@link CopyDiskSpace#problemOrNull}. May be called from any thread. */
   @Nullable String problemOrNull() {
     return room.problemOrNull();
   }

@@ -18,7 +18,7 @@ import java.util.function.Supplier;
  */
 final class SplitLeftovers {
   /** Leftovers that are smaller than the shard's own data divided by this number are not worth a compaction. */
-  private static final int LEAST_PART = 8;
+  private static final int MIN_PART = 8;
 
   private static final long NO_SPLIT = -1;
 
@@ -47,7 +47,7 @@ final class SplitLeftovers {
     dropped.put(shard, split);
     ScanRange own = Shards.rangeOf(now, agreed);
     long ownBytes = store.bytesIn(own);
-    if (store.bytesIn(ScanRange.all()) - ownBytes > ownBytes / LEAST_PART) {
+    if (store.bytesIn(ScanRange.all()) - ownBytes > ownBytes / MIN_PART) {
       store.reclaimOutside(own, freeBytes.getAsLong() / 2);
     }
   }

@@ -22,11 +22,11 @@ import org.jspecify.annotations.Nullable;
  * worker with helpers wakes one of those instead, and needs a thread only to start and to end.
  *
  * <p>Any exception stops the node: a worker never continues after a failure. Nothing interrupts the
- * thread, because an interrupt would close the file channel during a sync.
+ * thread, because an interrupt would close the file channel during an fsync.
  */
 public abstract class Worker<T> {
   private static final long TURN_NANOS = 100_000L;
-  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /** The most times that one call of {@link #workOrWake} processes the queue. */
   private static final int TURNS = 3;
@@ -52,11 +52,11 @@ public abstract class Worker<T> {
   private volatile boolean ended;
 
   protected Worker(String name, FailStop failStop) {
-    this(name, failStop, null, PATIENCE_NANOS);
+    this(name, failStop, null, TIMEOUT_NANOS);
   }
 
   protected Worker(String name, FailStop failStop, Executor helpers) {
-    this(name, failStop, helpers, PATIENCE_NANOS);
+    this(name, failStop, helpers, TIMEOUT_NANOS);
   }
 
   /**

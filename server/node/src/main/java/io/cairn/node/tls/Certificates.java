@@ -151,7 +151,7 @@ final class Certificates {
     }
   }
 
-  /** True if no authority has been removed since those files. */
+  /** True if no CA has been removed since those files. */
   boolean hasAuthoritiesOf(Certificates former) {
     return all(clients).containsAll(all(former.clients))
         && all(peers).containsAll(all(former.peers));
@@ -182,7 +182,7 @@ final class Certificates {
         .toList();
   }
 
-  /** An authority that has a successor in its file is not needed. */
+  /** A CA that has a successor in its file is not needed. */
   private List<X509Certificate> needed() {
     List<X509Certificate> needed = new ArrayList<>(chain);
     if (peers != null) {

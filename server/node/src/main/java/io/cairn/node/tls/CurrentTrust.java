@@ -31,7 +31,7 @@ final class CurrentTrust extends X509ExtendedTrustManager {
   }
 
   /**
-   * Admits only nodes, by the newest files and the {@link NodeCertificatePolicy}. Announces no authority: a
+   * Admits only nodes, by the newest files and the {@link NodeCertificatePolicy}. Announces no CA: a
    * server asks once, and would announce the list after it has changed.
    */
   static CurrentTrust inNodes(
@@ -47,7 +47,7 @@ final class CurrentTrust extends X509ExtendedTrustManager {
         onRefusedCaller);
   }
 
-  /** Admits the chains that these authorities have signed, and to which there is no objection. */
+  /** Admits the chains that these CAs have signed, and to which there is no objection. */
   static CurrentTrust in(
       CertificateAuthorities fixed, Function<List<X509Certificate>, @Nullable String> objection) {
     return new CurrentTrust(() -> fixed, objection, fixed.certificates(), portReportsIt -> {});

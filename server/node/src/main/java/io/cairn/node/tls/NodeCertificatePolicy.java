@@ -52,7 +52,7 @@ public final class NodeCertificatePolicy {
     if (own.peers == null || !own.peers.acceptNode(chain)) {
       return "is not signed for servers and clients by an authority of tls.peer-ca";
     }
-    // An authority that has signed for this node too cannot tell clients from nodes.
+    // A CA that has signed for this node too cannot tell clients from nodes.
     if (isBelowClientAuthority(chain, own) && !isBelowClientAuthority(own.chain, own)) {
       return "comes from an authority of tls.client-ca";
     }
@@ -70,7 +70,7 @@ public final class NodeCertificatePolicy {
             + " names of all nodes in tls.peer-names everywhere)";
   }
 
-  /** True if the signatures lead to an authority of clients before they reach one of nodes. */
+  /** True if the signatures lead to a CA of clients before they reach one of nodes. */
   static boolean isBelowClientAuthority(List<X509Certificate> chain, Certificates own) {
     if (own.clients == null || own.peers == null) {
       return false;

@@ -201,7 +201,7 @@ public final class TlsFiles {
     return now.rule.objectionOrNull(chain, now) == null;
   }
 
-  /** True if an authority of {@code tls.client-ca} has signed the chain, which is no node's. */
+  /** True if a CA of {@code tls.client-ca} has signed the chain, which is no node's. */
   public boolean isOfClient(List<X509Certificate> chain) {
     return files.value().isOfClient(chain);
   }

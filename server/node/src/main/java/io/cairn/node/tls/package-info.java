@@ -1,5 +1,5 @@
 /**
- * Internal: the node's certificate and the authorities that it trusts, which are renewed while it
+ * Internal: the node's certificate and the CAs that it trusts, which are renewed while it
  * runs.
  */
 @NullMarked

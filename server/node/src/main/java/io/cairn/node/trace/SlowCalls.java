@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Explains slow calls, in the log and in the metrics. Never logs a value. Any thread. */
+/** Explains slow calls, in the log and in the metrics. Never logs a value. Thread-safe. */
 public final class SlowCalls {
   private static final Logger LOG = LoggerFactory.getLogger("io.cairn.slow");
 

@@ -13,6 +13,6 @@ public abstract class Wait {
   /** The wait that was added to the same {@link Trace} before this one. */
   @Nullable Wait previous;
 
-  /** Claims the time of this wait, which may not have ended. Any thread. */
+  /** Claims the time of this wait, which may not have ended. May be called from any thread. */
   protected abstract void explain(Breakdown time);
 }

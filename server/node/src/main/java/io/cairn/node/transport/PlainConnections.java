@@ -33,7 +33,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * <p>A connection is spared once it has carried a read that any replica answers. Such reads still
  * work here, and if the whole cluster has lost its quorum, some balancers offer no new connection.
  *
- * <p>Any thread.
+ * <p>Thread-safe.
  */
 final class PlainConnections implements ServerInterceptor {
 

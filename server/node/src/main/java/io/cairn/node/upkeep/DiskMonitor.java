@@ -41,7 +41,7 @@ public final class DiskMonitor {
   /** Short enough to notice a hang before a leader blames its followers for it. */
   static final long PROBE_MILLIS = 500;
 
-  /** A busy node's syncs and reads may also wait this long for threads, or for each other. */
+  /** A busy node's fsyncs and reads may also wait this long for threads, or for each other. */
   private static final long QUEUE_MILLIS = 750;
 
   private static final long HANG_MILLIS = 2_000;
@@ -80,12 +80,12 @@ public final class DiskMonitor {
     return folders;
   }
 
-  /** Adds a user of the disk, which returns the age of its oldest sync or read under way. */
+  /** Adds a user of the disk, which returns the age of its oldest fsync or read under way. */
   public void watch(LongSupplier waitMillis) {
     waits.add(waitMillis);
   }
 
-  /** Judges the disk after so many ticks. Returns the ticks until the next time. */
+  /** Judges the disk after this many ticks. Returns the ticks until the next time. */
   int judge(long probedMillis, int ticks) {
     long longest = 0;
     for (Shard shard : shards) {

@@ -61,7 +61,7 @@ final class DiskProbe {
     List<Path> all = folders.get();
     Path folder = slowFolder == null ? all.get(Math.floorMod(turn++, all.size())) : slowFolder;
     long ofFile = Math.max(timed(this::write), timed(() -> open().read(block.clear(), 0)));
-    long ofFolder = timed(() -> DurableFiles.forceDirectory(folder));
+    long ofFolder = timed(() -> DurableFiles.fsyncDirectory(folder));
     slowFolder = ofFolder >= DiskHealth.SLOW_MILLIS ? folder : null;
     lastMillis = Math.max(ofFile, ofFolder);
   }

@@ -30,7 +30,7 @@ final class KeyCounts {
   private static final long SAVED_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /** Limits how long one slow estimate delays the next. */
-  private static final long MOST_OWED_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long MAX_OWED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private record Count(KeyValueStore store, long keys, long appliedOffset, long atNanos) {}
 
@@ -40,10 +40,10 @@ final class KeyCounts {
 
   KeyCounts(LongSupplier nanos) {
     this.nanos = nanos;
-    share = new DutyCycle(TIME_PARTS, SAVED_NANOS, MOST_OWED_NANOS, nanos.getAsLong());
+    share = new DutyCycle(TIME_PARTS, SAVED_NANOS, MAX_OWED_NANOS, nanos.getAsLong());
   }
 
-  /** Returns 0 until the first estimate. Any thread. */
+  /** Returns 0 until the first estimate. May be called from any thread. */
   long of(int shard) {
     Count count = counts.get(shard);
     return count == null ? 0 : count.keys;

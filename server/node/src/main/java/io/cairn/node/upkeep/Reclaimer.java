@@ -27,9 +27,9 @@ final class Reclaimer {
   private static final Logger LOG = LoggerFactory.getLogger(Reclaimer.class);
 
   /** A compaction rewrites files, so it waits for this much deleted data and this part of all. */
-  private static final long LEAST_BYTES = 1 << 20;
+  private static final long MIN_BYTES = 1 << 20;
 
-  private static final int LEAST_PART = 8;
+  private static final int MIN_PART = 8;
 
   /** Beyond the write buffers, a search may need space for a table file. */
   private static final long SEARCH_ROOM_BYTES = 64 << 20;
@@ -53,7 +53,7 @@ final class Reclaimer {
   private static final int SEARCH_PARTS = 50;
 
   /** Limits how long one slow step of a search delays the next. */
-  private static final long MOST_OWED_NANOS = TimeUnit.SECONDS.toNanos(3);
+  private static final long MAX_OWED_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   private record Pause(long beganNanos, long nanos) {
     boolean isOver(long nowNanos, boolean hurries) {
@@ -70,7 +70,7 @@ final class Reclaimer {
 
   Reclaimer(LongSupplier nanos) {
     this.nanos = nanos;
-    searches = new DutyCycle(SEARCH_PARTS, PAUSE_NANOS, MOST_OWED_NANOS, nanos.getAsLong());
+    searches = new DutyCycle(SEARCH_PARTS, PAUSE_NANOS, MAX_OWED_NANOS, nanos.getAsLong());
   }
 
   /**
@@ -126,9 +126,9 @@ final class Reclaimer {
     StoreStatistics sizes = store.statistics();
     // The work begins with a flush. One that finds no space would stop the store's deletes, too.
     long leftBytes = freeBytes - sizes.memoryBytes();
-    long leastBytes = Math.max(LEAST_BYTES, (sizes.diskBytes() + sizes.memoryBytes()) / LEAST_PART);
+    long leastBytes = Math.max(MIN_BYTES, (sizes.diskBytes() + sizes.memoryBytes()) / MIN_PART);
     boolean compacts =
-        leftBytes > LEAST_BYTES && (isBehind || deleted >= (isShort ? 1 : leastBytes));
+        leftBytes > MIN_BYTES && (isBehind || deleted >= (isShort ? 1 : leastBytes));
     if (compacts && isShort && !store.openCursors().isEmpty() && waitedForReaders.add(store)) {
       pause(store, READERS_PAUSE_NANOS);
       return false;

@@ -171,7 +171,7 @@ final class Scrub {
     return progress;
   }
 
-  /** Makes a running scrub save its progress and return. Any thread. */
+  /** Makes a running scrub save its progress and return. May be called from any thread. */
   void cancel() {
     closed = true;
   }

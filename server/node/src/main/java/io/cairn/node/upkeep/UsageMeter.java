@@ -53,7 +53,7 @@ final class UsageMeter {
    * The {@linkplain ShardUsage#weight weight} below which a shard is not worth dividing for its
    * load.
    */
-  private static final double LEAST_LOAD = 1_000;
+  private static final double MIN_LOAD = 1_000;
 
   private final Engines engines;
   private final int readThreads;
@@ -191,7 +191,7 @@ final class UsageMeter {
       newerLooks.put(shard.number(), reading);
       long operations = Math.round(load.operations.perSecond());
       long readMillis = Math.round(load.read.perSecond() / 1e6);
-      boolean isHeavy = ShardUsage.weight(operations, readMillis) >= LEAST_LOAD;
+      boolean isHeavy = ShardUsage.weight(operations, readMillis) >= MIN_LOAD;
       shards.put(
           shard.number(),
           new ShardUsage(
@@ -229,7 +229,7 @@ final class UsageMeter {
 
   /** Reads only move to the new leader, so for them any machine will do that is not busy itself. */
   static boolean canRelieve(double usedShare, double writesPerSecond) {
-    return usedShare <= (writesPerSecond < LEAST_LOAD ? BUSY : 1 - SPARE);
+    return usedShare <= (writesPerSecond < MIN_LOAD ? BUSY : 1 - SPARE);
   }
 
   /** Returns 0 if it is unknown. */
@@ -272,7 +272,7 @@ final class UsageMeter {
     return before.appliedOffset == applied ? before : new Reading(applied, shard.isEmpty());
   }
 
-  /** Looks for the key that halves the shard's requests, but only if a division may be of use. */
+  /** Looks for the key that halves the shard's requests, but only if a split may be of use. */
   private static @Nullable Key middleOrNull(Shard shard, boolean mayBeOfUse) {
     ReplicaStatus status = shard.status();
     if (mayBeOfUse && status.role() == ReplicaStatus.Role.LEADER) {

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Shards are divided while clients write, read and watch, and notice nothing. */
+/** Shards are split while clients write, read and watch, and notice nothing. */
 @Tag("cluster")
 @Execution(ExecutionMode.CONCURRENT)
 @Timeout(180)
@@ -53,7 +53,7 @@ class DivisionTest {
     return String.format(Locale.ROOT, "k%02d", number);
   }
 
-  /** Divides the shard that contains this key at the key, and waits until that is done. */
+  /** Splits the shard that contains this key at the key, and waits until that is done. */
   private static void divide(TestCluster cluster, String at) {
     Key key = Key.of(at.getBytes(UTF_8));
     int shard =
@@ -155,7 +155,7 @@ class DivisionTest {
     return LongStream.rangeClosed(1, last).boxed().toList();
   }
 
-  /** The feed's cursor was saved before the division, and nothing was written in between. */
+  /** The feed's cursor was saved before the split, and nothing was written in between. */
   @Test
   void aFeedThatHadEverythingGetsTheChangesOfBothParts() throws Exception {
     try (TestCluster cluster = TestCluster.started(directory, 1, Map.of())) {

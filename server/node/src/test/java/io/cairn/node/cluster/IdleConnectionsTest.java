@@ -80,7 +80,7 @@ class IdleConnectionsTest {
     return channels;
   }
 
-  /** Returns how many of so many connections are open once the server has accepted them all. */
+  /** Returns how many of this many connections are open once the server has accepted them all. */
   private int openOnGrpc(int port, int count) throws IOException {
     List<SocketChannel> channels = new ArrayList<>();
     while (channels.size() < count) {

@@ -8,7 +8,7 @@ import io.cairn.client.CairnClient;
 import io.cairn.client.ConsistencyLevel;
 import io.cairn.client.KeyRange;
 import io.cairn.client.ScanOptions;
-import io.cairn.node.HeldMoment;
+import io.cairn.node.HeldSnapshot;
 import io.cairn.node.TestNodes;
 import io.cairn.node.kv.read.Lookup;
 import io.cairn.node.shard.Shard;
@@ -116,9 +116,9 @@ class OverdueKeysTest {
         plant(cluster.node(id).shards().get(0), offset);
       }
       ManagedChannel channel = TestNodes.channel(cluster.node(leader));
-      try (HeldMoment split = new HeldMoment(channel, "STRONG/", "STRONG0").taken();
-          HeldMoment merged = new HeldMoment(channel, "EVENTUAL/", "EVENTUAL0").taken();
-          HeldMoment handedOver = new HeldMoment(channel, "SESSION/", "SESSION0").taken()) {
+      try (HeldSnapshot split = new HeldSnapshot(channel, "STRONG/", "STRONG0").taken();
+          HeldSnapshot merged = new HeldSnapshot(channel, "EVENTUAL/", "EVENTUAL0").taken();
+          HeldSnapshot handedOver = new HeldSnapshot(channel, "SESSION/", "SESSION0").taken()) {
         cluster.split(0, "STRONG/12000");
         for (int i = 3_001; i <= 3_010; i++) { // more than fits in one response
           client.put(key("STRONG", i), new byte[500_000]);

@@ -234,7 +234,7 @@ public final class TestCluster implements AutoCloseable {
               log.lastRecordCrc(),
               0,
               List.of(operations)));
-      log.force();
+      log.fsync();
     }
   }
 

@@ -121,7 +121,7 @@ class WindowsRulesTest {
           LogRecord.of(
               LogRecord.Type.DATA, 1, log.endOffset(), log.lastRecordCrc(), 0, List.of(put)));
     }
-    log.force();
+    log.fsync();
   }
 
   @Test

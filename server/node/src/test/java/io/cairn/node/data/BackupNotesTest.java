@@ -101,7 +101,7 @@ class BackupNotesTest {
     assertThat(List.of(1L, 2L, 3L)).filteredOn(notes::holds).containsExactly(2L, 3L);
 
     notes.apply(leased(end("a/1"), 3));
-    for (int i = 0; i <= BackupNotes.MOST_RESTORES; i++) {
+    for (int i = 0; i <= BackupNotes.MAX_RESTORES; i++) {
       notes.apply(begin("c" + i));
       notes.apply(end("c"));
     }
@@ -139,13 +139,13 @@ class BackupNotesTest {
   void theNotesAreBounded() {
     BackupNotes notes = open();
     for (String round : List.of("a", "b")) {
-      for (int i = 0; i <= BackupNotes.MOST_RESTORES; i++) {
-        assertThat(notes.apply(begin(round + i))).isEqualTo(i < BackupNotes.MOST_RESTORES);
+      for (int i = 0; i <= BackupNotes.MAX_RESTORES; i++) {
+        assertThat(notes.apply(begin(round + i))).isEqualTo(i < BackupNotes.MAX_RESTORES);
       }
       assertThat(notes.apply(begin(round + 0))).isTrue();
       notes.apply(end(""));
     }
-    assertThat(notes.all()).hasSize(BackupNotes.MOST_RESTORES);
+    assertThat(notes.all()).hasSize(BackupNotes.MAX_RESTORES);
   }
 
   @Test

@@ -81,7 +81,7 @@ class DamagedReplicaTest {
         log.append(
             LogRecord.of(type, epoch, log.endOffset(), log.lastRecordCrc(), 0, List.of(operation)));
       }
-      log.force();
+      log.fsync();
     }
   }
 

@@ -31,7 +31,7 @@ class FileBudgetTest {
     FileBudget budget = new FileBudget(1_300, open::get);
     budget.check(stores(100));
     assertThat(budget.problemOrNull()).contains("may open 1300", "up to 2900", "ulimit -n");
-    assertThat(share).isEqualTo(FileBudget.LEAST_TABLE_FILES);
+    assertThat(share).isEqualTo(FileBudget.MIN_TABLE_FILES);
   }
 
   @Test
@@ -53,7 +53,7 @@ class FileBudgetTest {
         .isEqualTo(599);
     open.addAndGet(599);
     budget.check(stores(1));
-    assertThat(share).isEqualTo(FileBudget.LEAST_TABLE_FILES);
+    assertThat(share).isEqualTo(FileBudget.MIN_TABLE_FILES);
     assertThat(budget.problemOrNull()).contains("refuses connections beyond 599");
 
     budget.clients().onClosed(clients.getFirst());

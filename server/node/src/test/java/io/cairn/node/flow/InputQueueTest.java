@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 /** The buffers are numbered, and a pass of the loop takes ten nanoseconds. */
 class InputQueueTest {
   private static final int BUFFER_BYTES = 64 << 10;
-  private static final int MOST_QUEUED = InputQueue.MAX_BYTES / BUFFER_BYTES;
+  private static final int MAX_QUEUED = InputQueue.MAX_BYTES / BUFFER_BYTES;
 
   private final List<Connection> connections = new ArrayList<>();
   private long nowNanos;
@@ -94,9 +94,9 @@ class InputQueueTest {
   void theConnectionsOfALoopShareOneBudgetWhichAClosedOneGivesBack() {
     Connection first = connect();
     Connection second = connect();
-    IntStream.range(0, 3 * MOST_QUEUED).forEach(_ -> first.pass(2));
+    IntStream.range(0, 3 * MAX_QUEUED).forEach(_ -> first.pass(2));
     second.pass(2);
-    assertThat(first.queued()).isEqualTo(MOST_QUEUED);
+    assertThat(first.queued()).isEqualTo(MAX_QUEUED);
     assertThat(second.queued()).isZero();
 
     first.channel.finishAndReleaseAll();
@@ -109,7 +109,7 @@ class InputQueueTest {
   @Test
   void aLastingBacklogStandsIfItTakesHalfOfTheTimeout() {
     Connection connection = connect();
-    IntStream.range(0, 5 * MOST_QUEUED).forEach(_ -> connection.pass(2));
+    IntStream.range(0, 5 * MAX_QUEUED).forEach(_ -> connection.pass(2));
     InputWait last = connection.waits.get(connection.waits.size() - 1);
 
     assertThat(last).isEqualTo(new InputWait(80, 80));

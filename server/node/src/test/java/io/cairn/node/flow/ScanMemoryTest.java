@@ -63,7 +63,7 @@ class ScanMemoryTest {
     }
   }
 
-  /** Lets time pass, in which each unread message moves by so many bytes at a time. */
+  /** Lets time pass, in which each unread message moves by this many bytes at a time. */
   private void pass(long nanos, int bytes) {
     for (long passed = 0; passed < nanos; passed += ScanMemory.TURN_NANOS) {
       onTheWire.forEach(scan -> scan.window -= bytes);

@@ -20,9 +20,9 @@ class MemoryPlanProperties {
       @ForAll @LongRange(min = 64 * MIB, max = 4096 * GIB) long available,
       @ForAll @LongRange(min = 32 * MIB, max = 64 * GIB) long heap) {
     MemoryPlan plan = MemoryPlan.of(available, heap, storage(0));
-    assertThat(plan.blockCache()).isGreaterThanOrEqualTo(MemoryPlan.LEAST_CACHE_BYTES);
+    assertThat(plan.blockCache()).isGreaterThanOrEqualTo(MemoryPlan.MIN_CACHE_BYTES);
     assertThat(plan.writeBuffers()).isEqualTo(256 * MIB);
-    boolean restFits = plan.total() - plan.blockCache() + MemoryPlan.LEAST_CACHE_BYTES <= available;
+    boolean restFits = plan.total() - plan.blockCache() + MemoryPlan.MIN_CACHE_BYTES <= available;
     assertThat(plan.fits()).isEqualTo(restFits);
     assertThat(plan.toString().contains("too much")).isEqualTo(!restFits);
   }
@@ -34,7 +34,7 @@ class MemoryPlanProperties {
     assertThat(MemoryPlan.of(available + more, GIB, storage(0)).blockCache())
         .isGreaterThanOrEqualTo(MemoryPlan.of(available, GIB, storage(0)).blockCache());
     assertThat(MemoryPlan.embeddedBlockCacheBytes(available))
-        .isBetween(MemoryPlan.LEAST_CACHE_BYTES, 256 * MIB);
+        .isBetween(MemoryPlan.MIN_CACHE_BYTES, 256 * MIB);
   }
 
   @Property

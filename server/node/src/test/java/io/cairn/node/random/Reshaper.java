@@ -21,7 +21,7 @@ import java.util.List;
  * which would wait for seconds without any write first.
  */
 final class Reshaper {
-  private static final int MOST_SHARDS = 6;
+  private static final int MAX_SHARDS = 6;
 
   private final TestCluster cluster;
   private int moves;
@@ -54,7 +54,7 @@ final class Reshaper {
     List<ShardMetadata> shards = metadata.shardsByKey();
     int index = (int) shards.stream().filter(each -> each.start().compareTo(key) <= 0).count() - 1;
     ShardMetadata shard = shards.get(index);
-    boolean canSplit = shards.size() < MOST_SHARDS && !shard.start().equals(key);
+    boolean canSplit = shards.size() < MAX_SHARDS && !shard.start().equals(key);
     if (kind == Reshape.Kind.TRANSFER) {
       List<Integer> replicas = shard.replicas();
       int next = replicas.get((replicas.indexOf(shard.leader()) + 1) % replicas.size());

@@ -60,7 +60,7 @@ final class Shapes {
           "\u00e9\u20ac".repeat(20_000));
 
   /** Bounds the messages with huge lists, which could otherwise contain further huge lists. */
-  private static final int MOST_VALUES = 3_000;
+  private static final int MAX_VALUES = 3_000;
 
   private final Random random;
   private final NodeConfig.Limits limits;
@@ -152,7 +152,7 @@ final class Shapes {
         isOdd() && oneIn(3)
             ? pick(List.of(17, 100, limits.maxKeysPerRequest(), limits.maxKeysPerRequest() + 1))
             : pick(List.of(1, 1, 1, 2, 3));
-    for (int i = 0; i < count && values < MOST_VALUES; i++) {
+    for (int i = 0; i < count && values < MAX_VALUES; i++) {
       message.addRepeatedField(field, value(field));
     }
   }

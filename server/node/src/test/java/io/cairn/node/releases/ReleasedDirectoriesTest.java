@@ -74,7 +74,7 @@ class ReleasedDirectoriesTest {
   @MethodSource("busy")
   void aNodeThatWasKilledAmidItsWorkContinuesIt(String release) throws IOException {
     Recording recording = Recording.unpack(release, "busy", folder);
-    assertThat(loseWhatOnlyTheJournalHadForced(recording.node(1))).isPositive();
+    assertThat(loseWhatOnlyTheJournalHadFsynced(recording.node(1))).isPositive();
     try (CairnNode node = TestNodes.start(recording.node(1), Map.of("log.retention", "64MiB"));
         CairnClient client = Recording.client(node)) {
       Map<String, Row> rows = Recording.rows(client);
@@ -157,7 +157,7 @@ class ReleasedDirectoriesTest {
    * Acts as a power cut would: erases from each log the last record that the shared journal has.
    * Returns the number of such records.
    */
-  private static int loseWhatOnlyTheJournalHadForced(Path node) throws IOException {
+  private static int loseWhatOnlyTheJournalHadFsynced(Path node) throws IOException {
     int lost = 0;
     try (Stream<Path> shards = Files.list(node.resolve("shards"))) {
       for (Path log :

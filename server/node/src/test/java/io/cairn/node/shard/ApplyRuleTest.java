@@ -23,7 +23,7 @@ class ApplyRuleTest {
     List<ApplyRule> rules =
         Stream.generate(() -> new ApplyRule(appliers, () -> 0)).limit(200).toList();
     int batches = 0;
-    for (int tick = 0; tick < ApplyRule.MOST_TICKS; tick++) {
+    for (int tick = 0; tick < ApplyRule.MAX_TICKS; tick++) {
       appliers.onTick();
       for (ApplyRule each : rules) {
         each.onCommitted(SMALL);
@@ -32,7 +32,7 @@ class ApplyRuleTest {
       }
     }
     assertThat(batches)
-        .isBetween(200, 200 + ApplyRule.MOST_TICKS * Appliers.SMALL_BATCHES_PER_TICK);
+        .isBetween(200, 200 + ApplyRule.MAX_TICKS * Appliers.SMALL_BATCHES_PER_TICK);
   }
 
   @Test
@@ -45,10 +45,10 @@ class ApplyRuleTest {
 
   @Test
   void aBusyNodeWaitsForASecondOrForEnoughBytes() {
-    assertThat(ticksOnABusyNode(rule, SMALL)).isEqualTo(ApplyRule.MOST_TICKS);
+    assertThat(ticksOnABusyNode(rule, SMALL)).isEqualTo(ApplyRule.MAX_TICKS);
     assertThat(ticksOnABusyNode(rule, ApplierTest.record(0, ApplyRule.BATCH_BYTES))).isZero();
     LogRecord epochStart = recordOf(Operation.epochStart(5));
-    assertThat(ticksOnABusyNode(rule, epochStart)).isEqualTo(ApplyRule.MOST_TICKS);
+    assertThat(ticksOnABusyNode(rule, epochStart)).isEqualTo(ApplyRule.MAX_TICKS);
   }
 
   @Test
@@ -56,11 +56,11 @@ class ApplyRuleTest {
     assertThat(
             ticksOnABusyNode(
                 rule, recordOf(Operation.put(KEY, KEY, 10_000, Operation.NO_CLIENT, 0))))
-        .isEqualTo(ApplyRule.MOST_TICKS);
+        .isEqualTo(ApplyRule.MAX_TICKS);
     rule.onSweep(true);
     assertThat(ticksOnABusyNode(rule, SMALL)).isOne();
     rule.onSweep(false);
-    assertThat(ticksOnABusyNode(rule, SMALL)).isEqualTo(ApplyRule.MOST_TICKS);
+    assertThat(ticksOnABusyNode(rule, SMALL)).isEqualTo(ApplyRule.MAX_TICKS);
     assertThat(ticksOnABusyNode(rule, recordOf(Operation.put(KEY, KEY, 7, Operation.NO_CLIENT, 0))))
         .isOne();
   }
@@ -91,7 +91,7 @@ class ApplyRuleTest {
         Stream.generate(() -> new ApplyRule(appliers, () -> 0)).limit(24).toList();
     LogRecord ofOneTick = ApplierTest.record(0, 4 << 10);
     int batches = 0;
-    for (int tick = 0; tick < ApplyRule.MOST_TICKS; tick++) {
+    for (int tick = 0; tick < ApplyRule.MAX_TICKS; tick++) {
       appliers.onTick();
       for (ApplyRule each : rules) {
         each.onCommitted(ofOneTick);

@@ -33,7 +33,7 @@ class LingerPolicyTest {
   void proposalsWaitUntilTheyAreAsManyAsAreUnderWay() {
     long era = release(4);
     hold(2);
-    assertThat(rule.nanosToHold(7)).isEqualTo(LingerPolicy.MOST_NANOS - 7);
+    assertThat(rule.nanosToHold(7)).isEqualTo(LingerPolicy.MAX_NANOS - 7);
     rule.onAnswered(era);
     assertThat(rule.nanosToHold(8)).isPositive();
     hold(1);
@@ -43,7 +43,7 @@ class LingerPolicyTest {
   @Test
   void manyBytesDoNotWait() {
     release(100);
-    rule.onHeld((int) LingerPolicy.MOST_BYTES, 0);
+    rule.onHeld((int) LingerPolicy.MAX_BYTES, 0);
     assertThat(rule.nanosToHold(0)).isZero();
   }
 
@@ -51,7 +51,7 @@ class LingerPolicyTest {
   void lateAnswersHoldOthersUpOnlyOnceAndAreNotCountedWhenTheyCome() {
     long stalled = release(100);
     hold(1);
-    assertThat(rule.nanosToHold(LingerPolicy.MOST_NANOS)).isZero();
+    assertThat(rule.nanosToHold(LingerPolicy.MAX_NANOS)).isZero();
     rule.onReleased();
     release(1);
 

@@ -46,7 +46,7 @@ class LogWriterTest {
   private final NodeMetrics metrics = new NodeMetrics(Integer.MAX_VALUE);
   private final List<Log> logs = new ArrayList<>();
   private final Queue<Integer> groups = new ConcurrentLinkedQueue<>();
-  private final Semaphore forcing = new Semaphore(1);
+  private final Semaphore fsyncing = new Semaphore(1);
   private volatile boolean hasJournal = true;
   private SharedJournal journal;
   private LogWriter writer;
@@ -116,10 +116,10 @@ class LogWriterTest {
         new LogWriter(
             new TestEngines(directory, TestStores.UNUSED) {
               @Override
-              public void force(List<ReplicaLog> together) {
+              public void fsync(List<ReplicaLog> together) {
                 groups.add(together.size());
-                forcing.acquireUninterruptibly();
-                forcing.release();
+                fsyncing.acquireUninterruptibly();
+                fsyncing.release();
                 if (hasJournal) {
                   journal.write(together.stream().filter(ChronicleLog.class::isInstance).toList());
                 }
@@ -160,14 +160,14 @@ class LogWriterTest {
     groups.clear();
     while (groups.stream().noneMatch(size -> size == LOGS - 1)) {
       logs.forEach(log -> log.reporters.clear());
-      forcing.acquireUninterruptibly();
+      fsyncing.acquireUninterruptibly();
       logs.get(0).write(100);
-      await().until(forcing::hasQueuedThreads);
+      await().until(fsyncing::hasQueuedThreads);
       logs.subList(1, LOGS).forEach(log -> log.write(100));
-      forcing.release();
+      fsyncing.release();
       await().forever().until(() -> logs.stream().allMatch(Log::isDurable));
     }
-    // Without the journal, the pool forces the files side by side.
+    // Without the journal, the pool fsyncs the files side by side.
     assertThat(logs)
         .filteredOn(log -> log.reporters.contains("cairn-log") == withJournal)
         .hasSizeGreaterThanOrEqualTo(LOGS - 1);

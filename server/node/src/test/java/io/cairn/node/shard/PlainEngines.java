@@ -141,5 +141,5 @@ public interface PlainEngines extends Engines {
   }
 
   @Override
-  default void force(List<ReplicaLog> logs) {}
+  default void fsync(List<ReplicaLog> logs) {}
 }

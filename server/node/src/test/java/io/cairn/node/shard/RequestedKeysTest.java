@@ -40,7 +40,7 @@ class RequestedKeysTest {
   }
 
   /**
-   * With ascending keys, a period's middle lies before all later keys, so a division would be of no
+   * With ascending keys, a period's middle lies before all later keys, so a split would be of no
    * use.
    */
   @Test

@@ -202,7 +202,7 @@ class ShardsTest {
   }
 
   /**
-   * Shard 1 was divided from shard 0 long ago, and now moves to this node, which holds shard 0.
+   * Shard 1 was split from shard 0 long ago, and now moves to this node, which holds shard 0.
    * Shard 0 has moved on since, so the new replica neither copies it nor waits for it.
    */
   @Test
@@ -284,7 +284,7 @@ class ShardsTest {
     await().until(() -> cluster.submit(own::isDone).get());
   }
 
-  /** Node 1 leads shard 0. Shard 1, which node 2 leads, was divided from it. */
+  /** Node 1 leads shard 0. Shard 1, which node 2 leads, was split from it. */
   private static ClusterMetadata divided(long version, List<Integer> replicas) {
     ProcessId self = TestMetadata.process(1);
     ProcessId other = TestMetadata.process(2);

@@ -6,16 +6,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** A reading of the processor time and the disk traffic of some processes. */
+/** A reading of the CPU time and the disk traffic of some processes. */
 public final class Activity {
   private static final long STEP_MILLIS = 250;
 
-  /** A store is at rest after so long below both of the following rates. */
+  /** A store is at rest after this long below both of the following rates. */
   private static final long QUIET_MILLIS = 2_000;
 
   private static final double QUIET_PROCESSORS = 0.5;
   private static final double QUIET_WRITTEN_BYTES_A_SECOND = 2 << 20;
-  private static final int MOST_STEPS = 2_400;
+  private static final int MAX_STEPS = 2_400;
 
   private static final long SMALLEST_COMPACTION_BYTES = 16 << 20;
   private static final double LOGGED_BYTES_A_SECOND = 256 << 10;
@@ -87,7 +87,7 @@ public final class Activity {
   static long awaitRest(Steps steps) throws IOException, InterruptedException {
     long busyNanos = 0;
     for (int step = 0, quiet = 0; quiet * STEP_MILLIS < QUIET_MILLIS; step++) {
-      if (step == MOST_STEPS) {
+      if (step == MAX_STEPS) {
         throw new IOException("the nodes are still busy ten minutes after their load");
       }
       Used used = steps.next();

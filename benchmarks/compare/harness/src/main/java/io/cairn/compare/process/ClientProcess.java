@@ -57,7 +57,7 @@ public final class ClientProcess {
     return ask(command, 0);
   }
 
-  /** Sends a command that is meant to take so long, and waits for its answer. */
+  /** Sends a command that is meant to take this long, and waits for its answer. */
   public String ask(String command, long workMillis) throws IOException, InterruptedException {
     tell(command);
     return answer(command, workMillis);

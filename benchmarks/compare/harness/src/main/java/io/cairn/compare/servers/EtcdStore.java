@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** etcd with its defaults. Its log is forced to disk before an entry is committed. */
+/** etcd with its defaults. Its log is fsynced before an entry is committed. */
 public record EtcdStore(Installation installation) implements Store {
   /** The default quota is 2 GiB, and by default old revisions stay for ever. */
   private static final List<String> FOR_LARGE_DATA =

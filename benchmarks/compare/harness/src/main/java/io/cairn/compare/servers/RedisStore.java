@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Redis or Valkey with an append-only file that is forced to disk before each answer, on replicas
+ * Redis or Valkey with an append-only file that is fsynced before each answer, on replicas
  * too. The first server is the master. Snapshots are off, because they would cost time and add no
  * safety.
  *

@@ -38,7 +38,7 @@ class LimitsTest {
     Files.write(data.resolve("table"), new byte[1 << 20]);
     Files.createLink(data.resolve("checkpoint"), data.resolve("table"));
     Children children = new Children();
-    Forces.preload(children, Path.of(".."), folder);
+    Fsyncs.preload(children, Path.of(".."), folder);
 
     children
         .server(

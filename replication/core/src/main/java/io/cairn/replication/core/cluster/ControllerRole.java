@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * shards, and raises the feature level after an upgrade. Every node tracks the heartbeats that it
  * receives, so that it can take over, but decides only while it is the controller.
  *
- * <p>One thread.
+ * <p>Only one thread may use it.
  */
 public final class ControllerRole {
   private final int self;
@@ -77,14 +77,13 @@ public final class ControllerRole {
   }
 
   /**
-   * Returns the ticks until the feature level rises automatically, or {@link FeatureLevelUpgrade#NEVER}. Any
-   * thread.
+   * Returns the ticks until the feature level rises automatically, or {@link FeatureLevelUpgrade#NEVER}. May be called from any thread.
    */
   public long ticksUntilLevelRises() {
     return ticksUntilLevelRises;
   }
 
-  /** See {@link PlacementRole#plan}. Any thread. */
+  /** See {@link PlacementRole#plan}. May be called from any thread. */
   public Placement.Plan placementPlan() {
     return placement.plan();
   }

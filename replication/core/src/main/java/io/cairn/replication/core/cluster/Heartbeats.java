@@ -19,7 +19,7 @@ import java.util.TreeSet;
  */
 final class Heartbeats {
 
-  private static final int MOST_HEARTBEATS_BEHIND =
+  private static final int MAX_HEARTBEATS_BEHIND =
       Timeouts.BEHIND_TICKS / Timeouts.HEARTBEAT_TICKS;
 
   private final ProcessId self;
@@ -168,12 +168,12 @@ final class Heartbeats {
       return false;
     }
     int behind = heartbeatsBehind.merge(nodeId, 1, Integer::sum);
-    if (behind == MOST_HEARTBEATS_BEHIND && gossip.isController()) {
+    if (behind == MAX_HEARTBEATS_BEHIND && gossip.isController()) {
       host.info(
           "Node "
               + nodeId
               + " lags behind the metadata quorum, so the controller tells it the metadata");
     }
-    return behind >= MOST_HEARTBEATS_BEHIND;
+    return behind >= MAX_HEARTBEATS_BEHIND;
   }
 }

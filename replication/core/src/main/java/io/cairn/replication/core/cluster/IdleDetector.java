@@ -16,7 +16,7 @@ public class IdleDetector {
    * @param shortestTimeoutTicks the failure timeout or the lag timeout, whichever is shorter
    */
   public IdleDetector(long shortestTimeoutTicks) {
-    isAllowed = shortestTimeoutTicks >= Timeouts.LEAST_TIMEOUT_TO_REST_TICKS;
+    isAllowed = shortestTimeoutTicks >= Timeouts.MIN_TIMEOUT_TO_REST_TICKS;
   }
 
   public final boolean isResting() {

@@ -4,7 +4,7 @@ import io.cairn.replication.core.metadata.ShardMetadata;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Counts the votes of the quorum's members on one question. Any thread. */
+/** Counts the votes of the quorum's members on one question. Thread-safe. */
 public final class MemberPoll {
 
   private final Set<Integer> members;

@@ -8,9 +8,9 @@ import java.util.Set;
 /**
  * The free disk space of a node, and the size and load of its shards.
  *
- * @param busy true if most of its machine's processor time is used, by the node or by others, or if
+ * @param busy true if most of its machine's CPU time is used, by the node or by others, or if
  *     its disk limits its reads
- * @param saturated true if the node itself uses nearly all the processor time that it can get, or
+ * @param saturated true if the node itself uses nearly all the CPU time that it can get, or
  *     if its disk limits its reads
  * @param shards the shards that were measured, by number
  * @param copied the shards whose entries a change feed has copied since the measurement before

@@ -32,7 +32,7 @@ import java.util.function.Consumer;
  *
  * <p>A decision can only be logged in the epoch of its {@link TransactionId}. So if it is missing
  * when a later leader serves, there will never be one, and the transaction is aborted.
- * docs/internals/replica-protocol.md has the rules. One thread at a time.
+ * docs/internals/replica-protocol.md has the rules. Not thread-safe.
  */
 public final class Coordinator {
 
@@ -76,7 +76,7 @@ public final class Coordinator {
   }
 
   /** How long to wait for the votes before giving up: two seconds. */
-  private static final int PATIENCE_TICKS = 40;
+  private static final int TIMEOUT_TICKS = 40;
 
   static final int REPEAT_TICKS = 4;
 
@@ -322,7 +322,7 @@ public final class Coordinator {
   /** Call it with each tick. */
   public void onTick() {
     for (Run run : List.copyOf(running.values())) {
-      if (!run.deciding && ++run.ticks >= PATIENCE_TICKS) {
+      if (!run.deciding && ++run.ticks >= TIMEOUT_TICKS) {
         giveUp(run);
       }
     }

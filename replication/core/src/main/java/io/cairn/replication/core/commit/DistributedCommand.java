@@ -51,7 +51,7 @@ public final class DistributedCommand implements Coordinator.Transaction {
      */
     void prepare(int shard, TransactionId id, Command part, Consumer<Reply> reply);
 
-    /** Runs a task on the coordinator's thread, after those given earlier. Any thread. */
+    /** Runs a task on the coordinator's thread, after those given earlier. May be called from any thread. */
     void execute(Runnable task);
   }
 

@@ -18,7 +18,7 @@ import java.util.function.Consumer;
 /**
  * Commits or aborts the parts that a shard has prepared for transactions of other shards. Runs on
  * the shard's leader. If no decision arrives, it asks the deciding shard, so no part stays locked
- * after a failover. One thread at a time.
+ * after a failover. Not thread-safe.
  */
 public final class Participant {
   private final int shard;

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * snapshot stays open.
  *
  * <p>Checks invariant F1: it sends only committed changes. Checks invariant F2: its position covers
- * exactly what it has sent, after each call and also after an exception. One thread at a time.
+ * exactly what it has sent, after each call and also after an exception. Not thread-safe.
  */
 public final class ShardFeed {
 

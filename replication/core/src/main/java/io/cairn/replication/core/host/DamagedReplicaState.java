@@ -29,7 +29,7 @@ public record DamagedReplicaState(
 
   /**
    * Returns the records that the successor lacks, which are to be saved as cut off. Returns null if
-   * it may lack confirmed writes, so that the files must be kept.
+   * it may lack acknowledged writes, so that the files must be kept.
    */
   public <E extends Exception> @Nullable List<LogRecord> leftoversOrNull(
       ReplicaHistory successor, Log<E> log) throws E {

@@ -14,7 +14,7 @@ import java.util.function.BiPredicate;
  */
 public final class HealthySet {
 
-  private static final int MOST_STEPS = 2_000;
+  private static final int MAX_STEPS = 2_000;
 
   /** For each node, by its index, the nodes to which its link is bad. */
   private final BitSet[] conflicts;
@@ -59,7 +59,7 @@ public final class HealthySet {
 
   /** Either the node with the most bad links leaves, or the nodes at their other ends do. */
   private void search(BitSet left) {
-    if (++steps > MOST_STEPS || !beatsBest(left) || shared(left, members) < majority) {
+    if (++steps > MAX_STEPS || !beatsBest(left) || shared(left, members) < majority) {
       return;
     }
     int worst = -1;

@@ -10,11 +10,11 @@ import org.jspecify.annotations.Nullable;
  * at that record's end offset, stores that record's CRC as its previous CRC, and has the same epoch
  * or a newer one (I7).
  *
- * <p>Only the log thread calls {@link #append}, {@link #force}, {@link #truncate}, {@link #trim},
+ * <p>Only the log thread calls {@link #append}, {@link #fsync}, {@link #truncate}, {@link #trim},
  * {@link #reset}, {@link #abandon} and {@link #close}. Any thread may call the other methods.
  *
  * <p>A {@link LogFailedException} is final. After it the log must not be used, and only what was
- * forced before may be acknowledged. A {@link LogFullException} is not final.
+ * fsynced before may be acknowledged. A {@link LogFullException} is not final.
  */
 public interface ReplicaLog extends AutoCloseable {
 
@@ -61,7 +61,7 @@ public interface ReplicaLog extends AutoCloseable {
   /**
    * Appends a record. It must begin at {@link #endOffset} and have {@link #lastRecordCrc} as
    * previous CRC. Its epoch must be at least 1, and not below {@link #lastEpoch}. Readers see it at
-   * once. It is durable after the next {@link #force}.
+   * once. It is durable after the next {@link #fsync}.
    *
    * @throws LogFullException if the disk has no space for it
    */
@@ -75,8 +75,8 @@ public interface ReplicaLog extends AutoCloseable {
     return true;
   }
 
-  /** Forces all appended records to disk, and raises {@link #durableEndOffset}. */
-  void force();
+  /** Fsyncs all appended records, and raises {@link #durableEndOffset}. */
+  void fsync();
 
   /**
    * Cuts off everything from this offset on, which must be the base offset of a record or the log
@@ -154,7 +154,7 @@ public interface ReplicaLog extends AutoCloseable {
   default void onVerified() {}
 
   /**
-   * Closes the log as if the process had been killed: nothing more is written or forced. The next
+   * Closes the log as if the process had been killed: nothing more is written or fsynced. The next
    * start finds out what is on disk. Call it after a failure, when the log in memory may not match
    * the disk.
    */

@@ -122,7 +122,7 @@ public record ClusterMetadata(
 
   /**
    * Returns a counter that starts at the initial number of shards, and grows by one with each
-   * division or merge.
+   * split or merge.
    */
   public int keyChanges() {
     return 2 * nextNumber() - shards.size();
@@ -272,7 +272,7 @@ public record ClusterMetadata(
   }
 
   /**
-   * Changes a shard's planned division or merge. If that cancels a merge, the neighbour starts a
+   * Changes a shard's planned split or merge. If that cancels a merge, the neighbour starts a
    * new epoch, whose first record drops the copied keys. So the neighbour receives at most one copy
    * of a shard in each epoch.
    */

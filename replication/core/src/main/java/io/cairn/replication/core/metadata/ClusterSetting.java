@@ -32,7 +32,7 @@ public enum ClusterSetting {
   /** True if replicas and leaders move only by command. */
   PLACEMENT_HOLD(6, "placement-hold", Unit.SWITCH, 1),
 
-  /** The size above which a shard is divided; 0 to choose it by the disks and the nodes. */
+  /** The size above which a shard is split; 0 to choose it by the disks and the nodes. */
   SPLIT_SIZE(7, "split-size", Unit.MEBIBYTES, 1 << 20),
 
   /** How long a small, unused shard is kept before it is merged; 0 for an hour. */

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * blame its disk. One thread ticks; any thread may ask.
  */
 public final class DiskHealth {
-  /** The disk is slow while a sync or a read takes this long. */
+  /** The disk is slow while an fsync or a read takes this long. */
   public static final long SLOW_MILLIS = 200;
 
   /** The usual time for which a disk must be slow to be sick. */
@@ -22,7 +22,7 @@ public final class DiskHealth {
   private static final long LAST_PROBATION_MILLIS = 90_000;
   private static final long RELAPSE_MILLIS = 60_000;
 
-  /** A new epoch may cost leader and follower this many syncs, one after the other. */
+  /** A new epoch may cost leader and follower this many fsyncs, one after the other. */
   private static final int EXCUSED_WAITS = 16;
 
   /**
@@ -54,7 +54,7 @@ public final class DiskHealth {
   }
 
   /**
-   * @param measuredMillis the age of the oldest sync or read under way, or the duration of the last
+   * @param measuredMillis the age of the oldest fsync or read under way, or the duration of the last
    *     one if that is more
    */
   public void tick(long measuredMillis) {

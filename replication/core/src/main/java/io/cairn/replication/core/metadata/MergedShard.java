@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param shard its number, which no other shard gets
  * @param keys the keys that it had
- * @param origin where it was divided from another shard, or null; see {@link ShardKeys}
+ * @param origin where it was split from another shard, or null; see {@link ShardKeys}
  * @param lastEpoch the epoch of the last record of its log
  * @param endOffset the end of its log
  * @param into the neighbour

@@ -14,7 +14,7 @@ public sealed interface NodeChange extends MetadataChange {
   /**
    * Registers a process that has started on a data directory. This ends every leadership of the
    * node's previous process, even if nobody has noticed that it ended. Records that the previous
-   * process had appended but not forced are gone, and their offsets must not be reused in the same
+   * process had appended but not fsynced are gone, and their offsets must not be reused in the same
    * epoch. The node stays in its ISRs, because everything that it acknowledged is on its disk.
    *
    * <p>A running process is never displaced. A second process with the same node id, perhaps on a

@@ -6,13 +6,13 @@ import io.cairn.replication.core.record.Key;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The key range of a shard, its origin, and any planned division or merge.
+ * The key range of a shard, its origin, and any planned split or merge.
  *
  * @param start its first key. It has the keys from here to the start of the next shard.
- * @param splitAt the key at which a division is planned; null if none is planned
+ * @param splitAt the key at which a split is planned; null if none is planned
  * @param mergePlan the planned merge into a neighbour, or null. At most one of the two plans is
  *     set.
- * @param origin null if the shard was not divided from another one
+ * @param origin null if the shard was not split from another one
  * @param mergedEpoch the newest epoch in which it received the keys of a neighbour; 0 for none
  */
 public record ShardKeys(
@@ -77,12 +77,12 @@ public record ShardKeys(
     return new ShardKeys(start, null, null, null, 0);
   }
 
-  /** Returns the {@link Origin}. Throws unless this shard was divided from another one. */
+  /** Returns the {@link Origin}. Throws unless this shard was split from another one. */
   public Origin originOrThrow() {
     return Invariant.checkPresent(origin, "the shard was divided from another one");
   }
 
-  /** Returns a copy with a planned division, which replaces any earlier plan. */
+  /** Returns a copy with a planned split, which replaces any earlier plan. */
   ShardKeys withSplitAt(@Nullable Key key) {
     return new ShardKeys(start, key, null, origin, mergedEpoch);
   }

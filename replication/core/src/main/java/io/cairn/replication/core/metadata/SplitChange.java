@@ -9,7 +9,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A step of the division of a shard. First the division is {@linkplain PlanSplit planned}. Then the
+ * A step of the split of a shard. First the split is {@linkplain PlanSplit planned}. Then the
  * shard's leader pauses writes until the log is fully committed, and {@linkplain Split divides} the
  * shard. docs/internals/cluster-protocol.md has the rules.
  */
@@ -50,7 +50,7 @@ public sealed interface SplitChange extends ShardChange {
   }
 
   /**
-   * Divides a shard as its leader has planned. Both parts continue in the next epoch, with the same
+   * Splits a shard as its leader has planned. Both parts continue in the next epoch, with the same
    * replicas and the same leader. This is a compare-and-set on epoch and version.
    *
    * @param leader the node that leads the shard

@@ -10,8 +10,7 @@ import java.util.TreeMap;
 /**
  * Decides whether one node should lead all shards. Several leaders split every batch of a client, and each node fsyncs and acknowledges each part, so a single leader is faster until it runs out of CPU. The reasons for the rules are in docs/internals/decisions/0015-placement.md.
  *
- * <p>Keeps the history of the load, because {@link Placement} is stateless. It reads no clock. One
- * thread.
+ * <p>Keeps the history of the load, because {@link Placement} is stateless. It reads no clock. Only one thread may use it.
  */
 public final class LeaderColocation {
   /** Whether placement balances the leaders, leaves them, or moves them to one node. */
@@ -22,19 +21,19 @@ public final class LeaderColocation {
   }
 
   /** The cluster's load, in operations per second, below which calls rarely share a batch. */
-  private static final long LEAST_LOAD = 1_000;
+  private static final long MIN_LOAD = 1_000;
 
   /**
    * Leaders stay spread while their gets wait for the disks this many milliseconds per second in total. Each node's disk and cache then serve their own keys, and a single leader would lose that.
    */
-  private static final long MOST_READ_MILLIS = 1_000;
+  private static final long MAX_READ_MILLIS = 1_000;
 
   private final Timeouts timeouts;
 
   /** The time under load. From {@link Timeouts#noticeTicks} on, leaders gather. */
   private long loadedTicks;
 
-  /** The time for which a leader has been short of processor time without a break. */
+  /** The time for which a leader has been short of CPU time without a break. */
   private long strainedTicks;
 
   /** The highest load that one node led during a strain, until the cool-down ends; otherwise 0. */
@@ -48,9 +47,9 @@ public final class LeaderColocation {
   }
 
   /**
-   * @param saturated the nodes that use nearly all the processor time or disk time that they can
+   * @param saturated the nodes that use nearly all the CPU time or disk time that they can
    *     get
-   * @param busy the nodes whose machines have no processor time to spare, whoever uses it
+   * @param busy the nodes whose machines have no CPU time to spare, whoever uses it
    */
   public Aim next(
       long passedTicks,
@@ -59,7 +58,7 @@ public final class LeaderColocation {
       Set<Integer> saturated,
       Set<Integer> busy) {
     long load = usages.values().stream().mapToLong(Placement.ShardUsage::load).sum();
-    boolean isLoaded = load >= LEAST_LOAD;
+    boolean isLoaded = load >= MIN_LOAD;
     boolean hasSpare =
         metadata.nodes().entrySet().stream()
             .anyMatch(node -> node.getValue().alive() && !busy.contains(node.getKey()));
@@ -91,7 +90,7 @@ public final class LeaderColocation {
       return isLoaded && !isStrained ? Aim.KEEP : Aim.SPREAD;
     }
     long readMillis = usages.values().stream().mapToLong(Placement.ShardUsage::readMillis).sum();
-    return isLoaded && !isStrained && readMillis < MOST_READ_MILLIS ? Aim.GATHER : Aim.KEEP;
+    return isLoaded && !isStrained && readMillis < MAX_READ_MILLIS ? Aim.GATHER : Aim.KEEP;
   }
 
   /**

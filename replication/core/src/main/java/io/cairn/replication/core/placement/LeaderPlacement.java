@@ -55,7 +55,7 @@ record LeaderPlacement(
    */
   private static final int NOISE_DIVISOR = 8;
 
-  /** A shard is divided only for a node that leads less than this share of its leader's load. */
+  /** A shard is split only for a node that leads less than this share of its leader's load. */
   private static final double RELIEVER_SHARE = 0.75;
 
   /**
@@ -223,7 +223,7 @@ record LeaderPlacement(
 
   /**
    * Returns the node, among the shard's in-sync replicas, with the least load from the shards it
-   * leads. A shard that is not quiet prefers machines with processor time to spare. Null if no node
+   * leads. A shard that is not quiet prefers machines with CPU time to spare. Null if no node
    * has so much less load than the leader's.
    */
   private @Nullable Integer relieverOrNull(
@@ -244,7 +244,7 @@ record LeaderPlacement(
   }
 
   /**
-   * Plans a division on a busy node that another node could relieve, but whose shards are all too
+   * Plans a split on a busy node that another node could relieve, but whose shards are all too
    * large to move there. It halves the node's smallest shard, which is the quickest way to a part
    * that fits. Divides one shard at a time, because one division may be enough.
    */

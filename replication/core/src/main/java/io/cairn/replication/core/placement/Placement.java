@@ -63,13 +63,13 @@ public final class Placement {
    * @param totalBytes 0 if unknown. Such a node gets no replicas.
    */
   public record Disk(long totalBytes, long freeBytes) {
-    private static final long MOST_SHARD_BYTES = 8L << 30;
+    private static final long MAX_SHARD_BYTES = 8L << 30;
 
     /**
-     * By default, a shard is divided before it exceeds the disk's size divided by this number. A
+     * By default, a shard is split before it exceeds the disk's size divided by this number. A
      * full disk then has several shards, and some of them can move elsewhere.
      */
-    private static final int LEAST_SHARDS = 16;
+    private static final int MIN_SHARDS = 16;
 
     /** True if the disk is so full that no replica moves here for balance. */
     public boolean isTooFullForMoves() {
@@ -88,8 +88,8 @@ public final class Placement {
         return setBytes;
       }
       return totalBytes == 0
-          ? MOST_SHARD_BYTES
-          : Math.min(MOST_SHARD_BYTES, totalBytes / LEAST_SHARDS);
+          ? MAX_SHARD_BYTES
+          : Math.min(MAX_SHARD_BYTES, totalBytes / MIN_SHARDS);
     }
   }
 
@@ -133,7 +133,7 @@ public final class Placement {
    *
    * @param disks each node's disk, by node id
    * @param shards each shard's size and load, by shard number
-   * @param busy nodes that have too little processor time or disk time left to relieve another
+   * @param busy nodes that have too little CPU time or disk time left to relieve another
    * @param full nodes that refuse puts. Their leaderships move away, and none moves there.
    * @param lost nodes that have been away for so long that they are replaced
    * @param repaired shards whose pending change replaces a lost node
@@ -439,7 +439,7 @@ public final class Placement {
     }
   }
 
-  /** True if a shard is about to be divided or merged. */
+  /** True if a shard is about to be split or merged. */
   private boolean hasPlan() {
     return metadata.shards().values().stream()
         .map(ShardMetadata::keys)

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * compactions count as free space.
  */
 public final class SplitPlanner {
-  private static final long MOST_BYTES = 32L << 30;
+  private static final long MAX_BYTES = 32L << 30;
 
   /** The most that a store writes in one compaction, before it frees the input. */
   private static final long COMPACTION_BYTES = 1_600L << 20;
@@ -124,8 +124,8 @@ public final class SplitPlanner {
       return usual;
     }
     long free = disk.freeBytes() + gatheredBytes.values().stream().mapToLong(Long::longValue).sum();
-    long half = disk.totalBytes() == 0 || isCopied(shard) ? MOST_BYTES : free / 2;
-    return Math.max(usual, Math.min(MOST_BYTES, half) / 16 * (16 - step));
+    long half = disk.totalBytes() == 0 || isCopied(shard) ? MAX_BYTES : free / 2;
+    return Math.max(usual, Math.min(MAX_BYTES, half) / 16 * (16 - step));
   }
 
   /**

@@ -28,7 +28,7 @@ public final class MemberLifecycle {
   public static final long TICK_MILLIS = 300;
 
   /**
-   * After so many ticks a member starts without the check for an old copy. No answer ever arrives
+   * After this many ticks a member starts without the check for an old copy. No answer ever arrives
    * if all configured members have been replaced.
    */
   public static final int UNCHECKED_TICKS = 33;
@@ -129,17 +129,17 @@ public final class MemberLifecycle {
     return state;
   }
 
-  /** Returns how this disk became part of the quorum; null if it has not. Any thread. */
+  /** Returns how this disk became part of the quorum; null if it has not. May be called from any thread. */
   public @Nullable FoundingRecord recordOrNull() {
     return record;
   }
 
-  /** True if this process began on an empty disk, in a cluster that existed before. Any thread. */
+  /** True if this process began on an empty disk, in a cluster that existed before. May be called from any thread. */
   public boolean isLate() {
     return isLate;
   }
 
-  /** Returns what to answer another member about the founding. Any thread. */
+  /** Returns what to answer another member about the founding. May be called from any thread. */
   public Founding foundingFor(IsrMember asker) {
     FoundingRecord known = record;
     if (known == null) {

@@ -15,7 +15,7 @@ final class BlockedWrites {
   record Blocked(Proposal proposal, int untilTick) {}
 
   /** How long a write may wait: two seconds, far more than a transaction takes if no node fails. */
-  private static final int PATIENCE_TICKS = 40;
+  private static final int TIMEOUT_TICKS = 40;
 
   private List<Blocked> waiting = new ArrayList<>();
   private long memoryBytes;
@@ -23,7 +23,7 @@ final class BlockedWrites {
 
   /** Returns the tick until which a write that arrives now may wait. */
   int untilTick() {
-    return ticks + PATIENCE_TICKS;
+    return ticks + TIMEOUT_TICKS;
   }
 
   void add(Blocked write) {

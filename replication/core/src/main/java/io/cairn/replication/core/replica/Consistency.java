@@ -3,12 +3,12 @@ package io.cairn.replication.core.replica;
 /** Decides when a write is confirmed, and what a read may miss. */
 public enum Consistency {
   /**
-   * A confirmed write is committed: it is on the disk of every in-sync replica. A read is
+   * An acknowledged write is committed: it is on the disk of every in-sync replica. A read is
    * linearizable.
    */
   STRONG,
   /**
-   * A confirmed write is on the leader's disk. A read returns what the node has in its log and
+   * An acknowledged write is on the leader's disk. A read returns what the node has in its log and
    * store.
    */
   EVENTUAL

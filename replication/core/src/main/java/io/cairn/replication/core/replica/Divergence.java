@@ -2,7 +2,7 @@ package io.cairn.replication.core.replica;
 
 /**
  * The evidence that a shard has continued without records of this replica, because its leader was
- * forced, or ran on an old copy of its disk. The replica may have the last copy of confirmed
+ * forced, or ran on an old copy of its disk. The replica may have the last copy of acknowledged
  * writes. So it keeps its log as it is and follows no leader, and its node treats it like a damaged
  * replica.
  */

@@ -23,7 +23,7 @@ public sealed interface Effect {
    */
   sealed interface Answer extends Effect {}
 
-  /** Append the record, and report {@link Input.LogDurable} once it is forced to disk. */
+  /** Append the record, and report {@link Input.LogDurable} once it is fsynced. */
   record Append(LogRecord record) implements ForLog {}
 
   /**
@@ -124,7 +124,7 @@ public sealed interface Effect {
   record Resign(IsrChange.Resign change) implements Effect {}
 
   /**
-   * Propose that the shard is divided or merged, or that a merge is given up. The replica sees the
+   * Propose that the shard is split or merged, or that a merge is given up. The replica sees the
    * result in the metadata.
    */
   record ProposeKeys(MetadataChange change) implements Effect {}

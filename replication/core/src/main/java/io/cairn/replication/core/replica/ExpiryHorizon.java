@@ -13,7 +13,7 @@ final class ExpiryHorizon {
   private static final long GRACE_MILLIS = 500;
 
   /** Limits the number of candidate times for a shard that commits nothing. */
-  private static final int MOST_CANDIDATES = 32;
+  private static final int MAX_CANDIDATES = 32;
 
   private final ReplicaStatus status;
   private final ShardClock clock;
@@ -41,7 +41,7 @@ final class ExpiryHorizon {
       candidates.clear();
       status.overdue = ReplicaStatus.NOTHING_OVERDUE;
     }
-    if (isKnown && candidates.size() < MOST_CANDIDATES) {
+    if (isKnown && candidates.size() < MAX_CANDIDATES) {
       long millis = clock.at(isCurrent ? nowNanos : status.freshSinceNanos(nowNanos));
       if (candidates.isEmpty() && status.overdue().millis() == 0) {
         // Takes effect immediately, so that a new leader does not show long-expired keys at first.

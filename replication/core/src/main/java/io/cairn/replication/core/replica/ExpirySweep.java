@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * The {@link ShardClock} needs the marks too, so one is logged periodically while any deadline
  * remains, and one whenever the wall clock is set.
  *
- * <p>One thread at a time.
+ * <p>Not thread-safe.
  */
 public final class ExpirySweep {
 

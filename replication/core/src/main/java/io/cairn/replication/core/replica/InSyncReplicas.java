@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * their members count: they are the <b>maximal ISR</b> (KIP-497, KIP-966).
  */
 final class InSyncReplicas {
-  private static final int MOST_PATIENCE = 16;
+  private static final int MAX_PATIENCE = 16;
 
   private final ReplicaContext context;
   private final Followers followers;
@@ -123,7 +123,7 @@ final class InSyncReplicas {
     if (!isDue) {
       return null;
     }
-    patienceTicks = proposed ? Math.min(2 * patienceTicks, MOST_PATIENCE * usual) : usual;
+    patienceTicks = proposed ? Math.min(2 * patienceTicks, MAX_PATIENCE * usual) : usual;
     proposed = true;
     proposedSize = wanted.size();
     ticksSinceProposal = 0;

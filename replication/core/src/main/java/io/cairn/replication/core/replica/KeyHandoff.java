@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The leader's part in handing keys to another shard: some of them in a split, all of them in a merge. A merge begins with an {@link OutgoingCopy}. In both cases the leader pauses new writes
  * until all earlier writes are committed and answered. At that point every in-sync replica has the
- * whole log, so both parts of a division can start from it. Only then does the leader propose the
+ * whole log, so both parts of a split can start from it. Only then does the leader propose the
  * {@link SplitChange.Split} or the {@link MergeChange.Merge}.
  *
  * <p>Once sent, the proposal may be agreed at any time. So the leader accepts no write until the
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class KeyHandoff {
 
   /**
-   * How many ticks pass between planning a division and pausing writes. The nodes flush their
+   * How many ticks pass between planning a split and pausing writes. The nodes flush their
    * stores meanwhile, so that less is left to flush while calls wait.
    */
   private static final int NOTICE_TICKS = 20;
@@ -58,7 +58,7 @@ final class KeyHandoff {
   }
 
   /**
-   * True once the division or merge has been proposed. It may be agreed at any time, so nothing
+   * True once the split or merge has been proposed. It may be agreed at any time, so nothing
    * more may be appended to the log.
    */
   boolean isSealed() {

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>It covers every operation below its end offset. The replica finds those at or above it in the pending tail, and brings the lookup up to date with them. If some of them have left the tail meanwhile, the write must {@linkplain WriteResult.LookAgain repeat its lookup}.
  *
- * <p>One thread at a time. After the proposal it belongs to the replica, until the proposal has its
+ * <p>Not thread-safe. After the proposal it belongs to the replica, until the proposal has its
  * result.
  */
 public final class KeyLookup {

@@ -100,7 +100,7 @@ final class Leader {
   }
 
   /**
-   * Pauses writes while the shard is about to be divided or merged. Proposes the division or merge
+   * Pauses writes while the shard is about to be split or merged. Proposes the split or merge
    * once nothing is in flight.
    */
   private void maybeReshape(boolean isTick, Consumer<Effect> effects) {

@@ -192,7 +192,7 @@ final class LeaderWrites {
     }
   }
 
-  /** True if a key of the write belongs to another shard, because this shard was divided. */
+  /** True if a key of the write belongs to another shard, because this shard was split. */
   private boolean isOutside(Proposal proposal) {
     if (hasEveryKey) {
       return false;
@@ -575,7 +575,7 @@ final class LeaderWrites {
     }
   }
 
-  /** Appends a record and sends it, so that the followers get it while it is being forced here. */
+  /** Appends a record and sends it, so that the followers get it while it is being fsynced here. */
   private void append(LogRecord record, Consumer<Effect> effects) {
     log.append(record, effects);
     followers.send(record, effects);

@@ -15,7 +15,7 @@ public final class NodeBudget {
   /** A retry window does not fall below this while there is memory. */
   private static final int AMPLE_WINDOW = 10_000;
 
-  private static final long LEAST_IN_FLIGHT_BYTES = 1 << 20;
+  private static final long MIN_IN_FLIGHT_BYTES = 1 << 20;
 
   /** Within a step, a replica updates the shared counter once its usage has grown by this many bytes. */
   private static final long UNTOLD_BYTES = 64 << 10;
@@ -172,7 +172,7 @@ public final class NodeBudget {
 
     /** Returns its part of the bytes that may be on their way to another node. */
     long inFlightBytes(long ofNode) {
-      return Math.min(ofNode, Math.max(LEAST_IN_FLIGHT_BYTES, share.of(ofNode)));
+      return Math.min(ofNode, Math.max(MIN_IN_FLIGHT_BYTES, share.of(ofNode)));
     }
 
     /** Returns {@link NodeBudget#usedBytes}. */

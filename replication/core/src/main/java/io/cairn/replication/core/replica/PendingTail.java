@@ -241,8 +241,7 @@ public final class PendingTail {
 
   /**
    * Returns a sorted copy of the entries in a range, for a scan. Call {@link #deletedRanges} next,
-   * and take the store's snapshot last. Then ignore what is below the snapshot's applied offset.
-   * Any thread.
+   * and take the store's snapshot last. Then ignore what is below the snapshot's applied offset. May be called from any thread.
    */
   public NavigableMap<Key, Entry> entries(KeySelection.Range range) {
     wasCopied.set(true);
@@ -262,7 +261,7 @@ public final class PendingTail {
 
   /**
    * Returns the pending range deletes, oldest first, in an immutable list. Call it after {@link
-   * #entries}. Any thread.
+   * #entries}. May be called from any thread.
    */
   public List<DeletedRange> deletedRanges() {
     return ranges;

@@ -323,7 +323,7 @@ public final class Replica {
   }
 
   /**
-   * False if the shard was divided from another one and its data has not reached this replica yet.
+   * False if the shard was split from another one and its data has not reached this replica yet.
    */
   private boolean hasBegun(ShardMetadata agreed) {
     ShardKeys.Origin origin = agreed.keys().origin();

@@ -71,7 +71,7 @@ public sealed interface WriteResult {
     LOCKED,
     /** Writes are paused for a split, a merge or a cut. */
     PAUSED,
-    /** The shard was divided, and the key belongs to the other part now. */
+    /** The shard was split, and the key belongs to the other part now. */
     MOVED
   }
 

@@ -237,7 +237,7 @@ public final class OpenTransactions {
     return !Operation.changesOneKey(operation) || keys.contains(Operation.key(operation));
   }
 
-  /** True if nothing is prepared or decided. Any thread. */
+  /** True if nothing is prepared or decided. May be called from any thread. */
   public boolean areNone() {
     return none && prepared.isEmpty() && decided.isEmpty();
   }

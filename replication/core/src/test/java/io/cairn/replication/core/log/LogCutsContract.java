@@ -21,7 +21,7 @@ abstract class LogCutsContract extends LogContractFixture {
     try (ReplicaLog log = open()) {
       first = append(log, 1, 2, "a");
       append(log, 1, 3, "b");
-      log.force();
+      log.fsync();
       append(log, 2, 1, "c");
       log.truncate(2);
       assertThat(log.endOffset()).isEqualTo(2);
@@ -34,7 +34,7 @@ abstract class LogCutsContract extends LogContractFixture {
       assertSame(readAll(log, 0), List.of(first));
       assertThat(log.lastEpoch()).isEqualTo(1);
       second = append(log, 1, 1, "d");
-      log.force();
+      log.fsync();
       assertThat(log.durableEndOffset()).isEqualTo(3);
       third = append(log, 3, 1, "e");
       assertThat(log.epochHistory()).containsExactly(new EpochStart(1, 0), new EpochStart(3, 3));
@@ -95,7 +95,7 @@ abstract class LogCutsContract extends LogContractFixture {
           LogRecord first = append(log, 2, 1, "first" + life + round);
           LogRecord second = append(log, 2 + round % 2, 2, "second" + life + round);
           if (round % 2 == 0) {
-            log.force();
+            log.fsync();
           }
           assertSame(readAll(log, 0), List.of(kept.getFirst(), first, second));
           log.truncate(1);
@@ -204,7 +204,7 @@ abstract class LogCutsContract extends LogContractFixture {
       for (int epoch = 1; epoch <= 4; epoch++) {
         written.add(append(log, epoch, 10, "a" + epoch));
       }
-      log.force();
+      log.fsync();
       try (ReplicaLog.Reader below = log.read(0);
           ReplicaLog.Reader within = log.read(15);
           ReplicaLog.Reader behind = log.read(20)) {
@@ -227,7 +227,7 @@ abstract class LogCutsContract extends LogContractFixture {
       for (int epoch = 1; epoch <= 4; epoch++) {
         written.add(append(log, epoch, 10, "a" + epoch));
       }
-      log.force();
+      log.fsync();
       log.trim(25);
       assertThat(log.startOffset()).isLessThanOrEqualTo(25);
       assertThat(log.endOffset()).isEqualTo(40);
@@ -252,7 +252,7 @@ abstract class LogCutsContract extends LogContractFixture {
     try (ReplicaLog log = open()) {
       append(log, 2, 20, "a");
       append(log, 5, 20, "b");
-      log.force();
+      log.fsync();
       log.trim(20);
       assertThat(log.startOffset()).isEqualTo(20);
       assertThat(log.epochHistory()).isEqualTo(expected);
@@ -279,7 +279,7 @@ abstract class LogCutsContract extends LogContractFixture {
     LogRecord first;
     try (ReplicaLog log = open()) {
       append(log, 3, 5, "a");
-      log.force();
+      log.fsync();
       append(log, 3, 5, "b");
       log.reset(100, 77, 6);
       assertEmptyAt100(log);

@@ -29,7 +29,7 @@ public abstract class ReplicaLogContract extends LogCutsContract {
   }
 
   @Test
-  void whatIsAppendedIsReadAtOnceAndDurableOnceForced() {
+  void whatIsAppendedIsReadAtOnceAndDurableOnceFsynced() {
     try (ReplicaLog log = open()) {
       LogRecord first = append(log, 3, 1, "a");
       LogRecord second = append(log, 5, "b");
@@ -37,7 +37,7 @@ public abstract class ReplicaLogContract extends LogCutsContract {
       assertThat(log.durableEndOffset()).isZero();
       assertThat(log.lastRecordCrc()).isEqualTo(second.crc());
       assertSame(readAll(log, 0), List.of(first, second));
-      log.force();
+      log.fsync();
       assertThat(log.durableEndOffset()).isEqualTo(6);
       assertThat(log.endOffset()).isEqualTo(6);
     }
@@ -80,12 +80,12 @@ public abstract class ReplicaLogContract extends LogCutsContract {
   }
 
   @Test
-  void aReopenedLogHoldsWhatWasForcedAndSaysItIsDurable() {
+  void aReopenedLogHoldsWhatWasFsyncedAndSaysItIsDurable() {
     List<LogRecord> written = new ArrayList<>();
     try (ReplicaLog log = open()) {
       written.add(append(log, 4, 2, "a"));
       written.add(append(log, 1, "b"));
-      log.force();
+      log.fsync();
     }
     try (ReplicaLog log = open()) {
       assertThat(log.endOffset()).isEqualTo(3);
@@ -94,7 +94,7 @@ public abstract class ReplicaLogContract extends LogCutsContract {
       assertThat(log.lastRecordCrc()).isEqualTo(written.get(1).crc());
       assertSame(readAll(log, 0), written);
       written.add(append(log, 5, 1, "c"));
-      log.force();
+      log.fsync();
     }
     try (ReplicaLog log = open()) {
       assertSame(readAll(log, 0), written);

@@ -96,7 +96,7 @@ class ClusterMetadataProperties {
     }
   }
 
-  /** Each key has one shard, and only divisions and merges move a key to another shard. */
+  /** Each key has one shard, and only splits and merges move a key to another shard. */
   private static void checkKeys(
       ClusterMetadata before, MetadataChange change, ClusterMetadata after) {
     if (after.shards().keySet().equals(before.shards().keySet())) {

@@ -18,7 +18,7 @@ import java.util.Set;
 
 /** Checks that each cut is one moment of the cluster, between the cut's beginning and its end. */
 public final class CutTruth {
-  /** A store as a scan of one moment has read it. */
+  /** A store as a snapshot read has read it. */
   public record Scanned(Frontier.Span bound, long appliedOffset, Map<String, Versioned> entries) {}
 
   private record Taken(Frontier cut, List<Scanned> scanned, long beganMicros, long endedMicros) {}

@@ -32,8 +32,8 @@ public final class FolderTruth {
   /** The records that the replica has appended. Some may not have reached the log yet. */
   final Records made = new Records();
 
-  /** Everything below was forced to this disk. */
-  private long forcedEndOffset;
+  /** Everything below was fsynced to this disk. */
+  private long fsyncedEndOffset;
 
   /** The largest high watermark that any process on this disk has had. */
   private long highestWatermark;
@@ -70,7 +70,7 @@ public final class FolderTruth {
     FolderTruth copy = new FolderTruth(shard);
     copy.told.setTo(told);
     copy.atStart = new TreeMap<>(atStart);
-    copy.forcedEndOffset = forcedEndOffset;
+    copy.fsyncedEndOffset = fsyncedEndOffset;
     copy.highestWatermark = highestWatermark;
     copy.old = true;
     return copy;
@@ -108,7 +108,7 @@ public final class FolderTruth {
   // The log and the store
 
   /**
-   * Fails if the log after a restart is not a prefix of the log before it, or lacks forced records.
+   * Fails if the log after a restart is not a prefix of the log before it, or lacks fsynced records.
    */
   public void onOpened(ReplicaLog log) {
     long end = log.endOffset();
@@ -118,10 +118,10 @@ public final class FolderTruth {
         end,
         told.endOffset());
     Failure.require(
-        end >= forcedEndOffset,
-        "I5: forced records are missing after a restart: the log ends at {}, but was forced up to {}",
+        end >= fsyncedEndOffset,
+        "I5: fsynced records are missing after a restart: the log ends at {}, but was fsynced up to {}",
         end,
-        forcedEndOffset);
+        fsyncedEndOffset);
     while (told.endOffset() > end) {
       told.removeLast();
     }
@@ -145,7 +145,7 @@ public final class FolderTruth {
           next,
           end);
     }
-    forcedEndOffset = end;
+    fsyncedEndOffset = end;
     made.setTo(told);
     refold();
     expectedInStore.clear();
@@ -168,11 +168,11 @@ public final class FolderTruth {
   public void onLogCut(long endOffset) {
     told.cut(endOffset);
     shard.onDiskChange();
-    forcedEndOffset = endOffset;
+    fsyncedEndOffset = endOffset;
   }
 
-  public void onForced(long endOffset) {
-    forcedEndOffset = endOffset;
+  public void onFsynced(long endOffset) {
+    fsyncedEndOffset = endOffset;
     if (successor != null) {
       successor.mayBeOld(); // an old leader may still commit what this disk acknowledges
     }
@@ -180,7 +180,7 @@ public final class FolderTruth {
 
   /** The process has closed the log, which must have all records that it was given. */
   public void onClosed(long endOffset) {
-    forcedEndOffset = endOffset;
+    fsyncedEndOffset = endOffset;
     Failure.require(
         told.endOffset() == endOffset,
         "the log was closed with records up to {}, but it had been given records up to {}",
@@ -218,8 +218,8 @@ public final class FolderTruth {
     return highestWatermark;
   }
 
-  long forcedEndOffset() {
-    return forcedEndOffset;
+  long fsyncedEndOffset() {
+    return fsyncedEndOffset;
   }
 
   public void onInstalled(Snapshot snapshot) {
@@ -231,7 +231,7 @@ public final class FolderTruth {
         shard.forcedEpoch() > 0 && (committedCrc == null || committedCrc != snapshot.previousCrc());
     highestWatermark = snapshot.offset();
     made.setTo(told);
-    forcedEndOffset = snapshot.offset();
+    fsyncedEndOffset = snapshot.offset();
     atStart = new TreeMap<>(snapshot.entries());
     shard.onDiskChange();
     refold();
@@ -241,12 +241,12 @@ public final class FolderTruth {
   }
 
   /**
-   * True if all records below this offset are forced to the disk, and the last of them has this
+   * True if all records below this offset are fsynced, and the last of them has this
    * CRC.
    */
   boolean holds(long endOffset, int crc) {
     Integer here = told.crcBeforeOrNull(endOffset);
-    return forcedEndOffset >= endOffset && here != null && here == crc;
+    return fsyncedEndOffset >= endOffset && here != null && here == crc;
   }
 
   // The replica

@@ -155,10 +155,10 @@ public final class ReplicaChecks {
       case Effect.Send send -> {
         if (send.message() instanceof PeerMessage.Ack ack) {
           Failure.require(
-              ack.durableEndOffset() <= truth.forcedEndOffset(),
-              "I1: a follower acknowledged the log up to {}, but has forced it only up to {}",
+              ack.durableEndOffset() <= truth.fsyncedEndOffset(),
+              "I1: a follower acknowledged the log up to {}, but has fsynced it only up to {}",
               ack.durableEndOffset(),
-              truth.forcedEndOffset());
+              truth.fsyncedEndOffset());
           truth.onReported();
         }
         if (send.message() instanceof PeerMessage.OfferAnswer answer && isOfTheCluster()) {
@@ -229,10 +229,10 @@ public final class ReplicaChecks {
 
   private void onDone(long offset, boolean strong) {
     Failure.require(
-        offset < truth.forcedEndOffset(),
-        "I1: a write was confirmed at offset {}, but the log is forced only up to {}",
+        offset < truth.fsyncedEndOffset(),
+        "I1: a write was confirmed at offset {}, but the log is fsynced only up to {}",
         offset,
-        truth.forcedEndOffset());
+        truth.fsyncedEndOffset());
     Failure.require(
         !strong || !isOfTheCluster() || offset < shard.committed().endOffset(),
         "a STRONG write was confirmed at offset {}, but the log is committed only up to {}",
@@ -288,10 +288,10 @@ public final class ReplicaChecks {
         highWatermark,
         lastHighWatermark);
     Failure.require(
-        highWatermark <= truth.forcedEndOffset(),
-        "I4: the high watermark is {}, but the log is forced only up to {}",
+        highWatermark <= truth.fsyncedEndOffset(),
+        "I4: the high watermark is {}, but the log is fsynced only up to {}",
         highWatermark,
-        truth.forcedEndOffset());
+        truth.fsyncedEndOffset());
     if (truth.isGivenUp()) {
       boolean decides = machine.leads() && machine.status().epoch() >= shard.forcedEpoch();
       truth.onAgrees(decides || shard.agrees(truth, lastHighWatermark));

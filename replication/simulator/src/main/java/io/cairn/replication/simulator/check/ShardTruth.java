@@ -207,7 +207,7 @@ public final class ShardTruth {
     }
     // The leader's log may bring back records that were given up when an earlier leader was forced.
     while (committed.endOffset() < leader.highestWatermark()
-        && committed.endOffset() < leader.forcedEndOffset()) {
+        && committed.endOffset() < leader.fsyncedEndOffset()) {
       committed.add(leader.told.at(committed.endOffset()));
     }
     kept.tailMap(committed.endOffset(), false).clear();
@@ -393,8 +393,8 @@ public final class ShardTruth {
           throw new Failure(
               "I4: node "
                   + member.nodeId()
-                  + " may lead next, but lacks committed records: its log is forced up to "
-                  + disk.forcedEndOffset()
+                  + " may lead next, but lacks committed records: its log is fsynced up to "
+                  + disk.fsyncedEndOffset()
                   + ", and everything below "
                   + end
                   + " is committed");

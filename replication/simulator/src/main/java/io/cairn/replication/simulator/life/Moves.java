@@ -21,7 +21,7 @@ final class Moves {
   private static final int HOUR_SECONDS = 3_600;
 
   /** Gathering and spreading move a leader once a day each, and changes of load may add to that. */
-  private static final int MOST_A_DAY_PER_LEADER = 4;
+  private static final int MAX_A_DAY_PER_LEADER = 4;
 
   /**
    * @param weight 1, or less for a shard below the average size. Splits for load leave slivers, and
@@ -71,7 +71,7 @@ final class Moves {
           Failure.require(
               leaders.size() <= shards, "{} leaders have moved in an hour", leaders.size());
           Deque<Long> times = byLeader.computeIfAbsent(move.shard(), shard -> new ArrayDeque<>());
-          if (count(times, Service.DAY_SECONDS) > MOST_A_DAY_PER_LEADER) {
+          if (count(times, Service.DAY_SECONDS) > MAX_A_DAY_PER_LEADER) {
             throw new Failure(
                 "the leader of shard " + move.shard() + " oscillates, at seconds " + times);
           }

@@ -2,7 +2,7 @@ package io.cairn.replication.simulator.node;
 
 import io.cairn.replication.simulator.world.World;
 
-/** The time that each write, force and read of a log waits for a sick disk. */
+/** The time that each write, fsync and read of a log waits for a sick disk. */
 public final class DiskDelay {
   private static final int CHECK_MICROS = 50_000;
 

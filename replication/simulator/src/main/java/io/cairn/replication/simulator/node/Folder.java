@@ -72,8 +72,8 @@ public final class Folder {
       own.append(record);
       truth.onLogAppended(record);
     }
-    own.force();
-    truth.onForced(own.endOffset());
+    own.fsync();
+    truth.onFsynced(own.endOffset());
   }
 
   boolean opens() {

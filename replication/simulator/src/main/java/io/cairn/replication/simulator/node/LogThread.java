@@ -34,7 +34,7 @@ final class LogThread {
   private final ArrayDeque<Input> reports = new ArrayDeque<>();
 
   private boolean busy;
-  private boolean mustForce;
+  private boolean mustFsync;
 
   private int cuts;
 
@@ -74,13 +74,13 @@ final class LogThread {
     maybeChangeSpace();
     maybeFail();
     try {
-      mustForce = false;
+      mustFsync = false;
       for (Effect.ForLog effect = queue.poll(); effect != null; effect = queue.poll()) {
         carryOut(effect);
       }
-      if (mustForce) {
-        int force = chance.between(100, 1_000);
-        replica.schedule(process.stalls() ? 500L * force : force, onDisk(this::force));
+      if (mustFsync) {
+        int fsync = chance.between(100, 1_000);
+        replica.schedule(process.stalls() ? 500L * fsync : fsync, onDisk(this::fsync));
       } else {
         busy = false;
       }
@@ -102,7 +102,7 @@ final class LogThread {
   private void onAppend(Effect.Append append) {
     log.append(append.record());
     truth.onLogAppended(append.record());
-    mustForce = true;
+    mustFsync = true;
   }
 
   private void onCutLog(Effect.CutLog cut) {
@@ -120,15 +120,15 @@ final class LogThread {
     reportDurable();
   }
 
-  private void force() {
+  private void fsync() {
     maybeFail();
     try {
-      log.force();
+      log.fsync();
     } catch (ReplicaLog.LogFailedException failed) {
       report(new Input.DiskFailed(String.valueOf(failed.getMessage())));
       return;
     }
-    truth.onForced(disk.forcedEndOffset);
+    truth.onFsynced(disk.fsyncedEndOffset);
     busy = false;
     if (!queue.isEmpty()) {
       wake();

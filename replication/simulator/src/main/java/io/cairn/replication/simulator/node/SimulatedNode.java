@@ -196,7 +196,7 @@ public final class SimulatedNode {
     world.schedule(micros, this::start);
   }
 
-  /** Kills the process, and loses what was not forced. Another process starts later. */
+  /** Kills the process, and loses what was not fsynced. Another process starts later. */
   public void crash() {
     SimulatedProcess old = process;
     if (old == null) {

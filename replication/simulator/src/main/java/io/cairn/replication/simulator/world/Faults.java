@@ -7,13 +7,13 @@ import java.util.Set;
  * every tenth message. A large fault is a {@link Strike}. All rates but the first are per mille.
  *
  * @param crash crashes of a process, per hundred thousand of its events
- * @param logFailure failures of an append or a force
+ * @param logFailure failures of an append or an fsync
  * @param storeFailure failures of the store
  * @param lostMessage messages that are lost
  * @param doubledMessage messages that arrive twice
  * @param lateMessage messages that arrive late
  * @param lateReport late reports to the replica, from log, applier or flush
- * @param stall stalls of a force, the applier, or a hand-off between threads
+ * @param stall stalls of an fsync, the applier, or a hand-off between threads
  * @param spaceChange changes of the free space on the log's disk
  * @param flush flushes of the store (not a fault)
  */

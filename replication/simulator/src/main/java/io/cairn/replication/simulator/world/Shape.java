@@ -44,7 +44,7 @@ public record Shape(
     ReplicaOptions options) {
 
   /** A process's limits on record size and unapplied bytes are multiplied by up to this factor. */
-  private static final int MOST_TIMES_LARGER = 3;
+  private static final int MAX_TIMES_LARGER = 3;
 
   /** In the liveness mode a byte of a record stands for this many, which keeps runs cheap. */
   public static final int BYTE_SCALE = 256;
@@ -221,7 +221,7 @@ public record Shape(
    * from one start to the next, as if somebody raised a limit node by node.
    */
   public ReplicaOptions optionsOf(int nodeId, int starts) {
-    int factor = has(Trait.OPERATOR_FAULTS) ? 1 + (nodeId + starts) % MOST_TIMES_LARGER : 1;
+    int factor = has(Trait.OPERATOR_FAULTS) ? 1 + (nodeId + starts) % MAX_TIMES_LARGER : 1;
     return new ReplicaOptions(
         factor * options.maxRecordBytes(),
         factor * options.maxUnappliedBytes(),
@@ -235,7 +235,7 @@ public record Shape(
 
   /** Returns the size of the largest record that any process may make. */
   public int largestRecordBytes() {
-    return (has(Trait.OPERATOR_FAULTS) ? MOST_TIMES_LARGER : 1) * options.maxRecordBytes();
+    return (has(Trait.OPERATOR_FAULTS) ? MAX_TIMES_LARGER : 1) * options.maxRecordBytes();
   }
 
   /** Picks small random limits for the replicas, so that the run hits them. */

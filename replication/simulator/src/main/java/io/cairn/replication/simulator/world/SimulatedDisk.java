@@ -8,17 +8,17 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The disk under a log: the bytes of its records, and how many of them were forced. A crash keeps
- * the forced records and a prefix of the others. The last record of that prefix may be torn.
+ * The disk under a log: the bytes of its records, and how many of them were fsynced. A crash keeps
+ * the fsynced records and a prefix of the others. The last record of that prefix may be torn.
  */
 public final class SimulatedDisk {
   public final List<byte[]> records = new ArrayList<>();
 
-  /** How many of {@link #records} were forced. */
-  public int forced;
+  /** How many of {@link #records} were fsynced. */
+  public int fsynced;
 
-  /** The offset after the last record that was forced. */
-  public long forcedEndOffset;
+  /** The offset after the last record that was fsynced. */
+  public long fsyncedEndOffset;
 
   public long startOffset;
 
@@ -36,12 +36,12 @@ public final class SimulatedDisk {
     failing = true;
   }
 
-  /** The process was killed or the power failed. Loses some of what was not forced. */
+  /** The process was killed or the power failed. Loses some of what was not fsynced. */
   public void crash(Chance chance) {
     failing = false;
-    int kept = chance.between(forced, records.size());
+    int kept = chance.between(fsynced, records.size());
     records.subList(kept, records.size()).clear();
-    if (kept > forced && chance.coin()) {
+    if (kept > fsynced && chance.coin()) {
       records.set(kept - 1, torn(records.get(kept - 1), chance));
     }
   }
@@ -61,29 +61,29 @@ public final class SimulatedDisk {
   public SimulatedDisk copy() {
     SimulatedDisk copy = new SimulatedDisk();
     copy.records.addAll(records);
-    copy.forced = forced;
-    copy.forcedEndOffset = forcedEndOffset;
+    copy.fsynced = fsynced;
+    copy.fsyncedEndOffset = fsyncedEndOffset;
     copy.startOffset = startOffset;
     copy.crcBeforeStart = crcBeforeStart;
     copy.epochBeforeStart = epochBeforeStart;
     return copy;
   }
 
-  /** Returns all records. Removes a torn one that was never forced. */
+  /** Returns all records. Removes a torn one that was never fsynced. */
   List<LogRecord> recover() {
     List<LogRecord> whole = new ArrayList<>();
     for (int i = 0; i < records.size(); i++) {
       try {
         whole.add(LogRecord.parse(records.get(i)));
       } catch (CorruptRecordException torn) {
-        if (i < forced) {
+        if (i < fsynced) {
           throw torn;
         }
         records.subList(i, records.size()).clear();
       }
     }
-    forced = records.size();
-    forcedEndOffset = whole.isEmpty() ? startOffset : whole.getLast().endOffset();
+    fsynced = records.size();
+    fsyncedEndOffset = whole.isEmpty() ? startOffset : whole.getLast().endOffset();
     return whole;
   }
 }

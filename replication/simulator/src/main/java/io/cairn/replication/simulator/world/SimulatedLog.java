@@ -38,7 +38,7 @@ public class SimulatedLog implements ReplicaLog {
 
   @Override
   public long durableEndOffset() {
-    return disk.forcedEndOffset;
+    return disk.fsyncedEndOffset;
   }
 
   @Override
@@ -86,10 +86,10 @@ public class SimulatedLog implements ReplicaLog {
   }
 
   @Override
-  public void force() {
+  public void fsync() {
     checkUsable();
-    disk.forced = disk.records.size();
-    disk.forcedEndOffset = endOffset();
+    disk.fsynced = disk.records.size();
+    disk.fsyncedEndOffset = endOffset();
   }
 
   @Override
@@ -105,8 +105,8 @@ public class SimulatedLog implements ReplicaLog {
     }
     records.subList(kept, records.size()).clear();
     disk.records.subList(kept, disk.records.size()).clear();
-    disk.forced = kept;
-    disk.forcedEndOffset = endOffset;
+    disk.fsynced = kept;
+    disk.fsyncedEndOffset = endOffset;
     cuts.add(endOffset);
   }
 
@@ -121,8 +121,8 @@ public class SimulatedLog implements ReplicaLog {
     }
     records.clear();
     disk.records.clear();
-    disk.forced = 0;
-    disk.forcedEndOffset = startOffset;
+    disk.fsynced = 0;
+    disk.fsyncedEndOffset = startOffset;
     disk.startOffset = startOffset;
     disk.crcBeforeStart = previousCrc;
     disk.epochBeforeStart = previousEpoch;
@@ -132,12 +132,12 @@ public class SimulatedLog implements ReplicaLog {
   @Override
   public void trim(long beforeOffset) {
     checkUsable();
-    while (disk.forced > 0 && records.getFirst().endOffset() <= beforeOffset) {
+    while (disk.fsynced > 0 && records.getFirst().endOffset() <= beforeOffset) {
       disk.startOffset = records.getFirst().endOffset();
       disk.crcBeforeStart = records.getFirst().crc();
       disk.epochBeforeStart = records.getFirst().epoch();
       disk.records.remove(0);
-      disk.forced--;
+      disk.fsynced--;
       records.remove(0);
     }
   }
@@ -206,8 +206,8 @@ public class SimulatedLog implements ReplicaLog {
 
   @Override
   public void close() {
-    disk.forced = disk.records.size();
-    disk.forcedEndOffset = endOffset();
+    disk.fsynced = disk.records.size();
+    disk.fsyncedEndOffset = endOffset();
   }
 
   @Override

@@ -17,11 +17,11 @@ import org.junit.jupiter.api.Test;
 
 class QuorumSimulationTest {
 
-  private static final int LEAST_SEEDS = 300;
+  private static final int MIN_SEEDS = 300;
 
   @Test
   void noVoteIsForgottenAndEveryMemberComesBack() {
-    int seeds = Math.max(LEAST_SEEDS, Integer.getInteger("cairn.seeds", 0));
+    int seeds = Math.max(MIN_SEEDS, Integer.getInteger("cairn.seeds", 0));
     Set<String> events = run(Long.getLong("cairn.first.seed", 0), seeds, SimulatedMember::new);
 
     assertThat(events)

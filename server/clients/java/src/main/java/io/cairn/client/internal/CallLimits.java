@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 /** The settings of a client that its calls obey. */
 public interface CallLimits {
 
-  /** Long enough for a slow sync of the disk, and short enough to give up on a hung leader. */
+  /** Long enough for a slow fsync of the disk, and short enough to give up on a hung leader. */
   long FIRST_ATTEMPT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** The longest wait for the answer to one attempt, and for each chunk of a scan. */

@@ -40,7 +40,7 @@ public final class Deadlines {
   }
 
   /**
-   * @param planner runs a check after so many nanoseconds
+   * @param planner runs a check after this many nanoseconds
    */
   Deadlines(
       Supplier<? extends Iterable<? extends Exchange>> exchanges,

@@ -190,7 +190,7 @@ public final class ShardMap {
     return shardOrNull(shard) != null;
   }
 
-  /** Counts the divisions and merges, so that a larger number stands for a newer map. */
+  /** Counts the splits and merges, so that a larger number stands for a newer map. */
   public int keyChanges() {
     return keyChanges;
   }

@@ -20,7 +20,7 @@ final class CommitCalls {
   /**
    * The timeout of a request. It is longer than a transaction's coordinator waits for the answer.
    */
-  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   /** The size limit of a batch. A larger message would delay the log records queued behind it. */
   private static final int LARGE_BYTES = 1 << 20;
@@ -71,7 +71,7 @@ final class CommitCalls {
     gather(nodeId, numbered.getSerializedSize(), message -> message.addRequests(numbered));
   }
 
-  /** Answers a request of another node. Any thread. */
+  /** Answers a request of another node. May be called from any thread. */
   void answer(int nodeId, CommitAnswer answer) {
     gather(nodeId, answer.getSerializedSize(), message -> message.addAnswers(answer));
   }
@@ -116,7 +116,7 @@ final class CommitCalls {
 
   void onTick() {
     long now = System.nanoTime();
-    giveUp(request -> now - request.sentNanos > PATIENCE_NANOS);
+    giveUp(request -> now - request.sentNanos > TIMEOUT_NANOS);
   }
 
   private void giveUp(Predicate<Open> which) {

@@ -5,7 +5,7 @@ import io.cairn.peer.v1.Commit;
 import io.cairn.peer.v1.CommitRequest;
 import org.jspecify.annotations.Nullable;
 
-/** The connections to the leaders of other shards. Any thread. */
+/** The connections to the leaders of other shards. Thread-safe. */
 public interface CommitLinks {
 
   /**

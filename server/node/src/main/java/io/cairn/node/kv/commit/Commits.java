@@ -145,7 +145,7 @@ public final class Commits implements AutoCloseable {
     return thread;
   }
 
-  /** Returns the keys of the shards, as requests are routed now. Any thread. */
+  /** Returns the keys of the shards, as requests are routed now. May be called from any thread. */
   ShardLayout layout() {
     ShardTable table = callContext.shards().table();
     KnownLayout last = known;
@@ -156,7 +156,7 @@ public final class Commits implements AutoCloseable {
     return last.layout;
   }
 
-  /** Begins a command over several shards. Any thread. */
+  /** Begins a command over several shards. May be called from any thread. */
   void begin(
       Shard deciding,
       Command command,

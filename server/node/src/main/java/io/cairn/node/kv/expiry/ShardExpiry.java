@@ -23,11 +23,11 @@ final class ShardExpiry implements ExpirySweep.Node {
 
   // A batch waits for one commit, as a write does, so it must hold more keys than all writers have
   // under way.
-  private static final int MOST_BATCH_KEYS = 5_000;
-  private static final long MOST_BATCH_BYTES = 256 << 10;
+  private static final int MAX_BATCH_KEYS = 5_000;
+  private static final long MAX_BATCH_BYTES = 256 << 10;
 
   /** After this time the other shards get their turn. */
-  private static final long MOST_BATCH_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+  private static final long MAX_BATCH_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   private static final long MARK_MILLIS = TimeUnit.MINUTES.toMillis(1);
 
@@ -99,9 +99,9 @@ final class ShardExpiry implements ExpirySweep.Node {
 
   @Override
   public boolean mayExtend(int keys, long keyBytes) {
-    return keys < MOST_BATCH_KEYS
-        && keyBytes < MOST_BATCH_BYTES
-        && System.nanoTime() - beganNanos < MOST_BATCH_NANOS;
+    return keys < MAX_BATCH_KEYS
+        && keyBytes < MAX_BATCH_BYTES
+        && System.nanoTime() - beganNanos < MAX_BATCH_NANOS;
   }
 
   @Override

@@ -19,7 +19,7 @@ import java.util.function.Consumer;
  */
 record CurrentLeaders(Forwarder forwarder) {
   /** Lasts through a failover, and ends before a client with the default deadline gives up. */
-  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private static final long RETRY_MILLIS = 100;
 
@@ -39,7 +39,7 @@ record CurrentLeaders(Forwarder forwarder) {
 
   private boolean readUntilGone(List<Key> keys, long endOffset) {
     Relay relay = forwarder.relayOrNull(Principals.NONE);
-    long deadlineNanos = System.nanoTime() + PATIENCE_NANOS;
+    long deadlineNanos = System.nanoTime() + TIMEOUT_NANOS;
     List<Key> left = keys;
     int count = keys.size();
     while (relay != null && !left.isEmpty() && deadlineNanos - System.nanoTime() > 0) {

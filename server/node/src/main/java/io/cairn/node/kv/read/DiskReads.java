@@ -130,7 +130,7 @@ public final class DiskReads implements Executor {
     occupancy = new Occupancy(maxReaders);
   }
 
-  /** Returns the age of the oldest read under way. Any thread. */
+  /** Returns the age of the oldest read under way. May be called from any thread. */
   public long waitMillis() {
     long longest = 0;
     for (int slot = 0; slot < maxReaders; slot++) {
@@ -145,7 +145,7 @@ public final class DiskReads implements Executor {
     return !occupancy.isFull() && waitMillis() == 0;
   }
 
-  /** See {@link Occupancy#busyNanos}. Any thread. */
+  /** See {@link Occupancy#busyNanos}. May be called from any thread. */
   synchronized long busyNanos() {
     return occupancy.busyNanos(nanoTime.getAsLong());
   }
@@ -161,7 +161,7 @@ public final class DiskReads implements Executor {
   }
 
   /**
-   * Adds a read, or sheds it. Any thread.
+   * Adds a read, or sheds it. May be called from any thread.
    *
    * @throws RejectedExecutionException after {@link #close}
    */

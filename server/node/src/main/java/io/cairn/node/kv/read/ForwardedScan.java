@@ -126,7 +126,7 @@ final class ForwardedScan implements Runnable {
         ScanEntry next = entries.next();
         Entry entry = next.entry();
         // Another stream would read another snapshot, so a snapshot read cannot wait.
-        if (!sink.isOneMoment() && !sink.mayAdd(entry.getKey().size(), entry.getValue())) {
+        if (!sink.isSnapshotRead() && !sink.mayAdd(entry.getKey().size(), entry.getValue())) {
           return false;
         }
         sink.add(entry.getKey(), entry.getValue(), next.expiresMillis());

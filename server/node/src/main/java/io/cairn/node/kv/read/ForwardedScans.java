@@ -36,7 +36,7 @@ public final class ForwardedScans {
   /** Returns a call whose scans begin on this node, and are passed on if they fail here. */
   public CallDefinition<ScanQuery, ScanSink<?>> addTo(CallDefinition<ScanQuery, ScanSink<?>> own, Forwards via) {
     return own.withAction((query, bytes, sink) -> {
-      if (query.moment() == 0 && via.routing().forwards(query.partial())) {
+      if (query.snapshotId() == 0 && via.routing().forwards(query.partial())) {
         String principal = Principals.current();
         sink.setSuccessor(failure ->
             forwarder.mayOvercome(failure)

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /** The cursors of open snapshot reads that no scan has taken yet. Thread-safe. */
 final class HeldCursors {
   static final FailureStatus NOT_HELD =
-      FailureStatus.momentLost(
+      FailureStatus.snapshotLost(
           "The node no longer holds these keys: the scan went unread for too long, or a node or a"
               + " connection has failed.");
 
@@ -20,18 +20,18 @@ final class HeldCursors {
    */
   record Held(ShardCursor cursor, Seen read) {}
 
-  /** Rights are checked for the range that a scan names. So it gets a cursor of no other range. */
-  private record Name(long moment, KeySelection.Range keys, boolean reverse, boolean keysOnly) {
-    Name(long moment, ScanRange range) {
-      this(moment, Ranges.keys(range), range.reverse(), range.keysOnly());
+  /** Permissions are checked for the range that a scan names. So it gets a cursor of no other range. */
+  private record Name(long snapshotId, KeySelection.Range keys, boolean reverse, boolean keysOnly) {
+    Name(long snapshotId, ScanRange range) {
+      this(snapshotId, Ranges.keys(range), range.reverse(), range.keysOnly());
     }
   }
 
   private final Map<Name, Held> cursors = new ConcurrentHashMap<>();
 
   /** Returns the action that closes the cursor, unless a scan has taken it. */
-  Runnable add(long moment, ScanRange range, Held held) {
-    Name name = new Name(moment, range);
+  Runnable add(long snapshotId, ScanRange range, Held held) {
+    Name name = new Name(snapshotId, range);
     if (cursors.putIfAbsent(name, held) != null) {
       return held.cursor::close;
     }
@@ -43,8 +43,8 @@ final class HeldCursors {
   }
 
   /** The caller closes the cursor. */
-  @Nullable Held takeOrNull(long moment, ScanRange range) {
-    return cursors.remove(new Name(moment, range));
+  @Nullable Held takeOrNull(long snapshotId, ScanRange range) {
+    return cursors.remove(new Name(snapshotId, range));
   }
 
   int count() {

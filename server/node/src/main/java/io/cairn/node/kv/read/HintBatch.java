@@ -8,7 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The keys that the next reads will need, by shard. One thread. */
+/** The keys that the next reads will need, by shard. Only one thread may use it. */
 public final class HintBatch {
   private final Map<Shard, List<byte[]>> keys = new HashMap<>();
 

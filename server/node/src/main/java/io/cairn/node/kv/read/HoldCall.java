@@ -84,7 +84,7 @@ final class HoldCall implements StreamObserver<HoldRequest>, WritePauseLimiter.W
   }
 
   private void onRequest(HoldRequest next) {
-    FailureStatus problem = awaited > 0 ? OUT_OF_TURN : node.checks.moment(next.getScan());
+    FailureStatus problem = awaited > 0 ? OUT_OF_TURN : node.checks.snapshotRead(next.getScan());
     if (problem != null) {
       fail(problem);
       return;

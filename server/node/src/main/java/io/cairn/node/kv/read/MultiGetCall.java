@@ -281,7 +281,7 @@ public final class MultiGetCall {
   }
 
   /**
-   * Refuses the call if a key now belongs to another shard. A shard may have been divided before or
+   * Refuses the call if a key now belongs to another shard. A shard may have been split before or
    * while its keys were read.
    */
   private void refuseIfMoved() {

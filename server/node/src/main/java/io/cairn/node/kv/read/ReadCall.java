@@ -244,7 +244,7 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
       super(ReadCall.this.lane(), caller.arrivedNanos());
     }
 
-    /** Notes the end of the disk read. Returns true if the round has ended before. Any thread. */
+    /** Notes the end of the disk read. Returns true if the round has ended before. May be called from any thread. */
     boolean onRead() {
       return hasOneEnded.getAndSet(true);
     }
@@ -365,7 +365,7 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
    * that what the read saw is committed. A follower cannot confirm that, and refuses the read.
    */
   private void respondWhenCertain(long pendingOffset) {
-    if (!shards.of(key).equals(shard)) { // the shard was divided before or during the read
+    if (!shards.of(key).equals(shard)) { // the shard was split before or during the read
       onRefused(WriteResult.Refusal.MOVED);
       return;
     }

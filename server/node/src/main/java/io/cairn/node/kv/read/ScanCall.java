@@ -142,8 +142,8 @@ final class ScanCall {
   }
 
   /** Makes this a snapshot read, which cannot resume elsewhere. Call it before the scan begins. */
-  void keepToOneMoment(CurrentLeaders current) {
-    sink.keepToOneMoment();
+  void makeSnapshotRead(CurrentLeaders current) {
+    sink.makeSnapshotRead();
     leaders = current;
   }
 
@@ -211,7 +211,7 @@ final class ScanCall {
     enteredNanos = System.nanoTime();
     view = selection.view().apply(next);
     unreadable =
-        sink.isOneMoment() && ShardTable.restOrNull(left, next) != null
+        sink.isSnapshotRead() && ShardTable.restOrNull(left, next) != null
             ? NEEDS_A_CUT
             : problemOrNull(next.shard(), view);
     mayRead = unreadable != null || view != View.NEWEST;
@@ -357,7 +357,7 @@ final class ScanCall {
   }
 
   /**
-   * Opens the current shard. Returns false if the scan has ended, or if the shard was divided and
+   * Opens the current shard. Returns false if the scan has ended, or if the shard was split and
    * the scan must try again in its next run.
    */
   private boolean open() {
@@ -390,7 +390,7 @@ final class ScanCall {
       askForTurn();
       return false;
     }
-    if (sink.isOneMoment()) {
+    if (sink.isSnapshotRead()) {
       opened.stopClockAt(System.nanoTime());
     }
     cursor = opened;

@@ -25,7 +25,7 @@ import java.util.function.LongUnaryOperator;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Gathers entries into the messages of a scan. One thread at a time. */
+/** Gathers entries into the messages of a scan. Not thread-safe. */
 public abstract class ScanSink<R> implements Refusable {
   /** The approximate size of an entry in a message, without its key and value. */
   private static final int ENTRY_OVERHEAD_BYTES = 24;
@@ -49,7 +49,7 @@ public abstract class ScanSink<R> implements Refusable {
   private final List<Seen> reads = new ArrayList<>();
 
   private Predicate<FailureStatus> successor = failure -> false;
-  private boolean isOneMoment;
+  private boolean isSnapshotRead;
 
   /**
    * @param timer counts the scan when it completes
@@ -119,26 +119,26 @@ public abstract class ScanSink<R> implements Refusable {
 
   /** Returns true if the scan continues elsewhere. Its sender must have ended. */
   final boolean handOver(FailureStatus failure) {
-    return !hasMoment() && successor.test(failure);
+    return !hasSnapshot() && successor.test(failure);
   }
 
   /** Makes this a snapshot read, which must not continue on another node once it has begun to read. */
-  final void keepToOneMoment() {
-    isOneMoment = true;
+  final void makeSnapshotRead() {
+    isSnapshotRead = true;
   }
 
-  final boolean isOneMoment() {
-    return isOneMoment;
+  final boolean isSnapshotRead() {
+    return isSnapshotRead;
   }
 
-  private boolean hasMoment() {
-    return isOneMoment && !reads.isEmpty();
+  private boolean hasSnapshot() {
+    return isSnapshotRead && !reads.isEmpty();
   }
 
   /** Returns the failure for the client, which must not invite it to resume a snapshot read. */
   final FailureStatus worded(FailureStatus failure) {
-    return hasMoment() && failure.failure().isRetryable()
-        ? FailureStatus.momentLost(
+    return hasSnapshot() && failure.failure().isRetryable()
+        ? FailureStatus.snapshotLost(
             failure.equals(ScanCall.placeLost())
                 ? "It was not read for a second or more, and another call needed its place."
                 : failure.equals(ScanCall.REVOKED) ? ScanCall.KEPT_TOO_MUCH : failure.message())

@@ -86,14 +86,14 @@ public final class Scans {
             readers,
             share,
             place);
-    if (query.isOneMoment()) {
-      call.keepToOneMoment(leaders);
+    if (query.isSnapshotRead()) {
+      call.makeSnapshotRead(leaders);
     }
-    if (query.moment() == 0) {
+    if (query.snapshotId() == 0) {
       call.begin();
       return;
     }
-    HeldCursors.Held held = heldCursors.takeOrNull(query.moment(), selection.range());
+    HeldCursors.Held held = heldCursors.takeOrNull(query.snapshotId(), selection.range());
     if (held == null) {
       call.refuse(HeldCursors.NOT_HELD);
     } else {

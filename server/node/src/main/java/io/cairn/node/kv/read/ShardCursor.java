@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Iterates over one shard in key order. It shows a snapshot of the store. For an EVENTUAL scan, it
  * also shows the operations that were pending when the scan began. Reads nothing before the first
- * step, so that nothing can fail before the caller is able to close it. One thread at a time.
+ * step, so that nothing can fail before the caller is able to close it. Not thread-safe.
  */
 final class ShardCursor implements AutoCloseable {
   private final boolean reverse;

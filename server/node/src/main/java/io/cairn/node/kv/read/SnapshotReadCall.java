@@ -49,7 +49,7 @@ final class SnapshotReadCall implements StreamObserver<OpenMomentRequest> {
 
   private record Answer(int nodeId, HoldResponse message) {}
 
-  private final long moment;
+  private final long snapshotId;
   private final String principal = Principals.current();
   private final Forwarder forwarder;
   private final CallContext callContext;
@@ -71,12 +71,12 @@ final class SnapshotReadCall implements StreamObserver<OpenMomentRequest> {
   private long heartbeatNanos = System.nanoTime();
 
   SnapshotReadCall(
-      long moment,
+      long snapshotId,
       Forwarder forwarder,
       RequestValidator checks,
       OpenScans slots,
       ServerCallStreamObserver<OpenMomentResponse> client) {
-    this.moment = moment;
+    this.snapshotId = snapshotId;
     this.forwarder = forwarder;
     this.checks = checks;
     this.slots = slots;
@@ -99,7 +99,7 @@ final class SnapshotReadCall implements StreamObserver<OpenMomentRequest> {
       place.onIdle();
     } else if (!hasBegun) {
       hasBegun = true;
-      FailureStatus problem = checks.moment(request);
+      FailureStatus problem = checks.snapshotRead(request);
       if (problem == null) {
         begin(request);
       } else {
@@ -131,7 +131,7 @@ final class SnapshotReadCall implements StreamObserver<OpenMomentRequest> {
       client.onNext(taken);
       ended.await();
       if (place.isLost()) {
-        refuse(FailureStatus.momentLost("It went unread for too long."));
+        refuse(FailureStatus.snapshotLost("It went unread for too long."));
       } else {
         client.onCompleted();
       }
@@ -151,7 +151,7 @@ final class SnapshotReadCall implements StreamObserver<OpenMomentRequest> {
       throw shuttingDown().toException();
     }
     ScanRange range = Ranges.of(request);
-    HoldRequest hold = HoldRequest.newBuilder().setMoment(moment).setScan(request).build();
+    HoldRequest hold = HoldRequest.newBuilder().setMoment(snapshotId).setScan(request).build();
     SortedSet<Integer> leaders = leadersOf(range);
     long version = callContext.shards().table().metadata().version();
     // Step 1: get each leader's turn to pause writes. All scans ask in the same order, so they
@@ -173,7 +173,7 @@ final class SnapshotReadCall implements StreamObserver<OpenMomentRequest> {
     List<Answer> paused = pauseWrites(range, leaders);
     resumeWrites(range, leaders);
     return OpenMomentResponse.newBuilder()
-        .setMoment(moment)
+        .setMoment(snapshotId)
         .addAllParts(parts(range, paused))
         .build();
   }
@@ -221,7 +221,7 @@ final class SnapshotReadCall implements StreamObserver<OpenMomentRequest> {
       Supplier<Answer> next = arrivals.poll(HEARTBEAT_MILLIS, TimeUnit.MILLISECONDS);
       long nowNanos = System.nanoTime();
       if (ended.getCount() == 0) {
-        throw FailureStatus.momentLost("Its client has ended the call.").toException();
+        throw FailureStatus.snapshotLost("Its client has ended the call.").toException();
       } else if (next != null) {
         answers.add(next.get());
       } else if (nowNanos - beganNanos > MAX_ANSWER_NANOS || !leaders.equals(leadersOf(range))) {

@@ -11,7 +11,7 @@ import java.util.List;
  * Buffers the entries of a scan from its first overdue (expired but not yet deleted) key on. They wait until the {@link OverdueKeys} among them are deleted, because sending them would tell the client that those keys are gone.
  */
 final class WithheldEntries {
-  private static final int MOST_BYTES = 64 << 10;
+  private static final int MAX_BYTES = 64 << 10;
   private static final int ENTRY_BYTES = 32;
 
   private record Shown(ByteString key, Value value, long expiresMillis) {}
@@ -41,7 +41,7 @@ final class WithheldEntries {
   }
 
   boolean isFull() {
-    return bytes >= MOST_BYTES;
+    return bytes >= MAX_BYTES;
   }
 
   long bytes() {

@@ -35,9 +35,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Scans of one moment on a standalone node with three shards. */
+/** Snapshot reads on a standalone node with three shards. */
 @Timeout(120)
-class OneMomentTest extends ClassNodeTest {
+class SnapshotReadTest extends ClassNodeTest {
   private static final ScanOptions ALL = ScanOptions.all().atOneMoment();
   private static final List<String> KEYS = List.of("a", "b", "h", "p", "z");
   private static final int MAX_SCANS = 2;
@@ -86,7 +86,7 @@ class OneMomentTest extends ClassNodeTest {
     client.put(bytes("y"), bytes("old"), WriteOption.expireAfter(Duration.ofHours(1)));
     try (CloseableIterator<KeyValue> scan = client.scan(ALL)) {
       scan.next();
-      long ttlAfterTheMoment = Objects.requireNonNull(client.get(bytes("y"))).ttlMillis();
+      long ttlAfterTheSnapshot = Objects.requireNonNull(client.get(bytes("y"))).ttlMillis();
       client.txn(new Txn().put("h", "new").put("i", "new").delete("z"));
       client.put(bytes("y"), bytes("new"), WriteOption.expireAfter(Duration.ofMillis(1)));
       await().until(() -> !client.exists(bytes("y")));
@@ -95,12 +95,12 @@ class OneMomentTest extends ClassNodeTest {
       assertThat(rest)
           .map(entry -> text(entry.key()) + "=" + entry.value().text())
           .containsExactly("b=old", "h=old", "p=old", "y=old", "z=old");
-      assertThat(rest.get(3).value().ttlMillis()).isGreaterThanOrEqualTo(ttlAfterTheMoment);
+      assertThat(rest.get(3).value().ttlMillis()).isGreaterThanOrEqualTo(ttlAfterTheSnapshot);
     }
   }
 
   @Test
-  void anUnreadScanLosesItsMomentToANewOne() {
+  void anUnreadScanLosesItsSnapshotToANewOne() {
     try (CloseableIterator<KeyValue> first = client.scan(ALL);
         CloseableIterator<KeyValue> second = client.scan(ALL)) {
       first.next();
@@ -133,7 +133,7 @@ class OneMomentTest extends ClassNodeTest {
   }
 
   @Test
-  void aClientBehindALoadBalancerLetsTheNodeTakeTheMoment() {
+  void aClientBehindALoadBalancerLetsTheNodeTakeTheSnapshot() {
     try (CairnClient behind = TestNodes.clientOf(node).onlyEndpoints(true).build()) {
       assertThat(behind.keys(ALL).stream().map(Utf8::text)).isEqualTo(KEYS);
     }

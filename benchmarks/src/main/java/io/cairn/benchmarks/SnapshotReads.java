@@ -17,10 +17,10 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Measures scans of one moment over 24 shards on three nodes: their rate relative to plain scans,
+ * Measures snapshot reads over 24 shards on three nodes: their rate relative to plain scans,
  * and what one short such scan a second costs STRONG puts. The short scan pauses all shards.
  */
-final class MomentScans {
+final class SnapshotReads {
   private static final int SHARDS = 24;
   private static final int KEYS = 1_000_000;
   private static final int KEYS_PER_LOAD = 500;
@@ -32,7 +32,7 @@ final class MomentScans {
   private final CairnClient client;
   private final byte[] value = new byte[Dataset.VALUE_BYTES];
 
-  private MomentScans(Testbed cluster, CairnClient client) {
+  private SnapshotReads(Testbed cluster, CairnClient client) {
     this.cluster = cluster;
     this.client = client;
     ThreadLocalRandom.current().nextBytes(value);
@@ -44,7 +44,7 @@ final class MomentScans {
     try (Testbed cluster =
             Testbed.start(3, true, Testbed.shards(SHARDS, shard -> name(shard * KEYS / SHARDS)));
         CairnClient client = cluster.client().deadline(Duration.ofMinutes(1)).build()) {
-      MomentScans sides = new MomentScans(cluster, client);
+      SnapshotReads sides = new SnapshotReads(cluster, client);
       sides.load();
       Turns scans =
           new Turns()

@@ -23,7 +23,7 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Appends a group of 64 puts as one record and forces it. The baseline forces the same bytes,
+ * Appends a group of 64 puts as one record and fsyncs it. The baseline fsyncs the same bytes,
  * written with Chronicle Queue alone. All files are pre-filled with zeros.
  */
 @State(Scope.Thread)
@@ -32,11 +32,11 @@ import org.openjdk.jmh.annotations.Warmup;
 @Fork(1)
 @Warmup(iterations = 3, time = 300, timeUnit = TimeUnit.MILLISECONDS)
 @Measurement(iterations = 7, time = 300, timeUnit = TimeUnit.MILLISECONDS)
-public class JournalForceBenchmark {
+public class JournalFsyncBenchmark {
   private static final int OPERATIONS = 64;
 
   /**
-   * The number of 64-put groups, more than one iteration can force. After the last group, a new log
+   * The number of 64-put groups, more than one iteration can fsync. After the last group, a new log
    * is created.
    */
   private static final int GROUPS = 4_000;
@@ -112,19 +112,19 @@ public class JournalForceBenchmark {
 
   @Benchmark
   @OperationsPerInvocation(OPERATIONS)
-  public void appendAndForce64(Log state) throws IOException {
+  public void appendAndFsync64(Log state) throws IOException {
     Planted.maybeSlowDown(OPERATIONS);
     if (state.next == GROUPS) {
       state.close();
       state.open();
     }
     state.log.append(groups.get(state.next++));
-    state.log.force();
+    state.log.fsync();
   }
 
   @Benchmark
   @OperationsPerInvocation(OPERATIONS)
-  public void rawAppendAndForce64(RawQueue state) throws IOException {
+  public void rawAppendAndFsync64(RawQueue state) throws IOException {
     state.queue.append(groups.get(state.next()).bytes());
     state.channel.force(false);
   }

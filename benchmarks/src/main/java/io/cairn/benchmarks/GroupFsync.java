@@ -10,10 +10,10 @@ import java.util.List;
 import java.util.concurrent.LinkedBlockingQueue;
 
 /**
- * Writes to a file that is pre-filled with zeros, with one force for all queued writes. This is the
+ * Writes to a file that is pre-filled with zeros, with one fsync for all queued writes. This is the
  * minimum cost of a durable put in any store.
  */
-final class GroupForce implements AutoCloseable {
+final class GroupFsync implements AutoCloseable {
   private static final int FILE_BYTES = 64 << 20;
   private static final int GROUP_BYTES = 1 << 20;
 
@@ -24,14 +24,14 @@ final class GroupForce implements AutoCloseable {
   private final LinkedBlockingQueue<Write> gathered = new LinkedBlockingQueue<>();
   private final ByteBuffer group = ByteBuffer.allocateDirect(GROUP_BYTES);
   private final FileChannel file;
-  private final Thread thread = new Thread(this::run, "group-force");
+  private final Thread thread = new Thread(this::run, "group-fsync");
   private long position;
 
-  GroupForce(Path path) throws IOException {
+  GroupFsync(Path path) throws IOException {
     file =
         FileChannel.open(
             path, StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE);
-    JournalForceBenchmark.fill(file, 0, FILE_BYTES);
+    JournalFsyncBenchmark.fill(file, 0, FILE_BYTES);
     thread.setDaemon(true);
     thread.start();
   }
@@ -48,7 +48,7 @@ final class GroupForce implements AutoCloseable {
         writes.clear();
         writes.add(gathered.take());
         gathered.drainTo(writes);
-        force(writes);
+        fsync(writes);
         writes.forEach(write -> write.onDisk().run());
       }
     } catch (IOException | InterruptedException e) {
@@ -57,7 +57,7 @@ final class GroupForce implements AutoCloseable {
     }
   }
 
-  private void force(List<Write> writes) throws IOException {
+  private void fsync(List<Write> writes) throws IOException {
     group.clear();
     for (Write write : writes) {
       group.put(write.bytes());

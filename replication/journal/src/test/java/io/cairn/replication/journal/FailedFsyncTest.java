@@ -14,9 +14,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Linux reports a failed write to one force only. The next force succeeds, and proves nothing. */
+/** Linux reports a failed write to one fsync only. The next fsync succeeds, and proves nothing. */
 @Timeout(60)
-class FailedForceTest {
+class FailedFsyncTest {
   @TempDir Path root;
 
   private final AtomicBoolean failsOnce = new AtomicBoolean();
@@ -24,7 +24,7 @@ class FailedForceTest {
   private final Disk disk =
       new WholeFileDisk() {
         @Override
-        public void force(FileChannel channel, Path file, boolean metadata) throws IOException {
+        public void fsync(FileChannel channel, Path file, boolean metadata) throws IOException {
           boolean isSegment = file.endsWith(Segment.CYCLE_FILE);
           boolean isAhead = Thread.currentThread().getName().startsWith(LogMaintenance.THREAD_PREFIX);
           if (isSegment && !isAhead && failsOnce.getAndSet(false)) {
@@ -43,18 +43,18 @@ class FailedForceTest {
         folders.stream().map(log -> ChronicleLog.open(log, TestLogs.SMALL, journal, disk)).toList();
     logs.forEach(log -> log.append(TestLogs.next(log, 1, 100)));
     journal.write(logs);
-    logs.forEach(ChronicleLog::force);
+    logs.forEach(ChronicleLog::fsync);
     ActiveSegment segment = logs.getFirst().active();
 
     failsOnce.set(true);
     switch (who) {
-      case "log" -> assertThatThrownBy(segment::force).hasMessage("planted");
-      case "filling" -> assertThatThrownBy(segment::forceFilled).hasMessage("planted");
+      case "log" -> assertThatThrownBy(segment::fsync).hasMessage("planted");
+      case "filling" -> assertThatThrownBy(segment::fsyncPreallocated).hasMessage("planted");
       default -> assertThat(segment.settle()).isFalse();
     }
 
     assertThat(segment.settle()).isFalse();
-    assertThatThrownBy(segment::force).hasMessageContaining("planted");
+    assertThatThrownBy(segment::fsync).hasMessageContaining("planted");
     assertThatThrownBy(logs.getFirst()::checkUsable).isInstanceOf(ReplicaLog.LogFailedException.class);
     logs.forEach(ChronicleLog::close);
     journal.close();

@@ -45,7 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("cluster")
 @Tag("drawn")
 @Timeout(240)
-class OneMomentOverShardsTest {
+class SnapshotReadOverShardsTest {
   private static final ScanOptions ALL = ScanOptions.all().atOneMoment();
   private static final List<String> ACCOUNTS = List.of("a", "c", "h", "k", "p", "u", "z");
 
@@ -57,7 +57,7 @@ class OneMomentOverShardsTest {
   private volatile boolean stopped;
 
   @Test
-  void theSumIsNeverWrongAndALostMomentIsReported(@TempDir Path directory) {
+  void theSumIsNeverWrongAndALostSnapshotIsReported(@TempDir Path directory) {
     try (TestCluster cluster =
         TestCluster.started(
             directory, 3, TestCluster.withLongTimeouts(Map.of("split-keys", "g,n,y")))) {

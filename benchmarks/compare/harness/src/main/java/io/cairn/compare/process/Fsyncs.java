@@ -8,11 +8,11 @@ import java.nio.LongBuffer;
 import java.nio.channels.FileChannel.MapMode;
 import java.nio.file.Path;
 
-/** Counts and delays the forces of all servers, through the library {@code forces.c}. */
-public final class Forces {
+/** Counts and delays the fsyncs of all servers, through the library {@code fsyncs.c}. */
+public final class Fsyncs {
   private final LongBuffer shared;
 
-  private Forces(LongBuffer shared) {
+  private Fsyncs(LongBuffer shared) {
     this.shared = shared;
   }
 
@@ -20,9 +20,9 @@ public final class Forces {
    * Builds the library in the directory, together with {@code disk.c}. Servers that start
    * afterwards load it.
    */
-  public static Forces preload(Children children, Path home, Path directory)
+  public static Fsyncs preload(Children children, Path home, Path directory)
       throws IOException, InterruptedException {
-    String library = directory.resolve("forces.so").toString();
+    String library = directory.resolve("fsyncs.so").toString();
     Installation.run(
         "cc",
         "-O2",
@@ -30,14 +30,14 @@ public final class Forces {
         "-fPIC",
         "-o",
         library,
-        home.resolve("forces.c").toString(),
+        home.resolve("fsyncs.c").toString(),
         home.resolve("disk.c").toString(),
         "-ldl");
-    String path = directory.resolve("forces").toString();
+    String path = directory.resolve("fsyncs").toString();
     children.setForServers("LD_PRELOAD", library);
-    children.setForServers("COMPARE_FORCES", path);
+    children.setForServers("COMPARE_FSYNCS", path);
     try (RandomAccessFile file = new RandomAccessFile(path, "rw")) {
-      return new Forces(
+      return new Fsyncs(
           file.getChannel()
               .map(MapMode.READ_WRITE, 0, 2L * Long.BYTES)
               .order(ByteOrder.nativeOrder())

@@ -14,14 +14,14 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** A snapshot read of one shard that reads no key before the test asks for it. */
-public final class HeldMoment implements AutoCloseable {
+public final class HeldSnapshot implements AutoCloseable {
   private final ManagedChannel leader;
   private final KeyRange range;
   private final StreamObserver<OpenMomentRequest> call;
   private final CompletableFuture<Long> moment = new CompletableFuture<>();
 
   /** Asks for the snapshot, and does not wait for it. */
-  public HeldMoment(ManagedChannel leader, String start, String end) {
+  public HeldSnapshot(ManagedChannel leader, String start, String end) {
     this.leader = leader;
     range =
         KeyRange.newBuilder().setStart(TestNodes.bytes(start)).setEnd(TestNodes.bytes(end)).build();
@@ -30,7 +30,7 @@ public final class HeldMoment implements AutoCloseable {
   }
 
   /** Waits until the snapshot is taken. */
-  public HeldMoment taken() {
+  public HeldSnapshot taken() {
     moment.join();
     return this;
   }
