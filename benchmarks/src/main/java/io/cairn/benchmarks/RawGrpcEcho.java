@@ -31,8 +31,8 @@ import org.openjdk.jmh.annotations.Warmup;
 
 /**
  * The cost of gRPC without a store: 160 bytes there and back over a loopback connection, without
- * protobuf, answered on the event loop on both sides. {@link #unaryFsynced} also writes the bytes to
- * disk before the answer.
+ * protobuf, answered on the event loop on both sides. {@link #unaryFsynced} also writes the bytes
+ * to disk before the answer.
  */
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.AverageTime)

@@ -3,8 +3,8 @@ package io.cairn.benchmarks;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ClusterSettings;
 import io.cairn.replication.core.metadata.FormerShards;
-import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.NodeLocation;
+import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.Release;
 import io.cairn.replication.core.metadata.ShardKeys;
@@ -16,9 +16,9 @@ import io.cairn.replication.core.replica.Consistency;
 import io.cairn.replication.core.replica.Effect;
 import io.cairn.replication.core.replica.Input;
 import io.cairn.replication.core.replica.Proposal;
+import io.cairn.replication.core.replica.RecoveredState;
 import io.cairn.replication.core.replica.Replica;
 import io.cairn.replication.core.replica.ReplicaOptions;
-import io.cairn.replication.core.replica.RecoveredState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -55,7 +55,8 @@ public class ReplicaBenchmark {
   private final Dataset dataset = new Dataset();
   private final List<byte[]> operations = new ArrayList<>();
   private final ProcessId self = new ProcessId(1, new UUID(0, 1), 1);
-  private final Replica replica = new Replica(self, 0, ReplicaOptions.defaults(), RecoveredState.empty());
+  private final Replica replica =
+      new Replica(self, 0, ReplicaOptions.defaults(), RecoveredState.empty());
   private long sequence;
   private int next;
 

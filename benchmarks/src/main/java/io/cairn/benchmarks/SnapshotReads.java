@@ -17,8 +17,8 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Measures snapshot reads over 24 shards on three nodes: their rate relative to plain scans,
- * and what one short such scan a second costs STRONG puts. The short scan pauses all shards.
+ * Measures snapshot reads over 24 shards on three nodes: their rate relative to plain scans, and
+ * what one short such scan a second costs STRONG puts. The short scan pauses all shards.
  */
 final class SnapshotReads {
   private static final int SHARDS = 24;

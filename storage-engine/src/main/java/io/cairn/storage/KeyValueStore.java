@@ -219,7 +219,8 @@ public interface KeyValueStore extends AutoCloseable {
 
   /**
    * Takes a step in removing the garbage that {@link #deletedBytes} does not know: the deadlines of
-   * renewed keys, and values that were replaced by smaller ones. Only one thread at a time may call it.
+   * renewed keys, and values that were replaced by smaller ones. Only one thread at a time may call
+   * it.
    *
    * @param roomBytes as for {@link #reclaim}
    */

@@ -1,7 +1,8 @@
 package io.cairn.storage;
 
 /**
- * An open {@link StoreCursor} as the store's owner sees it, which can free the resources that a slow reader holds. Thread-safe; no method waits for the reader.
+ * An open {@link StoreCursor} as the store's owner sees it, which can free the resources that a
+ * slow reader holds. Thread-safe; no method waits for the reader.
  */
 public interface OpenCursor {
 

@@ -11,9 +11,9 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * A reading of the CPU time that some processes have used. Linux counts nanoseconds for each
- * living thread. The total of a process also contains ended threads, but is coarse. Other systems
- * have only that total.
+ * A reading of the CPU time that some processes have used. Linux counts nanoseconds for each living
+ * thread. The total of a process also contains ended threads, but is coarse. Other systems have
+ * only that total.
  */
 public final class ProcessorTime {
   /** User and system time of a process are each counted in steps of 10 ms. */

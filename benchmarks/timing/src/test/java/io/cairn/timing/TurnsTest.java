@@ -16,8 +16,10 @@ class TurnsTest {
   private final StringBuilder order = new StringBuilder();
 
   /**
- * A side whose turns last one second, in which the nodes use 1 s of CPU time and the client 0.5 s. It answers {@code speed} operations times the number of the round, as on a machine that keeps getting faster.
- */
+   * A side whose turns last one second, in which the nodes use 1 s of CPU time and the client 0.5
+   * s. It answers {@code speed} operations times the number of the round, as on a machine that
+   * keeps getting faster.
+   */
   private Turns.Side side(String name, long speed, long failed) {
     return () -> {
       int round = order.length() / 2 + 1;
@@ -37,13 +39,21 @@ class TurnsTest {
     assertThat(turns.ratio(1, Turn::perSecond)).isEqualTo(new Spread(2, 2, 2, 2, 2));
     assertThat(turns.failed()).isEqualTo(17);
     // The row of b has the median and the quartiles of rounds 2 to 18. The median is round 10.
- String operationsPerSecond = "20,000 (12,000-28,000)";
- String nodesMicrosPerOperation = "50.0 (35.7-83.3)";
- String clientMicrosPerOperation = "25.0 (17.9-41.7)";
- String medianLatencyMicros = "500";
- String compilers = "0.00";
- String failed = "17";
- assertThat(turns.report()).containsIgnoringWhitespaces("b" + operationsPerSecond + nodesMicrosPerOperation + clientMicrosPerOperation + medianLatencyMicros + compilers + failed);
+    String operationsPerSecond = "20,000 (12,000-28,000)";
+    String nodesMicrosPerOperation = "50.0 (35.7-83.3)";
+    String clientMicrosPerOperation = "25.0 (17.9-41.7)";
+    String medianLatencyMicros = "500";
+    String compilers = "0.00";
+    String failed = "17";
+    assertThat(turns.report())
+        .containsIgnoringWhitespaces(
+            "b"
+                + operationsPerSecond
+                + nodesMicrosPerOperation
+                + clientMicrosPerOperation
+                + medianLatencyMicros
+                + compilers
+                + failed);
     // Relative to b, side a has half the rate, and twice the CPU time per operation and latency.
     assertThat(turns.report((side, other) -> side < other))
         .containsIgnoringWhitespaces(

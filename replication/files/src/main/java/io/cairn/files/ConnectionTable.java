@@ -18,7 +18,10 @@ public final class ConnectionTable {
   /** A new connection may need this long for its handshakes and its first call. */
   private static final long GREETING_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-  /** Limits how many connections one search for an idle connection examines. The next search continues where this one ends. */
+  /**
+   * Limits how many connections one search for an idle connection examines. The next search
+   * continues where this one ends.
+   */
   private static final int MAX_LOOKS = 1_024;
 
   /** An accepted connection. The table asks about its calls only while the port is full. */

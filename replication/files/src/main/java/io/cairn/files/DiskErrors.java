@@ -15,7 +15,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Distinguishes a full disk, which a node waits out, from a broken one. Thread-safe; a call may wait for the disk.
+ * Distinguishes a full disk, which a node waits out, from a broken one. Thread-safe; a call may
+ * wait for the disk.
  *
  * <p>Java reports an errno only as text in the user's language. So this class learns the two texts
  * that it needs from Linux, by causing those errors on special files. A used-up quota has no such
@@ -96,7 +97,7 @@ public final class DiskErrors {
     return causes(failure)
         .flatMap(cause -> Arrays.stream(cause.getStackTrace()))
         .map(StackTraceElement::getMethodName)
- .anyMatch(method -> method.startsWith("force") || method.startsWith("fsync"));
+        .anyMatch(method -> method.startsWith("force") || method.startsWith("fsync"));
   }
 
   private static boolean saysTranslated(
@@ -115,7 +116,8 @@ public final class DiskErrors {
   }
 
   /**
-   * Returns the text of the error that accessing the first byte of this file causes; empty on other systems.
+   * Returns the text of the error that accessing the first byte of this file causes; empty on other
+   * systems.
    */
   static Optional<String> provoke(String file, StandardOpenOption access) {
     try (FileChannel channel = FileChannel.open(Path.of(file), access)) {

@@ -28,7 +28,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /**
- * Opens, creates, renames and deletes the files of a node. No other class does, so the rules for surviving a power cut are in one place. A change is durable only where the method says so.
+ * Opens, creates, renames and deletes the files of a node. No other class does, so the rules for
+ * surviving a power cut are in one place. A change is durable only where the method says so.
  */
 public final class DurableFiles {
   /** The pauses between attempts double up to this one, so they add up to about a second. */
@@ -221,8 +222,8 @@ public final class DurableFiles {
   }
 
   /**
-   * Fsyncs the entries of a directory, such as a file that was created or renamed. Does
-   * nothing on Windows, where Java cannot open a directory.
+   * Fsyncs the entries of a directory, such as a file that was created or renamed. Does nothing on
+   * Windows, where Java cannot open a directory.
    */
   public static void fsyncDirectory(Path directory) throws IOException {
     if (hasWindowsRules()) {

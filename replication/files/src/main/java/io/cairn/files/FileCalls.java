@@ -9,7 +9,10 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 
-/** The file system calls that behave differently on different operating systems. A test overrides them to imitate Windows. */
+/**
+ * The file system calls that behave differently on different operating systems. A test overrides
+ * them to imitate Windows.
+ */
 class FileCalls {
   boolean hasWindowsRules() {
     return File.separatorChar == '\\';

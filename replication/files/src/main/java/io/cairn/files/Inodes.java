@@ -5,10 +5,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Finds out whether a file system has inodes left, by trying to use some. Java cannot ask for their number, and an error gives its cause only as text in the user's language.
+ * Finds out whether a file system has inodes left, by trying to use some. Java cannot ask for their
+ * number, and an error gives its cause only as text in the user's language.
  */
 public final class Inodes {
-  /** More inodes than a new shard needs. A failed attempt to create a shard may have freed that many again. */
+  /**
+   * More inodes than a new shard needs. A failed attempt to create a shard may have freed that many
+   * again.
+   */
   public static final int FOR_A_SHARD = 32;
 
   /** The recovery of a log deletes what a crash has left under a name that begins with "next-". */

@@ -26,13 +26,17 @@ public final class CombiningQueue<T> {
     this.turn = turn;
   }
 
-  /** Adds an item but does not write it, so a {@link #drain} must follow. May be called from any thread. */
+  /**
+   * Adds an item but does not write it, so a {@link #drain} must follow. May be called from any
+   * thread.
+   */
   public void add(T item) {
     items.add(item);
   }
 
   /**
-   * Runs a turn. If another thread is running turns, that thread runs one more instead. May be called from any thread.
+   * Runs a turn. If another thread is running turns, that thread runs one more instead. May be
+   * called from any thread.
    */
   public void drain() {
     if (wanted.getAndIncrement() == 0) {
@@ -80,7 +84,10 @@ public final class CombiningQueue<T> {
     return items.poll();
   }
 
-  /** The items that were added but not polled yet. They may change meanwhile. May be called from any thread. */
+  /**
+   * The items that were added but not polled yet. They may change meanwhile. May be called from any
+   * thread.
+   */
   public Iterable<T> waiting() {
     return items;
   }

@@ -54,8 +54,8 @@ public record FailureStatus(
   }
 
   /**
-   * Loads the classes that send and read a failure, which costs 0.1 s of CPU time. Otherwise
-   * the first failure would pay for it, often during a failover.
+   * Loads the classes that send and read a failure, which costs 0.1 s of CPU time. Otherwise the
+   * first failure would pay for it, often during a failover.
    */
   public static void load() {
     read(ofWrite(Failure.NOT_LEADER, "").withMetadata(Map.of(DOMAIN, "")).toAnswer());

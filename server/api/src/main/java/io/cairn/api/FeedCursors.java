@@ -72,7 +72,9 @@ public final class FeedCursors {
     List<FeedPosition> places = new ArrayList<>();
     for (FeedPlace place : wire.getPlacesList()) {
       Range keys =
-          place.hasStart() ? Positions.range(place.getStart(), place.getEnd()) : FeedPosition.UNNAMED;
+          place.hasStart()
+              ? Positions.range(place.getStart(), place.getEnd())
+              : FeedPosition.UNNAMED;
       if ((place.getShard() | place.getEpoch() | place.getOffset()) < 0
           || (place.hasStart() && keys.isEmpty())) {
         return null;

@@ -21,7 +21,10 @@ public final class ItemCounter {
   /** The approximate heap of an item, without the content of its keys and values. */
   public static final int ITEM_BYTES = 128;
 
-  /** The number of items that an unknown field counts as, because the parser keeps it in a tree of lists. */
+  /**
+   * The number of items that an unknown field counts as, because the parser keeps it in a tree of
+   * lists.
+   */
   private static final int ITEMS_OF_UNKNOWN_FIELD = 3;
 
   private static final int MAX_DEPTH = 32;

@@ -33,7 +33,10 @@ public final class Positions {
     return new Span(range(seen.getStart(), seen.getEnd()), bound(seen));
   }
 
-  /** The numbers are unsigned on the wire. Numbers that no log can reach are treated as the largest one. */
+  /**
+   * The numbers are unsigned on the wire. Numbers that no log can reach are treated as the largest
+   * one.
+   */
   public static Bound bound(Seen seen) {
     return new Bound(seen.getShard(), saturated(seen.getEpoch()), saturated(seen.getOffset()));
   }

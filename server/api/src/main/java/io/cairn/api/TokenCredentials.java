@@ -62,7 +62,10 @@ public final class TokenCredentials extends CallCredentials {
     }
   }
 
-  /** Decides by the host name rather than the connection, because a connection to loopback may lead to a proxy. */
+  /**
+   * Decides by the host name rather than the connection, because a connection to loopback may lead
+   * to a proxy.
+   */
   private boolean mayTravelInClearTo(String address) {
     if (insecure) {
       return true;

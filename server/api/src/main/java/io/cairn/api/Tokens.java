@@ -11,7 +11,10 @@ import java.util.Base64;
 import java.util.HexFormat;
 import java.util.regex.Pattern;
 
-/** Creates, hashes and sends the tokens that authenticate users. Internal: for Cairn's own modules only. */
+/**
+ * Creates, hashes and sends the tokens that authenticate users. Internal: for Cairn's own modules
+ * only.
+ */
 public final class Tokens {
   public static final Metadata.Key<String> HEADER =
       Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);

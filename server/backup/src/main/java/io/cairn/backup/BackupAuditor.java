@@ -14,7 +14,8 @@ import java.util.concurrent.FutureTask;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The background work of {@code follow} that reads whole backup runs: it verifies the runs that are being continued, and then deletes old runs. It has its own thread.
+ * The background work of {@code follow} that reads whole backup runs: it verifies the runs that are
+ * being continued, and then deletes old runs. It has its own thread.
  */
 final class BackupAuditor implements AutoCloseable {
   private final Map<String, BadFileException> damage = new ConcurrentHashMap<>();

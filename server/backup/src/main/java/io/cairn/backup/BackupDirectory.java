@@ -3,9 +3,9 @@ package io.cairn.backup;
 import com.google.common.collect.Lists;
 import io.cairn.backup.BackupListener.Meter;
 import io.cairn.backup.BackupListener.Stage;
+import io.cairn.backup.files.BackupOrigin;
 import io.cairn.backup.files.BadFileException;
 import io.cairn.backup.files.Gap;
-import io.cairn.backup.files.BackupOrigin;
 import io.cairn.backup.files.Run;
 import io.cairn.backup.files.Run.CutFile;
 import io.cairn.backup.files.RunReader;
@@ -35,8 +35,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A directory or bucket of backups. It decides which cluster the backups belong to, which run continues, which restore point (<i>cut</i>) is restored, what a cut lacks, and what may be deleted. No other class lists, begins or
- * deletes runs. Other processes use the same files, so it deletes only after a fresh listing.
+ * A directory or bucket of backups. It decides which cluster the backups belong to, which run
+ * continues, which restore point (<i>cut</i>) is restored, what a cut lacks, and what may be
+ * deleted. No other class lists, begins or deletes runs. Other processes use the same files, so it
+ * deletes only after a fresh listing.
  */
 public final class BackupDirectory implements AutoCloseable {
 
@@ -135,7 +137,8 @@ public final class BackupDirectory implements AutoCloseable {
   }
 
   /**
-   * Refuses a directory of another cluster. After a disaster, a backup job that still runs would otherwise make the new, empty cluster the newest backup, and later delete the good ones.
+   * Refuses a directory of another cluster. After a disaster, a backup job that still runs would
+   * otherwise make the new, empty cluster the newest backup, and later delete the good ones.
    */
   void refuseOtherCluster(Catalog catalog, Predicate<BackupOrigin> isOwn) throws IOException {
     if (catalog.newest().filter(cut -> !isOwn.test(cut.origin())).isPresent()) {
@@ -460,7 +463,10 @@ public final class BackupDirectory implements AutoCloseable {
     }
   }
 
-  /** Gives a hold with a future date the present time. Its reader may be alive, so the hold is not deleted, but begins to age. */
+  /**
+   * Gives a hold with a future date the present time. Its reader may be alive, so the hold is not
+   * deleted, but begins to age.
+   */
   private void redateHolds(Run run, BackupRetention retention) throws IOException {
     for (String hold : retention.futureHolds(run)) {
       target.create(run.newHoldName(retention.latestMillis()), EMPTY);

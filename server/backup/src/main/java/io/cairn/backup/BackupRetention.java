@@ -21,7 +21,10 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/** Decides which runs of a {@link BackupDirectory} are older than the retention period and no longer needed. */
+/**
+ * Decides which runs of a {@link BackupDirectory} are older than the retention period and no longer
+ * needed.
+ */
 final class BackupRetention {
 
   private static final long HOUR_MILLIS = Duration.ofHours(1).toMillis();
@@ -75,7 +78,8 @@ final class BackupRetention {
   }
 
   /**
-   * Finds the outdated runs. A run's age is the sum of the intervals between the runs since. A clock jump cannot be told from a pause in the backups, so either counts as one usual interval.
+   * Finds the outdated runs. A run's age is the sum of the intervals between the runs since. A
+   * clock jump cannot be told from a pause in the backups, so either counts as one usual interval.
    */
   private void findOutdated() {
     long[] steps = new long[ends.size()];
@@ -116,7 +120,10 @@ final class BackupRetention {
         : catalog.nowMillis() - end > keepMillis;
   }
 
-  /** True if a reader holds the run, and the hold is too recent to assume that the reader was killed. */
+  /**
+   * True if a reader holds the run, and the hold is too recent to assume that the reader was
+   * killed.
+   */
   boolean isHeld(Run run) {
     return run.holds().values().stream()
         .anyMatch(millis -> millis + HOLD_MILLIS > surelyPastMillis);
@@ -137,8 +144,8 @@ final class BackupRetention {
   }
 
   /**
-   * Returns the candidates for deletion that are not the last remaining way to recover some data, oldest first. If there is a candidate, it
-   * reads the runs that are to remain.
+   * Returns the candidates for deletion that are not the last remaining way to recover some data,
+   * oldest first. If there is a candidate, it reads the runs that are to remain.
    */
   List<Run> spare(Predicate<Run> isCandidate, int leastRuns)
       throws IOException, InterruptedException {

@@ -23,8 +23,9 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * One listing of a backup directory, with its restore points (<i>cuts</i>) in the order in which they were stored. It reads only a
- * few cuts of each run, because a bucket may have tens of thousands.
+ * One listing of a backup directory, with its restore points (<i>cuts</i>) in the order in which
+ * they were stored. It reads only a few cuts of each run, because a bucket may have tens of
+ * thousands.
  */
 public final class Catalog {
 
@@ -61,7 +62,10 @@ public final class Catalog {
     }
   }
 
-  /** Finds the cuts' numbers. They rise within a run, so the numbers at both ends of a range often determine all between them. */
+  /**
+   * Finds the cuts' numbers. They rise within a run, so the numbers at both ends of a range often
+   * determine all between them.
+   */
   private void findNumbers(List<CutFile> stretch) throws IOException {
     int last = stretch.size() - 1;
     long low = describe(stretch.getFirst()).map(StoredCut::number).orElse(-1L);

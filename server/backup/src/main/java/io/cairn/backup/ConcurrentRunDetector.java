@@ -9,8 +9,12 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Detects that another process has stored a restore point (<i>cut</i>) in the directory since it was listed. This takes a few requests, however many files there are. <p>Writers begin new runs or continue the newest, so each check covers those. Only a writer that was paused for long adds to an older run, so the older runs are checked in rotation. Until its turn, cuts of
- * the two writers may have the same number, and are then ordered by their times.
+ * Detects that another process has stored a restore point (<i>cut</i>) in the directory since it
+ * was listed. This takes a few requests, however many files there are.
+ *
+ * <p>Writers begin new runs or continue the newest, so each check covers those. Only a writer that
+ * was paused for long adds to an older run, so the older runs are checked in rotation. Until its
+ * turn, cuts of the two writers may have the same number, and are then ordered by their times.
  */
 final class ConcurrentRunDetector {
   /** A second {@code follow} and a {@code create} may share a directory with this writer. */

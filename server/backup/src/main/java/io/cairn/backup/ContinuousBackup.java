@@ -18,7 +18,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Continuous backup, as in {@code cairn backup follow}: stores every change of a cluster. It records up to two runs at a time. The current run gets restore points (<i>cuts</i>) until the next one has copied all keys and has a cut of its own. One thread calls {@link #step()} in a loop, while a {@link BackupAuditor} verifies whole runs in the background.
+ * Continuous backup, as in {@code cairn backup follow}: stores every change of a cluster. It
+ * records up to two runs at a time. The current run gets restore points (<i>cuts</i>) until the
+ * next one has copied all keys and has a cut of its own. One thread calls {@link #step()} in a
+ * loop, while a {@link BackupAuditor} verifies whole runs in the background.
  */
 public final class ContinuousBackup implements AutoCloseable {
 
@@ -57,7 +60,10 @@ public final class ContinuousBackup implements AutoCloseable {
   private boolean isWaiting;
 
   public ContinuousBackup(
-      BackupDirectory directory, CairnClient client, CutCoordinator cutCoordinator, Schedule schedule) {
+      BackupDirectory directory,
+      CairnClient client,
+      CutCoordinator cutCoordinator,
+      Schedule schedule) {
     this.directory = directory;
     this.source = new SourceCluster(client, cutCoordinator, directory);
     this.schedule = schedule;

@@ -27,8 +27,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * Takes {@linkplain Cut cuts}, the consistent restore points of a cluster, through {@code Cluster/Cut}. No write is paused until
- * all nodes that lead a shard have answered once. Not thread-safe.
+ * Takes {@linkplain Cut cuts}, the consistent restore points of a cluster, through {@code
+ * Cluster/Cut}. No write is paused until all nodes that lead a shard have answered once. Not
+ * thread-safe.
  */
 public final class CutCoordinator implements AutoCloseable {
   private static final long DEADLINE_SECONDS = 10;

@@ -1,6 +1,9 @@
 package io.cairn.backup;
 
-/** Thrown if an attempt to take a restore point has failed. The message is a sentence for the operator. */
+/**
+ * Thrown if an attempt to take a restore point has failed. The message is a sentence for the
+ * operator.
+ */
 public final class CutDroppedException extends Exception {
   private static final long serialVersionUID = 1;
 

@@ -23,7 +23,9 @@ import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
 /**
- * The keys that a restore point has in a {@code CutSelection}, each with its last value. After {@link #verify}, several threads (<i>lanes</i>) read them from the backup, each one shard at a time.
+ * The keys that a restore point has in a {@code CutSelection}, each with its last value. After
+ * {@link #verify}, several threads (<i>lanes</i>) read them from the backup, each one shard at a
+ * time.
  */
 final class CutKeys implements AutoCloseable {
 

@@ -9,8 +9,8 @@ import io.cairn.client.CloseableIterator;
 import io.cairn.client.KeyRange;
 import io.cairn.client.ScanOptions;
 import io.cairn.client.WatchOptions;
-import io.cairn.replication.core.position.Frontier.Span;
 import io.cairn.replication.core.position.FeedPosition;
+import io.cairn.replication.core.position.Frontier.Span;
 import io.cairn.replication.core.record.KeySelection.Range;
 import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.DescribeResponse;
@@ -99,7 +99,8 @@ final class Destination {
   boolean wouldLowerVersions(List<Span> cut) {
     try (Changes changes = client.watch(WatchOptions.in(keys).keysOnly())) {
       ByteString cursor = ByteString.copyFrom(changes.next().cursor());
-      for (FeedPosition place : Objects.requireNonNull(FeedCursors.readOrNull(cursor)).cursor().places()) {
+      for (FeedPosition place :
+          Objects.requireNonNull(FeedCursors.readOrNull(cursor)).cursor().places()) {
         for (Span span : cut) {
           boolean sharesKeys = !place.namesKeys() || place.keys().overlaps(span.keys());
           if (sharesKeys && place.bound().offset() < span.bound().offset()) {

@@ -1,7 +1,7 @@
 package io.cairn.backup;
 
-import io.cairn.backup.files.Gap;
 import io.cairn.backup.files.BackupOrigin;
+import io.cairn.backup.files.Gap;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection.Range;
 import java.time.Duration;

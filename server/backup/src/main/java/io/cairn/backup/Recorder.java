@@ -24,7 +24,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores a change feed as one backup run. Once all existing keys are copied, it takes restore points (<i>cuts</i>), and stores each one when the feed has delivered all its changes. One thread calls {@link #step} in a loop.
+ * Stores a change feed as one backup run. Once all existing keys are copied, it takes restore
+ * points (<i>cuts</i>), and stores each one when the feed has delivered all its changes. One thread
+ * calls {@link #step} in a loop.
  */
 final class Recorder implements AutoCloseable {
 

@@ -42,7 +42,11 @@ final class RemainingWrites {
    * @param leastVersion a key with a lower version is written again
    */
   RemainingWrites(
-      CairnClient client, RestoreWriter restoreWriter, Range keys, KeySelection replaced, long leastVersion) {
+      CairnClient client,
+      RestoreWriter restoreWriter,
+      Range keys,
+      KeySelection replaced,
+      long leastVersion) {
     this.client = client;
     this.restoreWriter = restoreWriter;
     this.replaced = replaced;
@@ -97,7 +101,8 @@ final class RemainingWrites {
         }
         KeyValue entry = scan.next();
         VersionedValue live = entry.value();
-        long expiresMillis = live.ttlMillis() == 0 ? 0 : restoreWriter.nowMillis() + live.ttlMillis();
+        long expiresMillis =
+            live.ttlMillis() == 0 ? 0 : restoreWriter.nowMillis() + live.ttlMillis();
         page.add(StoredChange.entry(entry.key(), live.value(), live.version(), expiresMillis));
         bytes += ENTRY_BYTES + page.getLast().bytes();
       }

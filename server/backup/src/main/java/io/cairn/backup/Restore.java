@@ -6,9 +6,9 @@ import io.cairn.backup.BackupDirectory.Choice;
 import io.cairn.backup.BackupDirectory.Hold;
 import io.cairn.backup.BackupListener.Meter;
 import io.cairn.backup.BackupListener.Stage;
+import io.cairn.backup.files.BackupOrigin;
 import io.cairn.backup.files.BadFileException;
 import io.cairn.backup.files.Gap;
-import io.cairn.backup.files.BackupOrigin;
 import io.cairn.backup.files.StoredCut;
 import io.cairn.backup.legacy.Migration;
 import io.cairn.client.CairnClient;
@@ -27,9 +27,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Restores one restore point (<i>cut</i>), in two steps. {@link #plan} chooses the cut, checks its files, counts its
- * keys, and changes no key. {@link #write} then reads the files again, shard by shard, and changes
- * the cluster.
+ * Restores one restore point (<i>cut</i>), in two steps. {@link #plan} chooses the cut, checks its
+ * files, counts its keys, and changes no key. {@link #write} then reads the files again, shard by
+ * shard, and changes the cluster.
  */
 public final class Restore implements AutoCloseable {
 

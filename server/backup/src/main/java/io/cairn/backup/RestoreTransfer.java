@@ -20,7 +20,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the keys of a verified restore point, and writes them to the cluster under their new names, several shards at once.
+ * Counts the keys of a verified restore point, and writes them to the cluster under their new
+ * names, several shards at once.
  */
 final class RestoreTransfer {
 
@@ -98,7 +99,11 @@ final class RestoreTransfer {
     cut.inLanes(left -> {
       try (RestoreWriter restoreWriter = replays.get()) {
         for (Integer shard = left.poll(); shard != null; shard = left.poll()) {
-          write(shard, restoreWriter, continues ? remainder(shards.get(shard), restoreWriter) : null, meter);
+          write(
+              shard,
+              restoreWriter,
+              continues ? remainder(shards.get(shard), restoreWriter) : null,
+              meter);
         }
         restoreWriter.finish();
       }
@@ -110,10 +115,15 @@ final class RestoreTransfer {
     KeySelection replaced =
         KeySelection.of(selection.covered().ranges().stream().map(request::moved).toList());
     long leastVersion = request.comparesVersions() ? shard.bound().offset() : 0;
-    return new RemainingWrites(client, restoreWriter, request.moved(shard.keys()), replaced, leastVersion);
+    return new RemainingWrites(
+        client, restoreWriter, request.moved(shard.keys()), replaced, leastVersion);
   }
 
-  private void write(int shard, RestoreWriter restoreWriter, @Nullable RemainingWrites remainingWrites, Meter meter)
+  private void write(
+      int shard,
+      RestoreWriter restoreWriter,
+      @Nullable RemainingWrites remainingWrites,
+      Meter meter)
       throws IOException, InterruptedException {
     read(
         shard,

@@ -27,7 +27,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the keys of a restore to a cluster through a {@link BulkWriter}, and waits while the cluster temporarily refuses them. Every write is fenced by the restore's lease. One thread calls it, and the writer reports failed batches on another.
+ * Writes the keys of a restore to a cluster through a {@link BulkWriter}, and waits while the
+ * cluster temporarily refuses them. Every write is fenced by the restore's lease. One thread calls
+ * it, and the writer reports failed batches on another.
  */
 final class RestoreWriter implements AutoCloseable {
 
@@ -170,7 +172,8 @@ final class RestoreWriter implements AutoCloseable {
       read(note::checkLease);
       return true;
     }
-    if (!mayRepeat(refusal) || failedBatch.failedNanos() - failedBatch.beganNanos() > TIMEOUT_NANOS) {
+    if (!mayRepeat(refusal)
+        || failedBatch.failedNanos() - failedBatch.beganNanos() > TIMEOUT_NANOS) {
       return false;
     }
     if (failedBatch.repetitions() == 0) {

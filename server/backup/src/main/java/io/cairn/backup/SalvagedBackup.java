@@ -2,8 +2,8 @@ package io.cairn.backup;
 
 import io.cairn.backup.BackupListener.Meter;
 import io.cairn.backup.BackupListener.Stage;
-import io.cairn.backup.files.Gap;
 import io.cairn.backup.files.BackupOrigin;
+import io.cairn.backup.files.Gap;
 import io.cairn.backup.files.RunWriter;
 import io.cairn.backup.files.StoredChange;
 import io.cairn.backup.stopped.Salvage;
@@ -14,7 +14,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Makes a backup with one restore point from the data directories of stopped nodes, as in {@code cairn backup salvage}.
+ * Makes a backup with one restore point from the data directories of stopped nodes, as in {@code
+ * cairn backup salvage}.
  */
 public final class SalvagedBackup implements Salvage.Sink {
 

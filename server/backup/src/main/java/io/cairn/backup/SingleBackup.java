@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Makes a backup with one restore point while the cluster serves, as in {@code cairn backup create}. */
+/**
+ * Makes a backup with one restore point while the cluster serves, as in {@code cairn backup
+ * create}.
+ */
 public final class SingleBackup {
 
   /** A cut that is stored, and the size of its run. */
@@ -25,7 +28,8 @@ public final class SingleBackup {
   private final BackupDirectory directory;
   private final SourceCluster source;
 
-  public SingleBackup(BackupDirectory directory, CairnClient client, CutCoordinator cutCoordinator) {
+  public SingleBackup(
+      BackupDirectory directory, CairnClient client, CutCoordinator cutCoordinator) {
     this.directory = directory;
     this.source = new SourceCluster(client, cutCoordinator, directory);
   }
@@ -84,7 +88,10 @@ public final class SingleBackup {
     }
   }
 
-  /** Estimates the number of keys. The node may have only some of the shards, so the rest is extrapolated. */
+  /**
+   * Estimates the number of keys. The node may have only some of the shards, so the rest is
+   * extrapolated.
+   */
   private static long estimatedKeys(CairnClient client) {
     List<ShardStatus> shards = client.status().getShardsList();
     double keys = shards.stream().mapToLong(ShardStatus::getEstimatedKeys).average().orElse(0);

@@ -2,8 +2,8 @@ package io.cairn.backup;
 
 import io.cairn.api.Failure;
 import io.cairn.api.Positions;
-import io.cairn.backup.files.Gap;
 import io.cairn.backup.files.BackupOrigin;
+import io.cairn.backup.files.Gap;
 import io.cairn.backup.files.RunWriter;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnException;

@@ -7,11 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchIOException;
 
+import io.cairn.backup.files.BackupOrigin;
 import io.cairn.backup.files.DirectoryTarget;
 import io.cairn.backup.files.FakeBucket;
 import io.cairn.backup.files.FakeTarget;
 import io.cairn.backup.files.Gap;
-import io.cairn.backup.files.BackupOrigin;
 import io.cairn.backup.files.RefusingBucket;
 import io.cairn.backup.files.Run;
 import io.cairn.backup.files.RunWriter;

@@ -24,7 +24,8 @@ class ComingFromTest {
     List<String> theirs = page.blocks("Java");
     assertThat(ours).hasSize(1);
     assertThat(theirs).hasSize(1);
-    assertThat(ours.getFirst().lines().count()).isLessThanOrEqualTo(theirs.getFirst().lines().count());
+    assertThat(ours.getFirst().lines().count())
+        .isLessThanOrEqualTo(theirs.getFirst().lines().count());
 
     String classPath = System.getProperty("java.class.path");
     JavaSample.compile(

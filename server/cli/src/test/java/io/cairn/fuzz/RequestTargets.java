@@ -18,7 +18,8 @@ import java.util.Map;
 
 /** Fuzz targets for the parsers of client requests. */
 final class RequestTargets {
-  private static final RequestValidator CHECKS = new RequestValidator(TestNodes.load(Map.of()).limits());
+  private static final RequestValidator CHECKS =
+      new RequestValidator(TestNodes.load(Map.of()).limits());
 
   private RequestTargets() {}
 

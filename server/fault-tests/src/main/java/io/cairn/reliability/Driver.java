@@ -106,7 +106,8 @@ public final class Driver {
             .map(name -> name.equals("all") ? "cluster,rolling-restart" : name)
             .collect(
                 Collectors.partitioningBy(
-                    name -> Table.matching(name).getFirst().isCompanion(), Collectors.joining(",")));
+                    name -> Table.matching(name).getFirst().isCompanion(),
+                    Collectors.joining(",")));
     if ("".equals(names.get(false))) {
       throw new IllegalArgumentException("reshape and backup run beside faults: name one too.");
     }

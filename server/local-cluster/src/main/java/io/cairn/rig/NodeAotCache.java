@@ -61,7 +61,8 @@ final class NodeAotCache {
         LocalNodes.cluster("training", 3, Path.of(args[0]), small).stream()
             .map(own -> CairnNode.start(NodeConfigLoader.load(own, Map.of(), null).config()))
             .toList();
-    try (CairnClient client = CairnClient.connect("127.0.0.1:" + nodes.getFirst().ports().client())) {
+    try (CairnClient client =
+        CairnClient.connect("127.0.0.1:" + nodes.getFirst().ports().client())) {
       Waits.until(Duration.ofMinutes(5), 50, () -> LocalCluster.isInSync(client.describe(), 3));
       DistributedKVStore store = DistributedKVStore.over(client);
       store.put("key", "value");

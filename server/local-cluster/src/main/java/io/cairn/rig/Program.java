@@ -13,7 +13,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The command that runs a node. Tests vary it to use network namespaces, faulty disks or other releases. */
+/**
+ * The command that runs a node. Tests vary it to use network namespaces, faulty disks or other
+ * releases.
+ */
 @FunctionalInterface
 public interface Program {
   /** Returns a new command for each start. The node's settings are appended to it as flags. */

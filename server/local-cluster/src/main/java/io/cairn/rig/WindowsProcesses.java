@@ -7,7 +7,10 @@ import com.sun.jna.Pointer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The Windows equivalents of the signals and shell commands that control processes elsewhere. For 64-bit Windows only. */
+/**
+ * The Windows equivalents of the signals and shell commands that control processes elsewhere. For
+ * 64-bit Windows only.
+ */
 public final class WindowsProcesses {
   /** PROCESS_TERMINATE, PROCESS_SET_QUOTA and PROCESS_SUSPEND_RESUME. */
   private static final int RIGHTS = 0x1 | 0x100 | 0x800;

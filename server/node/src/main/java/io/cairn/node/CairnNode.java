@@ -79,7 +79,8 @@ public final class CairnNode implements AutoCloseable {
   private final NettyTransport transport;
   private final long startedNanos = System.nanoTime();
   private final FailStop failStop = new FailStop(this::onFailure);
-  private final HealthReporter healthReporter = new HealthReporter(failStop, this::shards, this::cluster);
+  private final HealthReporter healthReporter =
+      new HealthReporter(failStop, this::shards, this::cluster);
   private final HeapAccount heap;
   private final Admission admission;
   private final NodeMetrics metrics;
@@ -187,7 +188,15 @@ public final class CairnNode implements AutoCloseable {
         new PeriodicTasks(all, opened, config, MemoryPlan.ofThisProcess(config).writeBuffers());
     NodeView whole =
         new NodeView(
-            config, opened, secured, joined, all, periodicTasks, healthReporter, warnings, startedNanos);
+            config,
+            opened,
+            secured,
+            joined,
+            all,
+            periodicTasks,
+            healthReporter,
+            warnings,
+            startedNanos);
     view = whole;
     parts.add(periodicTasks::stopDiskWatch);
     parts.add(() -> periodicTasks.stopWithShards(parts.drainMillisLeft()));
@@ -199,10 +208,12 @@ public final class CairnNode implements AutoCloseable {
     parts.add(joined::disconnect);
     joined.start(all, periodicTasks, clientAddress(), started.commits());
     if (OpenNodeCheck.isNeeded(config)) {
-      parts.add(new OpenNodeCheck(config, securityMarkers, secured.access(), joined, failStop)::close);
+      parts.add(
+          new OpenNodeCheck(config, securityMarkers, secured.access(), joined, failStop)::close);
     }
     if (joined.isAlone()) {
-      ShardWaits.awaitServing(all, () -> SelfTest.checkWrites(opened.path()), periodicTasks::problems);
+      ShardWaits.awaitServing(
+          all, () -> SelfTest.checkWrites(opened.path()), periodicTasks::problems);
     }
     if (!failStop.hasFailed()) {
       healthReporter.onServing();

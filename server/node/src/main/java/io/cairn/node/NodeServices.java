@@ -11,8 +11,8 @@ import io.cairn.node.forward.Forwarder;
 import io.cairn.node.kv.KvService;
 import io.cairn.node.kv.commit.Commits;
 import io.cairn.node.kv.expiry.Expiry;
-import io.cairn.node.kv.read.SnapshotReadService;
 import io.cairn.node.kv.read.ReadPool;
+import io.cairn.node.kv.read.SnapshotReadService;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.request.Answers;
 import io.cairn.node.request.CallContext;
@@ -103,7 +103,13 @@ final class NodeServices {
     Forwarder forwarder = new Forwarder(callContext, self, metrics, failStop);
     KvService kv =
         new KvService(
-            callContext, pool, metrics, config, commits, forwarder, cluster.backupNotes()::holdsLease);
+            callContext,
+            pool,
+            metrics,
+            config,
+            commits,
+            forwarder,
+            cluster.backupNotes()::holdsLease);
     ChangeFeedService feed =
         new ChangeFeedService(callContext, node.identity(), config, metrics, failStop);
     parts.add(new Expiry(shards, metrics)::close);
@@ -126,7 +132,8 @@ final class NodeServices {
         feed.dismissPlainStubs(reasons.getFirst());
       }
     });
-    SnapshotReadService snapshotReads = new SnapshotReadService(forwarder, pool, metrics, config.limits());
+    SnapshotReadService snapshotReads =
+        new SnapshotReadService(forwarder, pool, metrics, config.limits());
     localServer =
         new LocalServer(
             services(kv, snapshotReads, feed, service, node.healthReporter()),
@@ -157,7 +164,8 @@ final class NodeServices {
         thread,
         JvmPauses.PERIOD_MILLIS,
         PAUSE_PERIODS_AT_REST,
-        slept -> pauses.onTimer(System.nanoTime(), idleTimers.isResting() ? PAUSE_PERIODS_AT_REST : 1));
+        slept ->
+            pauses.onTimer(System.nanoTime(), idleTimers.isResting() ? PAUSE_PERIODS_AT_REST : 1));
     return thread;
   }
 

@@ -72,7 +72,9 @@ final class BlockingCalls {
     return causeOf(failure) instanceof CairnException failed && failed.reason() == reason;
   }
 
-  /** True if the store is slow or away. False if it refuses the call, for example for permissions. */
+  /**
+   * True if the store is slow or away. False if it refuses the call, for example for permissions.
+   */
   static boolean isOutage(Throwable failure) {
     return causeOf(failure) instanceof CairnException failed
         ? failed.reason().isRetryable() || failed.outcomeUnknown()

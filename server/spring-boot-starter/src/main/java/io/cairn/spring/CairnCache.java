@@ -174,7 +174,8 @@ final class CairnCache implements Cache {
         .handle((seen, failure) -> {
           isSilent = failure != null && BlockingCalls.isOutage(failure);
           if (failure != null) {
-            if (!BlockingCalls.isOutage(failure) && !BlockingCalls.has(failure, Failure.KEY_TOO_LARGE)) {
+            if (!BlockingCalls.isOutage(failure)
+                && !BlockingCalls.has(failure, Failure.KEY_TOO_LARGE)) {
               throw new CompletionException(BlockingCalls.causeOf(failure));
             }
             content.warn("cannot read an entry, and reports a miss", failure);
@@ -190,7 +191,8 @@ final class CairnCache implements Cache {
     CacheKey stored = content.keyOrNull(key);
     return stored == null || !client.mayBlock()
         ? new Lookup(null, null)
-        : BlockingCalls.await(hitOrClaim(stored, BlockingCalls.await(tryRead(stored, entries::readValue))));
+        : BlockingCalls.await(
+            hitOrClaim(stored, BlockingCalls.await(tryRead(stored, entries::readValue))));
   }
 
   CompletableFuture<Lookup> lookUpAsync(Object key) {
@@ -332,7 +334,8 @@ final class CairnCache implements Cache {
                         .whenComplete(this::warnIfNotStored)
                         .exceptionallyCompose(failure -> entries.evict(place)));
     if (!isSilent && waitsForWrites()) {
-      Throwable failure = BlockingCalls.within(deadline, write).handle((done, failed) -> failed).join();
+      Throwable failure =
+          BlockingCalls.within(deadline, write).handle((done, failed) -> failed).join();
       if (failure != null && !BlockingCalls.isOutage(failure)) {
         await(write); // throws it
       }

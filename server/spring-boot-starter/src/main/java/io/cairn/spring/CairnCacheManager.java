@@ -103,6 +103,8 @@ public final class CairnCacheManager implements CacheManager, DisposableBean {
   public void destroy() {
     CompletableFuture<?>[] writes =
         caches.values().stream().map(CairnCache::writesEnded).toArray(CompletableFuture<?>[]::new);
-    BlockingCalls.within(deadline, CompletableFuture.allOf(writes)).handle((done, late) -> true).join();
+    BlockingCalls.within(deadline, CompletableFuture.allOf(writes))
+        .handle((done, late) -> true)
+        .join();
   }
 }

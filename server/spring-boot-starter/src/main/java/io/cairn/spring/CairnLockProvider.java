@@ -51,7 +51,8 @@ public final class CairnLockProvider implements ExtensibleLockProvider {
   private Optional<SimpleLock> hold(LockConfiguration lock, byte[] holder, Condition condition) {
     BlockingCalls.requireMayBlock(client);
     Written written =
-        BlockingCalls.await(BlockingCalls.inTurn(() -> put(lock, holder, condition, lock.getLockAtMostUntil())));
+        BlockingCalls.await(
+            BlockingCalls.inTurn(() -> put(lock, holder, condition, lock.getLockAtMostUntil())));
     return written.done()
         ? Optional.of(new Held(lock, holder, written.version()))
         : Optional.empty();
@@ -86,7 +87,10 @@ public final class CairnLockProvider implements ExtensibleLockProvider {
     @Override
     protected void doUnlock() {
       CompletableFuture<?> released =
-          BlockingCalls.repeat(this::release, BlockingCalls::isOutage, left(lockConfiguration.getLockAtMostUntil()))
+          BlockingCalls.repeat(
+                  this::release,
+                  BlockingCalls::isOutage,
+                  left(lockConfiguration.getLockAtMostUntil()))
               .whenComplete((written, failure) -> {
                 if (failure != null) {
                   String name = Printable.line(lockConfiguration.getName());
@@ -94,7 +98,9 @@ public final class CairnLockProvider implements ExtensibleLockProvider {
                 }
               });
       if (client.mayBlock()) {
-        BlockingCalls.within(LONGEST_UNLOCK_WAIT, released).handle((written, failure) -> true).join();
+        BlockingCalls.within(LONGEST_UNLOCK_WAIT, released)
+            .handle((written, failure) -> true)
+            .join();
       }
     }
 

@@ -32,9 +32,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The canonical text (<i>form</i>) of the JDK's classes in a cache key, whose fields reflection cannot read. A form is built from a
- * class's specified accessors, because its serialized form and the names of its implementations
- * vary with the JDK and its time zone data. Some tags look like such names, but are constants.
+ * The canonical text (<i>form</i>) of the JDK's classes in a cache key, whose fields reflection
+ * cannot read. A form is built from a class's specified accessors, because its serialized form and
+ * the names of its implementations vary with the JDK and its time zone data. Some tags look like
+ * such names, but are constants.
  */
 final class ClosedParts {
 

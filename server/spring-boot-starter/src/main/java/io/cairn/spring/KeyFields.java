@@ -90,9 +90,7 @@ final class KeyFields {
   /** Returns the fields of an object without {@code equals}, or null if they are closed. */
   static @Nullable KeyFields allOrNull(Object part) {
     List<Shape> shapes = SHAPES.get(part.getClass());
-    return shapes.isEmpty()
-        ? null
-        : new KeyFields(shapes.getLast(), part, any -> false);
+    return shapes.isEmpty() ? null : new KeyFields(shapes.getLast(), part, any -> false);
   }
 
   Class<?> type() {

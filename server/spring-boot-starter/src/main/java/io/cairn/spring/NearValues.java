@@ -22,7 +22,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Values that a lenient {@code equals} might treat as equal to a given one, because it rounds a number or a time, or ignores the punctuation of a text.
+ * Values that a lenient {@code equals} might treat as equal to a given one, because it rounds a
+ * number or a time, or ignores the punctuation of a text.
  */
 final class NearValues {
 

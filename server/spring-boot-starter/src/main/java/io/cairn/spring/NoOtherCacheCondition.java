@@ -14,7 +14,8 @@ import org.springframework.core.type.AnnotatedTypeMetadata;
 import org.springframework.util.ClassUtils;
 
 /**
- * A condition that holds unless the program has chosen or configured another cache. A library on the class path does not count as a choice, because other libraries often bring it along.
+ * A condition that holds unless the program has chosen or configured another cache. A library on
+ * the class path does not count as a choice, because other libraries often bring it along.
  */
 final class NoOtherCacheCondition implements Condition {
 

@@ -16,7 +16,8 @@ import org.junit.jupiter.api.extension.ParameterResolver;
 import org.junit.platform.commons.support.AnnotationSupport;
 
 /**
- * The JUnit extension behind {@link CairnTest}. With {@code @RegisterExtension} it can be configured in code:
+ * The JUnit extension behind {@link CairnTest}. With {@code @RegisterExtension} it can be
+ * configured in code:
  *
  * <pre>{@code
  * @RegisterExtension

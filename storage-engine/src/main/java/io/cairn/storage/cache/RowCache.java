@@ -10,7 +10,8 @@ import java.util.concurrent.atomic.LongAdder;
 
 /**
  * The small records that were read lately, for all stores of a node. A key's hash chooses one of
- * several {@link RowRing}s, each with its own lock. {@link StoreRows} keeps the rows current. Thread-safe.
+ * several {@link RowRing}s, each with its own lock. {@link StoreRows} keeps the rows current.
+ * Thread-safe.
  */
 public final class RowCache {
   private static final int MAX_RINGS = 16;
@@ -28,8 +29,7 @@ public final class RowCache {
   private final LongAdder misses = new LongAdder();
 
   public RowCache(long bytes) {
-    int count =
-        Integer.highestOneBit(Math.clamp(bytes / MIN_RING_BYTES, 1, MAX_RINGS));
+    int count = Integer.highestOneBit(Math.clamp(bytes / MIN_RING_BYTES, 1, MAX_RINGS));
     rings = new RowRing[count];
     Arrays.setAll(rings, _ -> new RowRing(arena, Math.toIntExact(bytes / count)));
   }

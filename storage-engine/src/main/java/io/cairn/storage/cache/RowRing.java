@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One part of the {@link RowCache}: a ring of pages with rows, and their index. Both grow as they
- * are used. When the ring wraps around to a page, only the rows that were read since the previous pass are kept.
+ * are used. When the ring wraps around to a page, only the rows that were read since the previous
+ * pass are kept.
  *
  * <p>The index has buckets of eight slots. A slot is 0, or a row's hash and address. A key has at
  * most one slot, and a row without a slot is garbage. Callers hold this object's monitor.

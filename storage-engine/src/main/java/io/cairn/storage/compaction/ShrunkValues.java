@@ -24,7 +24,8 @@ import org.rocksdb.SstFileReaderIterator;
  * by the bytes that arrive, so it would keep such a file for ever. No counter shows them either, so
  * entries are sampled in proportion to their size, and compared with their key's present value.
  *
- * <p>One thread at a time may use it, between {@link RocksHandles#enter} and {@link RocksHandles#exit}.
+ * <p>One thread at a time may use it, between {@link RocksHandles#enter} and {@link
+ * RocksHandles#exit}.
  */
 final class ShrunkValues {
   private static final long MIN_FILE_BYTES = 1 << 20;

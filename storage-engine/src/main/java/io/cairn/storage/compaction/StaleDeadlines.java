@@ -23,7 +23,8 @@ import org.rocksdb.WriteBatch;
  * group, and tests the whole group only if that one is stale. Its reads therefore follow the amount
  * of garbage.
  *
- * <p>One thread at a time may use it, between {@link RocksHandles#enter} and {@link RocksHandles#exit}.
+ * <p>One thread at a time may use it, between {@link RocksHandles#enter} and {@link
+ * RocksHandles#exit}.
  */
 final class StaleDeadlines {
   private static final int GROUP = 64;

@@ -32,7 +32,8 @@ import org.rocksdb.RocksDBException;
 
 /**
  * Reads what is left of a closed store, in which any file may be damaged or missing. RocksDB sees
- * only links or copies in a scratch folder, so the store does not change. Only one thread may use it.
+ * only links or copies in a scratch folder, so the store does not change. Only one thread may use
+ * it.
  */
 public final class SalvageReader implements Closeable {
 

@@ -71,7 +71,8 @@ public final class StoreVerifier {
   }
 
   /**
-   * Double-checks a store that RocksDB has refused as damaged. RocksDB reports the same if it may not read a file, or has run out of descriptors.
+   * Double-checks a store that RocksDB has refused as damaged. RocksDB reports the same if it may
+   * not read a file, or has run out of descriptors.
    */
   private static boolean confirmsDamage(Path directory) {
     try {

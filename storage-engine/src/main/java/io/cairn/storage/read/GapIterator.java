@@ -19,7 +19,8 @@ import org.rocksdb.Snapshot;
  * stretch between two gaps gets its own RocksDB iterator, because only a bound stops one amid
  * deleted keys.
  *
- * <p>One thread at a time may use it, between {@link RocksHandles#enter} and {@link RocksHandles#exit}.
+ * <p>One thread at a time may use it, between {@link RocksHandles#enter} and {@link
+ * RocksHandles#exit}.
  */
 final class GapIterator implements AutoCloseable {
   /** A stretch without a key costs about as much as this many deleted keys. */

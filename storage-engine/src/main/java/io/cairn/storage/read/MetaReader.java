@@ -17,7 +17,8 @@ import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 
 /**
- * Reads the deadlines, the system entries and the clock from a store's column family {@code meta}. Thread-safe.
+ * Reads the deadlines, the system entries and the clock from a store's column family {@code meta}.
+ * Thread-safe.
  */
 public record MetaReader(RocksHandles handles) {
 

@@ -19,7 +19,10 @@ import org.rocksdb.RocksDBException;
  * written. Any thread may use it, between {@link RocksHandles#enter} and {@link RocksHandles#exit}.
  */
 public final class TombstoneGaps {
-  /** A gap with fewer entries in memory is not kept, because walking over them is faster than a seek. */
+  /**
+   * A gap with fewer entries in memory is not kept, because walking over them is faster than a
+   * seek.
+   */
   private static final int MIN_ENTRIES = 8;
 
   private final RocksHandles handles;

@@ -1,7 +1,8 @@
 package io.cairn.replication.core;
 
 /**
- * The intervals and timeouts of failure detection and of the controller, in ticks of 50 ms. The relations between them are checked when the class is loaded.
+ * The intervals and timeouts of failure detection and of the controller, in ticks of 50 ms. The
+ * relations between them are checked when the class is loaded.
  *
  * @param failureTicks the silence after which a process counts as failed
  * @param hintTicks the shorter timeout for a process that another node cannot reach
@@ -24,13 +25,22 @@ public record Timeouts(int failureTicks, int hintTicks, int planTicks) {
   /** The usual {@link #hintTicks}, which leaves time for a heartbeat in transit to arrive. */
   private static final int HINT_TICKS = 4;
 
-  /** A node that reports outdated metadata for this long is stuck, rather than just lagging behind Raft. */
+  /**
+   * A node that reports outdated metadata for this long is stuck, rather than just lagging behind
+   * Raft.
+   */
   public static final int BEHIND_TICKS = 2 * SECOND;
 
-  /** For this long after a controller has announced itself, a node believes that rather than its own Raft member. */
+  /**
+   * For this long after a controller has announced itself, a node believes that rather than its own
+   * Raft member.
+   */
   public static final int GOSSIP_TICKS = 2 * SECOND;
 
-  /** The minimum time between two campaigns for the same reason, so that the first Raft election can finish. */
+  /**
+   * The minimum time between two campaigns for the same reason, so that the first Raft election can
+   * finish.
+   */
   public static final int CAMPAIGN_AGAIN_TICKS = 3 * SECOND;
 
   /** The disk of a node that has been silent for this long is not compared with the others. */
@@ -63,7 +73,10 @@ public record Timeouts(int failureTicks, int hintTicks, int planTicks) {
 
   // Health probes
 
-  /** The grace period before lost contact fails a health probe. Without it, each failover would fail the probes of all nodes. */
+  /**
+   * The grace period before lost contact fails a health probe. Without it, each failover would fail
+   * the probes of all nodes.
+   */
   public static final int CONTACT_GRACE_TICKS = 2 * SECOND;
 
   /** A replica that has had all committed writes within this time keeps up with its leader. */
@@ -77,7 +90,10 @@ public record Timeouts(int failureTicks, int hintTicks, int planTicks) {
   /** A node without work or news for this long slows its timers down. */
   public static final int NODE_REST_TICKS = 6 * SECOND;
 
-  /** A node whose failure timeout or lag timeout is shorter never slows its timers, because it needs each tick on time. */
+  /**
+   * A node whose failure timeout or lag timeout is shorter never slows its timers, because it needs
+   * each tick on time.
+   */
   public static final int MIN_TIMEOUT_TO_REST_TICKS = SECOND;
 
   // Upgrades
@@ -159,7 +175,8 @@ public record Timeouts(int failureTicks, int hintTicks, int planTicks) {
   }
 
   /**
-   * Returns how long a leader must be short of CPU before leaderships are spread. A shorter shortage may come from a compaction or the JIT compiler.
+   * Returns how long a leader must be short of CPU before leaderships are spread. A shorter
+   * shortage may come from a compaction or the JIT compiler.
    */
   public int strainTicks() {
     return STRAIN_PLANS * planTicks;

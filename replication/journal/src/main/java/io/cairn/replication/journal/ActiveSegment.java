@@ -72,7 +72,10 @@ final class ActiveSegment implements AutoCloseable {
   /** The end of the pages that {@link #refresh} has written, or that hold records. */
   private long freshEnd;
 
-  /** No page before this position needs populating: either it is populated already, or large records are near. */
+  /**
+   * No page before this position needs populating: either it is populated already, or large records
+   * are near.
+   */
   private long populateFrom;
 
   /** The thread that has appended last. */
@@ -115,8 +118,7 @@ final class ActiveSegment implements AutoCloseable {
   }
 
   /**
-   * Creates a queue in a new directory and fsyncs all of its files. Deletes them if that
-   * fails.
+   * Creates a queue in a new directory and fsyncs all of its files. Deletes them if that fails.
    *
    * @throws IOException also if the disk is full
    */

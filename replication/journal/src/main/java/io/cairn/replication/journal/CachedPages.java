@@ -3,7 +3,9 @@ package io.cairn.replication.journal;
 import java.nio.MappedByteBuffer;
 
 /**
- * Checks whether the page cache still holds the preallocated zeros that a busy log is about to overwrite. One check then saves rewriting many pages. A wrong answer costs only time. Only the appending thread may use it.
+ * Checks whether the page cache still holds the preallocated zeros that a busy log is about to
+ * overwrite. One check then saves rewriting many pages. A wrong answer costs only time. Only the
+ * appending thread may use it.
  */
 final class CachedPages {
 
@@ -12,7 +14,10 @@ final class CachedPages {
   /** An answer is trusted this long, because the kernel may evict the pages at any time. */
   private static final long TRUSTED_NANOS = 500_000_000;
 
-  /** A log that is slower than this would not use up a checked window in time, so it makes no checks. */
+  /**
+   * A log that is slower than this would not use up a checked window in time, so it makes no
+   * checks.
+   */
   private static final long BUSY_NANOS = TRUSTED_NANOS / (WINDOW_BYTES / Disk.PAGE_BYTES);
 
   private final Disk disk;

@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
  * A replica's log: a directory of segments, each a Chronicle queue with one file.
  *
  * <p>For threads, see {@link ReplicaLog}. The log thread must never be interrupted, because an
- * interrupt closes the file that is being fsynced. Every failure is final: the log refuses all later
- * calls and never repeats an fsync. A full disk is not a failure: an append, a cut (truncation), a
- * reset or a trim first reserves its space, and is refused if there is none.
+ * interrupt closes the file that is being fsynced. Every failure is final: the log refuses all
+ * later calls and never repeats an fsync. A full disk is not a failure: an append, a cut
+ * (truncation), a reset or a trim first reserves its space, and is refused if there is none.
  *
  * <p>This class opens, reads and closes the log, and decides how much of it is kept. {@link
  * SegmentWriter} makes all changes. See docs/internals/log-format.md.
@@ -53,8 +53,7 @@ public final class ChronicleLog implements ReplicaLog {
         shared == null ? new LogMaintenance(directory, options.retentionBytes(), disk) : shared;
     durableMark = DurableMark.create(directory, disk);
     allocator = new SegmentAllocator(directory, options, disk, maintenance, failure);
-    writer =
-        new SegmentWriter(directory, disk, journal, allocator, durableMark, failure, segments);
+    writer = new SegmentWriter(directory, disk, journal, allocator, durableMark, failure, segments);
   }
 
   /**

@@ -9,10 +9,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The logs whose open segment may lack records that only the {@link SharedJournal} had. Thread-safe.
+ * The logs whose open segment may lack records that only the {@link SharedJournal} had.
+ * Thread-safe.
  *
- * <p>While the old journal exists, each start checks it again, so a transient error leaves no trace.
- * Before it is deleted, each of these logs gets a note in its directory.
+ * <p>While the old journal exists, each start checks it again, so a transient error leaves no
+ * trace. Before it is deleted, each of these logs gets a note in its directory.
  */
 final class IncompleteLogs {
   static final String NOTE = "incomplete";

@@ -15,7 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The background work that all logs of a node share: the threads of their {@link SegmentAllocator}s, the measurement of free space, and the allotment of retention and preallocated space. Thread-safe.
+ * The background work that all logs of a node share: the threads of their {@link
+ * SegmentAllocator}s, the measurement of free space, and the allotment of retention and
+ * preallocated space. Thread-safe.
  */
 final class LogMaintenance implements AutoCloseable {
   static final String THREAD_PREFIX = "cairn-log-files-";
@@ -25,7 +27,9 @@ final class LogMaintenance implements AutoCloseable {
   /** Few, because after a failover hundreds of logs have work, and heartbeats need a processor. */
   private static final int THREADS = 3;
 
-  /** A log keeps this many bytes before this end position, and everything that it has written since. */
+  /**
+   * A log keeps this many bytes before this end position, and everything that it has written since.
+   */
   private record Claim(SegmentList.End end, long bytes) {}
 
   private final Path directory;
@@ -34,7 +38,10 @@ final class LogMaintenance implements AutoCloseable {
 
   private final ScheduledThreadPoolExecutor threads;
 
-  /** Ticks on its own thread, because a timer in a pool of several threads wakes two of them each time. */
+  /**
+   * Ticks on its own thread, because a timer in a pool of several threads wakes two of them each
+   * time.
+   */
   private final ScheduledThreadPoolExecutor clock =
       new ScheduledThreadPoolExecutor(
           1, work -> newThread(work, "cairn-log-clock"), new ThreadPoolExecutor.DiscardPolicy());
@@ -100,7 +107,10 @@ final class LogMaintenance implements AutoCloseable {
     return shares.join();
   }
 
-  /** Returns how much a log may preallocate. If there are other logs, that is a quarter of the space that they leave. */
+  /**
+   * Returns how much a log may preallocate. If there are other logs, that is a quarter of the space
+   * that they leave.
+   */
   long roomAhead(long limitBytes, long ownBytes) {
     return shares.count() == 1 ? limitBytes : (limitBytes - aheadBytes.get() + ownBytes) / 4;
   }

@@ -168,8 +168,8 @@ record LogRecovery(Path directory, Disk disk) {
   /**
    * Finds the end of the unbroken chain of records, and fsyncs all records.
    *
-   * <p>The records read here may be in memory only, and an fsync alone does not change that. After a
-   * failed fsync, Linux considers the pages written, and the next fsync succeeds without writing.
+   * <p>The records read here may be in memory only, and an fsync alone does not change that. After
+   * a failed fsync, Linux considers the pages written, and the next fsync succeeds without writing.
    * So every record that is not known to be on disk is written again, after it was found intact.
    *
    * @throws LogCorruptedException if a record that was on disk is missing or damaged

@@ -16,7 +16,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares a closed log with its store, and drops damaged records whose operations the store already has. A repair takes effect with one write of the manifest, so after a crash it is simply repeated.
+ * Compares a closed log with its store, and drops damaged records whose operations the store
+ * already has. A repair takes effect with one write of the manifest, so after a crash it is simply
+ * repeated.
  */
 public final class LogRepair {
   /**
@@ -109,9 +111,10 @@ public final class LogRepair {
    * Lets the log begin after the last damage below the stored offset.
    *
    * @param storedOffset the store has all operations below it in its files
-   * @param acceptsLoss true to end the log before any later damage, which may lose acknowledged writes
-   * @return null if nothing was changed, because no damage was found or an acknowledged write could be
-   *     lost
+   * @param acceptsLoss true to end the log before any later damage, which may lose acknowledged
+   *     writes
+   * @return null if nothing was changed, because no damage was found or an acknowledged write could
+   *     be lost
    */
   public @Nullable Result repairOrNull(long storedOffset, boolean acceptsLoss) throws IOException {
     Manifest old;

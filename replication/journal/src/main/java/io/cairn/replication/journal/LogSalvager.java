@@ -18,7 +18,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads as much as possible of a stopped node's log, in which any file may be damaged or missing. That includes the records after the damage, and those that only the journal has. It changes no file.
+ * Reads as much as possible of a stopped node's log, in which any file may be damaged or missing.
+ * That includes the records after the damage, and those that only the journal has. It changes no
+ * file.
  */
 public final class LogSalvager {
   private static final Pattern SEGMENT =

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The temporary file of the next write is filled with zeros in advance, so that a segment can be
  * sealed even if the disk is full by then.
  *
- * <p>A copy stands in for a damaged manifest. It is never fsynced, so it may be missing or torn. But
- * it is never stale, because it is deleted before the manifest changes.
+ * <p>A copy stands in for a damaged manifest. It is never fsynced, so it may be missing or torn.
+ * But it is never stale, because it is deleted before the manifest changes.
  */
 final class ManifestFile {
   static final String NAME = "manifest";

@@ -33,7 +33,10 @@ final class NewEntries {
     return bytes == 0;
   }
 
-  /** True if there are entries, and few enough that writing them twice, also to the journal, is worthwhile. */
+  /**
+   * True if there are entries, and few enough that writing them twice, also to the journal, is
+   * worthwhile.
+   */
   boolean suitJournal() {
     return bytes > 0 && bytes <= SharedJournal.MAX_BYTES_OF_A_LOG;
   }

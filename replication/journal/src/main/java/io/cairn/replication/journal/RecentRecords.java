@@ -24,7 +24,8 @@ final class RecentRecords {
   }
 
   /**
-   * Changes the limit. Drops all records if they far exceed it: an idle log adds none. May be called from any thread.
+   * Changes the limit. Drops all records if they far exceed it: an idle log adds none. May be
+   * called from any thread.
    */
   void limit(long newLimitBytes) {
     limitBytes = newLimitBytes;

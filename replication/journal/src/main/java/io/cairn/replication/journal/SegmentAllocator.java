@@ -13,7 +13,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Does one log's background work: it preallocates segment files, prepares the next segment and deletes old ones. It runs in short turns on the shared threads of {@link LogMaintenance}.
+ * Does one log's background work: it preallocates segment files, prepares the next segment and
+ * deletes old ones. It runs in short turns on the shared threads of {@link LogMaintenance}.
  */
 final class SegmentAllocator implements AutoCloseable {
   /** A tick preallocates more space once the log has grown by this many bytes. */
@@ -22,7 +23,10 @@ final class SegmentAllocator implements AutoCloseable {
   private static final long MIN_AHEAD_BYTES = 1 << 20;
   private static final long STEP_BYTES = 4 << 20;
 
-  /** The minimum that all logs together preallocate. With many logs, each has less than {@link #MIN_AHEAD_BYTES}. */
+  /**
+   * The minimum that all logs together preallocate. With many logs, each has less than {@link
+   * #MIN_AHEAD_BYTES}.
+   */
   private static final long MIN_AHEAD_OF_ALL_BYTES = 32 << 20;
 
   /**
@@ -47,7 +51,10 @@ final class SegmentAllocator implements AutoCloseable {
 
   private final AtomicBoolean isQueued = new AtomicBoolean();
 
-  /** This log's part of the space that the node's logs preallocate, beyond the minimum for two segments. */
+  /**
+   * This log's part of the space that the node's logs preallocate, beyond the minimum for two
+   * segments.
+   */
   private final AtomicLong claimedBytes = new AtomicLong();
 
   private long appendedAtTick;
@@ -163,7 +170,10 @@ final class SegmentAllocator implements AutoCloseable {
     }
   }
 
-  /** Sets the active segment, in which space is preallocated; null for none. Called on the log thread. */
+  /**
+   * Sets the active segment, in which space is preallocated; null for none. Called on the log
+   * thread.
+   */
   void active(@Nullable ActiveSegment segment) {
     ActiveSegment before = active;
     if (before != null) {
@@ -177,7 +187,8 @@ final class SegmentAllocator implements AutoCloseable {
   }
 
   /**
-   * Starts a new epoch with little preallocated space. The epoch's first fsyncs would have to write all of it, while every client waits. No segment is active. Called on the log thread.
+   * Starts a new epoch with little preallocated space. The epoch's first fsyncs would have to write
+   * all of it, while every client waits. No segment is active. Called on the log thread.
    */
   void onNewEpoch() {
     earlierEpochsBytes = appendedBytes;
@@ -366,7 +377,9 @@ final class SegmentAllocator implements AutoCloseable {
   }
 
   /**
-   * Returns how many bytes to preallocate after the last record; fewer early in an epoch. While puts are refused it is the minimum, because otherwise deletes would take more space than they free.
+   * Returns how many bytes to preallocate after the last record; fewer early in an epoch. While
+   * puts are refused it is the minimum, because otherwise deletes would take more space than they
+   * free.
    */
   private long aheadBytes(ActiveSegment segment) {
     long inEpoch = appendedBytes - earlierEpochsBytes + segment.position();

@@ -88,7 +88,8 @@ final class SegmentCursor {
 
   /**
    * Ends each search much sooner. That misses no record of the chain, only the durable marks after
-   * a long stretch of zeros. So the caller must know from elsewhere how far the segment was fsynced.
+   * a long stretch of zeros. So the caller must know from elsewhere how far the segment was
+   * fsynced.
    */
   void searchBriefly() {
     mostZeros = FEW_ZEROS;

@@ -63,7 +63,9 @@ final class SegmentSyncer {
     }
   }
 
-  /** Fsyncs the whole file, which has entries up to this position. May be called from any thread. */
+  /**
+   * Fsyncs the whole file, which has entries up to this position. May be called from any thread.
+   */
   void fsyncInBackground(Path file, long end) throws IOException {
     synchronized (backgroundFsyncLock) {
       fsyncOnce(file, null, end);

@@ -144,7 +144,10 @@ public final class SharedJournal implements AutoCloseable {
     return maintenance;
   }
 
-  /** Called before a log starts a segment. Deletes the files of an earlier process. May be called from any thread. */
+  /**
+   * Called before a log starts a segment. Deletes the files of an earlier process. May be called
+   * from any thread.
+   */
   void onNewSegment() {
     if (hasOldFiles) {
       deleteOldFiles();
@@ -170,7 +173,8 @@ public final class SharedJournal implements AutoCloseable {
    * Makes the newest records of several logs durable together. Call {@link ReplicaLog#fsync} for
    * each of them afterwards: it fsyncs what was not written here, and nothing else.
    *
-   * <p>The calling thread must be the only one that uses these logs meanwhile. Only one thread at a time may call it.
+   * <p>The calling thread must be the only one that uses these logs meanwhile. Only one thread at a
+   * time may call it.
    *
    * @param logs opened with this journal
    */

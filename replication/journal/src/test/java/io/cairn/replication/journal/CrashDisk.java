@@ -21,9 +21,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A disk that remembers what was fsynced, and can create the directory that a power cut would leave.
- * Each sector and each directory then has, at random, its last fsynced or its current contents.
- * After a failed fsync, later fsyncs skip the pages that it should have written.
+ * A disk that remembers what was fsynced, and can create the directory that a power cut would
+ * leave. Each sector and each directory then has, at random, its last fsynced or its current
+ * contents. After a failed fsync, later fsyncs skip the pages that it should have written.
  */
 final class CrashDisk implements Disk, AutoCloseable {
   private static final int PAGE_BYTES = 4096;

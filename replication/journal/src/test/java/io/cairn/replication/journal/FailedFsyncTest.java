@@ -26,7 +26,8 @@ class FailedFsyncTest {
         @Override
         public void fsync(FileChannel channel, Path file, boolean metadata) throws IOException {
           boolean isSegment = file.endsWith(Segment.CYCLE_FILE);
-          boolean isAhead = Thread.currentThread().getName().startsWith(LogMaintenance.THREAD_PREFIX);
+          boolean isAhead =
+              Thread.currentThread().getName().startsWith(LogMaintenance.THREAD_PREFIX);
           if (isSegment && !isAhead && failsOnce.getAndSet(false)) {
             throw new IOException("planted");
           }
@@ -55,7 +56,8 @@ class FailedFsyncTest {
 
     assertThat(segment.settle()).isFalse();
     assertThatThrownBy(segment::fsync).hasMessageContaining("planted");
-    assertThatThrownBy(logs.getFirst()::checkUsable).isInstanceOf(ReplicaLog.LogFailedException.class);
+    assertThatThrownBy(logs.getFirst()::checkUsable)
+        .isInstanceOf(ReplicaLog.LogFailedException.class);
     logs.forEach(ChronicleLog::close);
     journal.close();
     assertThat(root.resolve("journal")).isNotEmptyDirectory();

@@ -133,7 +133,8 @@ final class JournalRecoveryTest {
     loseOwnFiles();
     damageGroup(GROUPS - 1);
     assertThat(
-            LogInspector.inspect(logs.getFirst(), journal, new LogInspector.Visitor() {}).corruptions())
+            LogInspector.inspect(logs.getFirst(), journal, new LogInspector.Visitor() {})
+                .corruptions())
         .isOne();
     assertThat(recover()).containsOnly(-1);
     try (SharedJournal shared = open();

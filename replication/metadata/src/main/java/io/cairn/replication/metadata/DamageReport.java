@@ -23,7 +23,10 @@ final class DamageReport {
     sentences.add(file + " " + finding);
   }
 
-  /** Returns null if the file is absent, which does not count as damage, or if the disk cannot read it. */
+  /**
+   * Returns null if the file is absent, which does not count as damage, or if the disk cannot read
+   * it.
+   */
   byte @Nullable [] readOrNull(Path file) throws IOException {
     try {
       return Files.readAllBytes(file);

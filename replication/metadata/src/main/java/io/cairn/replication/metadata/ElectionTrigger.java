@@ -21,7 +21,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts Raft elections without waiting for a timeout (TimeoutNow; Ongaro, Consensus: Bridging Theory and Practice, 3.10). A leader with a bad disk or link asks a follower to campaign, which needs neither the leader's disk nor a lock of Ratis. It never simply steps down, because no other member may be able to lead.
+ * Starts Raft elections without waiting for a timeout (TimeoutNow; Ongaro, Consensus: Bridging
+ * Theory and Practice, 3.10). A leader with a bad disk or link asks a follower to campaign, which
+ * needs neither the leader's disk nor a lock of Ratis. It never simply steps down, because no other
+ * member may be able to lead.
  */
 final class ElectionTrigger {
   private static final Logger LOG = LoggerFactory.getLogger(ElectionTrigger.class);

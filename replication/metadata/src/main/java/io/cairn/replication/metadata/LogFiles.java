@@ -125,7 +125,8 @@ final class LogFiles {
    * Makes sure that Ratis finds the entries {@link #after} the snapshot on disk. An irregular log
    * gets them in one new segment, so a crash at any step loses none.
    *
-   * @param mayBeUnsynced true if the last entries may be only in the page cache, after a failed fsync
+   * @param mayBeUnsynced true if the last entries may be only in the page cache, after a failed
+   *     fsync
    * @return the segments that must be removed before Ratis starts
    */
   List<Path> prepare(long snapshotIndex, boolean mayBeUnsynced) throws IOException {

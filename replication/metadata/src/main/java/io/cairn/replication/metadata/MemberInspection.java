@@ -16,7 +16,10 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A read-only check of all Raft files of a quorum member. The member is <i>whole</i> if the intact parts contain everything that its {@link RaftHardState} record. The rest can then be dropped, whether it is torn or damaged. If that record is missing, as after an earlier release, no part of the log may be dropped.
+ * A read-only check of all Raft files of a quorum member. The member is <i>whole</i> if the intact
+ * parts contain everything that its {@link RaftHardState} record. The rest can then be dropped,
+ * whether it is torn or damaged. If that record is missing, as after an earlier release, no part of
+ * the log may be dropped.
  */
 final class MemberInspection {
   private static final Pattern VOTE = Pattern.compile("(?m)^term=([0-9]{1,18})\r?\n");
@@ -90,7 +93,8 @@ final class MemberInspection {
   private @Nullable LogEntryProto readMembers(long snapshotIndex) throws IOException {
     Path copyFile = folder.root().resolve(RaftHardState.MEMBERS);
     byte[] copyBytes = findings.readOrNull(copyFile);
-    LogEntryProto best = copyBytes == null ? null : parseOrNull(RaftHardState.contentOrNull(copyBytes));
+    LogEntryProto best =
+        copyBytes == null ? null : parseOrNull(RaftHardState.contentOrNull(copyBytes));
     if (best == null && (copyBytes != null || snapshotIndex >= 0)) {
       findings.add(copyFile, "is missing or damaged");
     }
@@ -138,7 +142,10 @@ final class MemberInspection {
     return findings.all();
   }
 
-  /** False for a new member and after an earlier release. Some files are then expected to be missing. */
+  /**
+   * False for a new member and after an earlier release. Some files are then expected to be
+   * missing.
+   */
   boolean hasPromises() {
     return hasPromises;
   }
@@ -152,7 +159,9 @@ final class MemberInspection {
   }
 
   /**
-   * Prepares the files of a whole member for Ratis. The member is still whole after a crash at any step. The vote has no checksum, so it is replaced by a vote for this member, and no other candidate gets one in that term.
+   * Prepares the files of a whole member for Ratis. The member is still whole after a crash at any
+   * step. The vote has no checksum, so it is replaced by a vote for this member, and no other
+   * candidate gets one in that term.
    */
   void prepare(int nodeId, RaftHardState hardState) throws IOException {
     DurableFiles.createDirectory(folder.log());

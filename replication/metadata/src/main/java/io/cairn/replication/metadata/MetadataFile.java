@@ -57,7 +57,11 @@ final class MetadataFile {
   static byte[] bytes(ClusterMetadata metadata) {
     byte[] content = MetadataCodec.encode(metadata);
     ByteBuffer bytes = ByteBuffer.allocate(HEADER_BYTES + content.length);
-    return bytes.put(MAGIC).putInt(RaftHardState.crc(content, 0, content.length)).put(content).array();
+    return bytes
+        .put(MAGIC)
+        .putInt(RaftHardState.crc(content, 0, content.length))
+        .put(content)
+        .array();
   }
 
   static void fsyncDirectory(Path file) throws IOException {

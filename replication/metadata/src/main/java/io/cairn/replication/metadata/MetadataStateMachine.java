@@ -266,7 +266,8 @@ final class MetadataStateMachine extends BaseStateMachine {
   @Override
   public void notifyLeaderChanged(RaftGroupMemberId memberId, RaftPeerId leader) {
     noteOrStop(() ->
-        hardState.noteTerm(getServer().join().getDivision(getGroupId()).getInfo().getCurrentTerm()));
+        hardState.noteTerm(
+            getServer().join().getDivision(getGroupId()).getInfo().getCurrentTerm()));
     owner.onLeaderChanged();
   }
 

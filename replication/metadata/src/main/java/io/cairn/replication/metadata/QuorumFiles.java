@@ -54,7 +54,8 @@ public final class QuorumFiles {
         : LogEntryProto.parseFrom(bytes).getConfigurationEntry().getPeersCount();
   }
 
-  private static @Nullable Path groupOrNull(Path directory, DamageReport findings) throws IOException {
+  private static @Nullable Path groupOrNull(Path directory, DamageReport findings)
+      throws IOException {
     return findings.list(directory).stream().filter(QuorumFiles::isGroup).findFirst().orElse(null);
   }
 

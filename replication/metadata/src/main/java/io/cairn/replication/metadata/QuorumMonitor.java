@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a {@link MemberMonitor} for each other member, on a thread that never waits for the disk. Any
- * thread may read the results, without blocking.
+ * Runs a {@link MemberMonitor} for each other member, on a thread that never waits for the disk.
+ * Any thread may read the results, without blocking.
  */
 final class QuorumMonitor implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(QuorumMonitor.class);
@@ -64,7 +64,8 @@ final class QuorumMonitor implements AutoCloseable {
     Set<Integer> silent = new HashSet<>();
     for (Peer member : members) {
       if (member.nodeId() != self) {
-        MemberMonitor watch = watches.computeIfAbsent(member, connections.andThen(MemberMonitor::new));
+        MemberMonitor watch =
+            watches.computeIfAbsent(member, connections.andThen(MemberMonitor::new));
         watch.tick();
         if (watch.isUnreached()) {
           silent.add(member.nodeId());

@@ -11,9 +11,9 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A checksummed copy of the Raft state that a member must never lose. Ratis' own files cannot show that they are
- * complete, and a full disk empties some of them. Each note is on disk before another member can
- * rely on it. Thread-safe.
+ * A checksummed copy of the Raft state that a member must never lose. Ratis' own files cannot show
+ * that they are complete, and a full disk empties some of them. Each note is on disk before another
+ * member can rely on it. Thread-safe.
  *
  * <pre>
  *   promises   the newest term, and the last index that may have been acknowledged

@@ -15,7 +15,8 @@ import org.apache.ratis.thirdparty.io.netty.handler.codec.http2.Http2ConnectionH
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the connections of the metadata port. The node has a similar class for its other ports, but Ratis has its own copy of Netty.
+ * Limits the connections of the metadata port. The node has a similar class for its other ports,
+ * but Ratis has its own copy of Netty.
  */
 final class RatisConnectionLimit extends ChannelInboundHandlerAdapter {
   /** Each other member needs three, and one more while it looks for a fault. */
@@ -70,7 +71,10 @@ final class RatisConnectionLimit extends ChannelInboundHandlerAdapter {
       return handler == null ? null : handler.connection();
     }
 
-    /** Closes the connection below gRPC, which would wait for the caller. The port accepts no more connections until then. */
+    /**
+     * Closes the connection below gRPC, which would wait for the caller. The port accepts no more
+     * connections until then.
+     */
     @Override
     public void close() {
       listening.config().setAutoRead(false);

@@ -197,7 +197,8 @@ final class RatisMember implements AutoCloseable {
   @SuppressWarnings("FutureReturnValueIgnored") // it logs its failure
   private void maybeOutbid(@Nullable TermIndex lastOfCandidate) {
     if (lastOfCandidate != null) {
-      aside(() -> electionTrigger.maybeOutbid(lastOfCandidate)).exceptionally(RatisMember::notElected);
+      aside(() -> electionTrigger.maybeOutbid(lastOfCandidate))
+          .exceptionally(RatisMember::notElected);
     }
   }
 

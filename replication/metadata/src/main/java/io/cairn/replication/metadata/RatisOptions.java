@@ -111,8 +111,9 @@ public record RatisOptions(
     }
 
     /**
-     * Returns the default timing. Ratis cannot adapt its timeouts, so their range is wide, and an overloaded machine sooner or later draws one that is long enough. A failover does not wait for them ({@link
-     * RatisMetadata#campaign}).
+     * Returns the default timing. Ratis cannot adapt its timeouts, so their range is wide, and an
+     * overloaded machine sooner or later draws one that is long enough. A failover does not wait
+     * for them ({@link RatisMetadata#campaign}).
      */
     public static Timing defaults() {
       return new Timing(Duration.ofMillis(600), Duration.ofMillis(2_500), Duration.ofSeconds(5));

@@ -9,15 +9,17 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the replies to metadata changes. Every member keeps each reply for over a minute, in case the change
- * is proposed again, and an applied change is answered with the whole metadata. So a reply is
- * encoded only when it is sent, and only the latest replies keep their own version of the metadata.
- * Older ones answer with the newest version, which includes their change.
+ * Builds the replies to metadata changes. Every member keeps each reply for over a minute, in case
+ * the change is proposed again, and an applied change is answered with the whole metadata. So a
+ * reply is encoded only when it is sent, and only the latest replies keep their own version of the
+ * metadata. Older ones answer with the newest version, which includes their change.
  *
  * <p>One thread makes replies, and any thread may read them.
  */
 final class Replies {
-  /** The total number of shards in the metadata versions that replies keep, which takes about 5 MB. */
+  /**
+   * The total number of shards in the metadata versions that replies keep, which takes about 5 MB.
+   */
   private static final int KEPT_SHARDS = 100_000;
 
   private static final int MAX_KEPT = 1_000;

@@ -99,7 +99,8 @@ final class SnapshotFiles {
   /** Writes the digest first, so that no snapshot is ever without one. */
   static MD5Hash write(Path file, byte[] bytes) throws IOException {
     DurableFiles.createDirectory(file.resolveSibling(""));
-    DurableFiles.writeWithoutDirectoryFsync(digestFile(file), ByteBuffer.wrap(digestLine(file, bytes)));
+    DurableFiles.writeWithoutDirectoryFsync(
+        digestFile(file), ByteBuffer.wrap(digestLine(file, bytes)));
     DurableFiles.write(file, ByteBuffer.wrap(bytes));
     return digest(bytes);
   }

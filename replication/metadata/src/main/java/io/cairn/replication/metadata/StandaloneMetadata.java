@@ -19,7 +19,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The metadata of a standalone node, kept in one file. The node is ready at once, and is always the controller. One thread applies and persists the changes in order.
+ * The metadata of a standalone node, kept in one file. The node is ready at once, and is always the
+ * controller. One thread applies and persists the changes in order.
  *
  * <p>Each change writes a whole new file. If that fails, as on a full disk, the old file stays and
  * only this change fails. A failed fsync of the directory is final, because nobody knows then which
@@ -35,7 +36,8 @@ public final class StandaloneMetadata implements MetadataQuorum {
   /** The failure that stopped all writing. Guarded by this. */
   private @Nullable Throwable failure;
 
-  private StandaloneMetadata(int nodeId, Path file, ClusterMetadata metadata, ThreadFactory threads) {
+  private StandaloneMetadata(
+      int nodeId, Path file, ClusterMetadata metadata, ThreadFactory threads) {
     thread = Executors.newSingleThreadExecutor(threads);
     this.nodeId = nodeId;
     this.file = file;
@@ -53,7 +55,8 @@ public final class StandaloneMetadata implements MetadataQuorum {
   /**
    * @param threads makes the thread that applies changes. A violated invariant ends that thread.
    */
-  public static StandaloneMetadata open(int nodeId, Path file, ThreadFactory threads) throws IOException {
+  public static StandaloneMetadata open(int nodeId, Path file, ThreadFactory threads)
+      throws IOException {
     ClusterMetadata metadata =
         Files.notExists(file) ? ClusterMetadata.empty() : MetadataFile.read(file);
     return new StandaloneMetadata(nodeId, file, metadata, threads);

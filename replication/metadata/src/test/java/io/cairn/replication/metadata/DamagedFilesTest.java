@@ -42,7 +42,8 @@ class DamagedFilesTest {
     agreed = RatisCluster.applyBy(cluster.start(1), Changes.minInsyncReplicas(2));
     cluster.stop(1);
     Path last =
-        Objects.requireNonNull(new SnapshotFiles(folder.group(), new DamageReport()).newestOrNull());
+        Objects.requireNonNull(
+            new SnapshotFiles(folder.group(), new DamageReport()).newestOrNull());
     Files.delete(last); // as after a kill
     Files.delete(Path.of(last + ".md5"));
   }

@@ -60,7 +60,8 @@ class StandaloneMetadataTest extends MetadataQuorumContract {
       bytes[i] ^= 1;
     }
     Files.write(file, new byte[0]);
-    assertThatThrownBy(() -> StandaloneMetadata.open(3, file)).hasMessageContaining("cannot be read");
+    assertThatThrownBy(() -> StandaloneMetadata.open(3, file))
+        .hasMessageContaining("cannot be read");
   }
 
   @Test

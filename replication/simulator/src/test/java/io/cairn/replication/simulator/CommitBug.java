@@ -17,10 +17,10 @@ import static io.cairn.replication.simulator.world.Trait.SPARE_NODES;
 import static io.cairn.replication.simulator.world.Trait.TRANSACTIONS;
 
 import io.cairn.replication.core.command.Command;
-import io.cairn.replication.core.command.Reply;
 import io.cairn.replication.core.command.CommandPhase;
-import io.cairn.replication.core.command.WriteId;
 import io.cairn.replication.core.command.CommittedOperations;
+import io.cairn.replication.core.command.Reply;
+import io.cairn.replication.core.command.WriteId;
 import io.cairn.replication.core.commit.CommitNode;
 import io.cairn.replication.core.commit.Outcome;
 import io.cairn.replication.core.position.Bound;
@@ -28,9 +28,9 @@ import io.cairn.replication.core.position.Frontier;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.Operation;
-import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.SessionRead;
+import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.core.replica.WriteResult;
 import io.cairn.replication.core.transaction.OpenTransactions;
 import io.cairn.replication.core.transaction.TransactionId;
@@ -56,7 +56,8 @@ final class CommitBug {
           SHARDED.with(TRANSACTIONS, DELAYS, CALM, ONE_REPLICA, HOT_KEYS).without(FEW_CLIENTS),
           new Parts() {
             @Override
-            public WriteGuard guard(WriteGuard guard, Command command, @Nullable CommandPhase stage) {
+            public WriteGuard guard(
+                WriteGuard guard, Command command, @Nullable CommandPhase stage) {
               if (!(stage instanceof CommandPhase.Prepare prepare)
                   || !command.writes().stream()
                       .allMatch(write -> write.kind() == Command.Write.Kind.PUT)) {
@@ -111,7 +112,10 @@ final class CommitBug {
 
                 @Override
                 public void end(
-                    int shard, TransactionId id, boolean commit, Consumer<CommittedOperations> done) {
+                    int shard,
+                    TransactionId id,
+                    boolean commit,
+                    Consumer<CommittedOperations> done) {
                   if (!commit || sent.add(id + " to " + shard)) {
                     super.end(shard, id, commit, done);
                   } else {
@@ -272,7 +276,8 @@ final class CommitBug {
     }
 
     @Override
-    public void end(int shard, TransactionId id, boolean commit, Consumer<CommittedOperations> done) {
+    public void end(
+        int shard, TransactionId id, boolean commit, Consumer<CommittedOperations> done) {
       real.end(shard, id, commit, done);
     }
 

@@ -15,13 +15,13 @@ import io.cairn.replication.core.command.Command;
 import io.cairn.replication.core.command.CommandPhase;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.replica.Effect;
-import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.core.replica.Input;
 import io.cairn.replication.core.replica.KeyLookup;
 import io.cairn.replication.core.replica.PendingTail;
 import io.cairn.replication.core.replica.Proposal;
 import io.cairn.replication.core.replica.ReadBarrier;
 import io.cairn.replication.core.replica.ReplicaStatus.Role;
+import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.core.replica.WriteResult;
 import io.cairn.replication.simulator.node.Parts;
 import io.cairn.replication.simulator.node.PendingRead;
@@ -66,7 +66,8 @@ final class ConditionBug {
           PLAIN.with(CONDITIONS, HOT_KEYS, DELAYS, CALM).without(FEW_CLIENTS),
           new Parts() {
             @Override
-            public WriteGuard guard(WriteGuard guard, Command command, @Nullable CommandPhase stage) {
+            public WriteGuard guard(
+                WriteGuard guard, Command command, @Nullable CommandPhase stage) {
               if (!command.scanned().isEmpty()) {
                 return guard;
               }
@@ -177,7 +178,8 @@ final class ConditionBug {
                 }
 
                 private boolean isMet(WriteGuard guard) {
-                  KeyLookup newest = copy(guard.look(), (lookup, i) -> newestInLog(real, lookup, i));
+                  KeyLookup newest =
+                      copy(guard.look(), (lookup, i) -> newestInLog(real, lookup, i));
                   return guard.judge().operationsOrNull(newest) != null;
                 }
               }));
@@ -215,7 +217,8 @@ final class ConditionBug {
     }
     KeyLookup judged = copy(guard.look(), state);
     WriteGuard other =
-        new WriteGuard(guard.look(), guard.largest(), newest -> guard.judge().operationsOrNull(judged));
+        new WriteGuard(
+            guard.look(), guard.largest(), newest -> guard.judge().operationsOrNull(judged));
     return new Proposal(
         proposal.operation(),
         proposal.consistency(),
@@ -228,7 +231,8 @@ final class ConditionBug {
   }
 
   /** Returns the key's newest entry, ignoring the operations that are not in a record yet. */
-  private static PendingTail.@Nullable Entry newestInLog(Machine machine, KeyLookup lookup, int index) {
+  private static PendingTail.@Nullable Entry newestInLog(
+      Machine machine, KeyLookup lookup, int index) {
     PendingTail.Entry pending = machine.newestPendingOrNull(lookup.key(index));
     return existing(pending == null ? lookup.found(index) : pending);
   }

@@ -3,8 +3,8 @@ package io.cairn.replication.simulator;
 import static io.cairn.replication.simulator.PlantedBug.PLAIN;
 import static io.cairn.replication.simulator.world.Trait.FAILING_DISKS;
 
-import io.cairn.replication.core.host.ReplicaHistory;
 import io.cairn.replication.core.host.DamagedReplicaState;
+import io.cairn.replication.core.host.ReplicaHistory;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.simulator.node.Parts;
@@ -159,7 +159,8 @@ final class DiskBug {
             @Override
             public DamagedReplicaState remains(DamagedReplicaState known) {
               long committed = known.committedOffset();
-              return new DamagedReplicaState(known.history(), known.mark(), committed, committed, true);
+              return new DamagedReplicaState(
+                  known.history(), known.mark(), committed, committed, true);
             }
           });
 
@@ -171,7 +172,8 @@ final class DiskBug {
 
     @Override
     public DamagedReplicaState remains(DamagedReplicaState known) {
-      return new DamagedReplicaState(known.history(), known.mark(), known.endOffset(), known.endOffset(), true);
+      return new DamagedReplicaState(
+          known.history(), known.mark(), known.endOffset(), known.endOffset(), true);
     }
   }
 

@@ -9,9 +9,9 @@ import static io.cairn.replication.simulator.world.Trait.LONG_LOGS;
 import static io.cairn.replication.simulator.world.Trait.ONE_REPLICA;
 import static io.cairn.replication.simulator.world.Trait.SPARE_NODES;
 
+import io.cairn.replication.core.feed.FeedOpenResult;
 import io.cairn.replication.core.feed.FeedRefusal;
 import io.cairn.replication.core.feed.FeedSource;
-import io.cairn.replication.core.feed.FeedOpenResult;
 import io.cairn.replication.core.feed.ShardFeed;
 import io.cairn.replication.core.log.EpochHistory;
 import io.cairn.replication.core.metadata.ClusterMetadata;

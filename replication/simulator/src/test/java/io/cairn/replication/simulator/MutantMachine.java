@@ -1,9 +1,9 @@
 package io.cairn.replication.simulator;
 
 import io.cairn.replication.core.replica.Effect;
-import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.core.replica.Input;
 import io.cairn.replication.core.replica.Proposal;
+import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.simulator.node.Parts;
 import io.cairn.replication.simulator.world.Machine;
 import java.util.ArrayList;

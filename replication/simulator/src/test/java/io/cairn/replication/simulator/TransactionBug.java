@@ -13,10 +13,10 @@ import io.cairn.replication.core.position.Bound;
 import io.cairn.replication.core.position.Frontier;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.Operation;
-import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.core.replica.KeyLookup;
 import io.cairn.replication.core.replica.PendingTail;
 import io.cairn.replication.core.replica.Proposal;
+import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.simulator.check.Waiter;
 import io.cairn.replication.simulator.node.Parts;
 import io.cairn.replication.simulator.world.Keys;
@@ -64,7 +64,8 @@ final class TransactionBug {
           PLAIN.with(TRANSACTIONS),
           new Parts() {
             @Override
-            public WriteGuard guard(WriteGuard guard, Command command, @Nullable CommandPhase stage) {
+            public WriteGuard guard(
+                WriteGuard guard, Command command, @Nullable CommandPhase stage) {
 
               return new WriteGuard(
                   guard.look(),
@@ -163,8 +164,8 @@ final class TransactionBug {
   }
 
   /**
-   * Returns a {@link KeyLookup} without ranges. Its first {@code keysOfFirst} entries come from {@code
-   * first}, the others from {@code rest}.
+   * Returns a {@link KeyLookup} without ranges. Its first {@code keysOfFirst} entries come from
+   * {@code first}, the others from {@code rest}.
    */
   private static KeyLookup copy(KeyLookup first, KeyLookup rest, int keysOfFirst) {
     Key[] keys = new Key[first.count()];

@@ -12,7 +12,8 @@ import net.jpountz.lz4.LZ4SafeDecompressor;
 
 /**
  * Reads changes from the blocks of an LZ4 frame. The blocks are independent, so reading can begin
- * at any of them. A block is its length (4 bytes, little-endian) and its content. Only one thread may use it.
+ * at any of them. A block is its length (4 bytes, little-endian) and its content. Only one thread
+ * may use it.
  */
 final class BlockInput extends InputStream {
   /** The bytes of a frame before its first block. */

@@ -8,7 +8,8 @@ import net.jpountz.lz4.LZ4Factory;
 
 /**
  * Writes LZ4 frames of independent blocks into one buffer. Values that are compressed or encrypted
- * already do not shrink, so after each failed attempt more blocks are stored as they are. Not thread-safe.
+ * already do not shrink, so after each failed attempt more blocks are stored as they are. Not
+ * thread-safe.
  */
 final class BlockOutput {
   /** The magic number, the flags for independent blocks of 64 KiB, and their checksum. */

@@ -145,7 +145,10 @@ final class BucketClient {
     return defaults -> new BrokenPuts(http.buildWithDefaults(defaults));
   }
 
-  /** Adds trusted CAs. Java's own stay trusted, because the file may have been named for another tool. */
+  /**
+   * Adds trusted CAs. Java's own stay trusted, because the file may have been named for another
+   * tool.
+   */
   private static TrustManager[] trustAlso(Path file) throws IOException {
     if (!Files.isReadable(file) || Files.isDirectory(file)) {
       throw new IOException("The bucket's authority " + file + " is missing or cannot be read");

@@ -66,7 +66,10 @@ public final class DirectoryTarget implements Target {
     }
   }
 
-  /** Gives a file to the directory's owner, who must still be able to read and delete everything after a backup by root. */
+  /**
+   * Gives a file to the directory's owner, who must still be able to read and delete everything
+   * after a backup by root.
+   */
   private void giveToOwner(Path path) {
     PosixFileAttributeView view =
         Files.getFileAttributeView(path, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS);

@@ -4,7 +4,8 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * Consecutive blocks of a backup part that contain changes of one shard, possibly mixed with those of other shards.
+ * Consecutive blocks of a backup part that contain changes of one shard, possibly mixed with those
+ * of other shards.
  *
  * @param part the number of the part, or {@link #IN_LOG}
  * @param position of the first block in its file

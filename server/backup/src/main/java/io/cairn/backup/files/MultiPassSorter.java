@@ -13,7 +13,8 @@ import java.util.TreeMap;
 
 /**
  * Gives the same keys as {@link SortedChanges}, but without scratch files. Each pass reads the
- * run's parts again, and keeps as many of the next keys as fit into memory. Only one thread may use it.
+ * run's parts again, and keeps as many of the next keys as fit into memory. Only one thread may use
+ * it.
  *
  * <p>A pass skips the parts that have none of its keys. The full copy at the start of a run is in
  * key order, so only the changes after it are read many times.

@@ -165,8 +165,7 @@ public final class Run {
   /** Returns the highest number that a part has or that a cut needs; 0 for none. */
   public int lastPart() {
     CutFile cut = lastCutOrNull();
-    return Math.max(
-        parts.isEmpty() ? 0 : parts.getLast(), cut == null ? 0 : cut.lastPart);
+    return Math.max(parts.isEmpty() ? 0 : parts.getLast(), cut == null ? 0 : cut.lastPart);
   }
 
   /** Returns the numbers of the parts that exist, in order. */

@@ -33,7 +33,8 @@ public final class RunIndex implements AutoCloseable {
   private static final int LARGE_EXTENT_BYTES = 1 << 20;
 
   /**
-   * The most changes between rising and unordered keys. In a sorted run, a shard's changes come before or after its full copy. More changes would cause many short reads.
+   * The most changes between rising and unordered keys. In a sorted run, a shard's changes come
+   * before or after its full copy. More changes would cause many short reads.
    */
   private static final int MAX_TURNS = 2;
 

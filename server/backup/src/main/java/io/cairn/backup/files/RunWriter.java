@@ -33,7 +33,10 @@ public final class RunWriter {
   /** A small file counts as this size, which limits the number of requests. */
   private static final long MIN_FILE_BYTES = 64 << 10;
 
-  /** The number of files that each check lists: a whole run of the default schedule, in four requests. */
+  /**
+   * The number of files that each check lists: a whole run of the default schedule, in four
+   * requests.
+   */
   private static final int CHECK_FILES = 4000;
 
   private final Target target;

@@ -40,7 +40,8 @@ public record ShardKeyReducer(
             changes.accept(cursor.change());
           }
         };
-    MultiPassSorter passes = new MultiPassSorter(parts, Runtime.getRuntime().maxMemory() / 8 / threads);
+    MultiPassSorter passes =
+        new MultiPassSorter(parts, Runtime.getRuntime().maxMemory() / 8 / threads);
     for (int number = 1; number <= extents.size(); number++) {
       parts.read(number, passes::note);
       passes.endPart();

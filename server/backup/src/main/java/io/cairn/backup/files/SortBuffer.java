@@ -13,7 +13,9 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * Buffers changes, and writes them sorted by key. The changes of a shard are therefore adjacent, wherever the shard's boundaries are at the time of a restore point. The changes of one key keep their order, and so do all changes within a deleted range. Not thread-safe.
+ * Buffers changes, and writes them sorted by key. The changes of a shard are therefore adjacent,
+ * wherever the shard's boundaries are at the time of a restore point. The changes of one key keep
+ * their order, and so do all changes within a deleted range. Not thread-safe.
  */
 final class SortBuffer {
   /** A little less than 4 MiB, so that the buffer rarely grows beyond that. */

@@ -14,7 +14,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reduces any number of changes to the keys that are left after them, by an external merge sort. Only one thread may use it.
+ * Reduces any number of changes to the keys that are left after them, by an external merge sort.
+ * Only one thread may use it.
  *
  * <p>The changes lie in layers: the newest in memory, and each older one in a {@link ScratchFile}.
  * A layer is sorted, and has the last put or delete of each of its keys. Its range deletes apply

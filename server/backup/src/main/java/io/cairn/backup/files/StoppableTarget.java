@@ -7,7 +7,8 @@ import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
 
 /**
- * A {@code Target} that cancels its caller at the next access once a condition holds. An interrupt would fail a read instead, and a healthy run could then be deleted as damaged.
+ * A {@code Target} that cancels its caller at the next access once a condition holds. An interrupt
+ * would fail a read instead, and a healthy run could then be deleted as damaged.
  */
 public record StoppableTarget(Target target, BooleanSupplier isStopped) implements Target {
   private Target open() {

@@ -43,7 +43,10 @@ import java.util.concurrent.CompletionException;
  * above every old one, so no version falls.
  */
 public final class Migration {
-  /** An upper bound on how far the versions of a lost node may exceed those that the other nodes know. */
+  /**
+   * An upper bound on how far the versions of a lost node may exceed those that the other nodes
+   * know.
+   */
   private static final long LOST_VERSIONS = 1L << 40;
 
   /** The new log has no records, so the smallest sizes do. */
@@ -235,7 +238,8 @@ public final class Migration {
             new NodeChange.Register(self, List.of("", ""), 0, CairnVersion.release()),
             new NodeChange.Ready(self, List.of()),
             new CreateShards(List.of(new CreateShard(0, List.of(self.nodeId()), lastEpoch))));
-    try (StandaloneMetadata metadata = StandaloneMetadata.open(self.nodeId(), directory.soleMetadata())) {
+    try (StandaloneMetadata metadata =
+        StandaloneMetadata.open(self.nodeId(), directory.soleMetadata())) {
       for (MetadataChange change : changes) {
         ChangeResult result = metadata.propose(change).join();
         Invariant.check(

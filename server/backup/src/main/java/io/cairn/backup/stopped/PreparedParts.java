@@ -17,7 +17,9 @@ import java.util.function.IntPredicate;
 import java.util.function.LongUnaryOperator;
 
 /**
- * Commits or aborts the cross-shard transactions that a {@link Salvage} finds open. A part commits if the deciding shard has the commit decision. That shard forgets the decision only after all parts have ended.
+ * Commits or aborts the cross-shard transactions that a {@link Salvage} finds open. A part commits
+ * if the deciding shard has the commit decision. That shard forgets the decision only after all
+ * parts have ended.
  */
 final class PreparedParts {
 

@@ -23,7 +23,8 @@ import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A damaged store with the shard's log replayed on top of it. A damaged store takes no writes, so the log's changes go into a scratch store, and scans merge the two.
+ * A damaged store with the shard's log replayed on top of it. A damaged store takes no writes, so
+ * the log's changes go into a scratch store, and scans merge the two.
  */
 final class ReplayedStore {
   /** The version of a key in {@link #changes} that the history deletes. */

@@ -19,7 +19,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Reads all keys that the data directories of stopped nodes still have, without a quorum. Each key is either correct, or lies in a gap that the {@link Result} reports. {@link ShardSalvage} reads each shard.
+ * Reads all keys that the data directories of stopped nodes still have, without a quorum. Each key
+ * is either correct, or lies in a gap that the {@link Result} reports. {@link ShardSalvage} reads
+ * each shard.
  */
 public final class Salvage {
 

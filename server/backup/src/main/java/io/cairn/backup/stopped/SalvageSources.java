@@ -71,7 +71,8 @@ final class SalvageSources {
       Map<Integer, Long> ends = DirectoryFormat.committedEnds(node.path());
       node.shards().forEach(shard -> ends.putIfAbsent(shard, 0L));
       for (Map.Entry<Integer, Long> end : ends.entrySet()) {
-        SalvagedReplica replica = SalvagedReplica.survey(node, end.getKey(), end.getValue(), scratch);
+        SalvagedReplica replica =
+            SalvagedReplica.survey(node, end.getKey(), end.getValue(), scratch);
         replica.log().findings().forEach(found -> onTrouble.accept(replica.sentence(found)));
         replicas.computeIfAbsent(replica.shard(), _ -> new ArrayList<>()).add(replica);
       }
@@ -144,7 +145,9 @@ final class SalvageSources {
     return KeySelection.of(keys);
   }
 
-  /** True if nothing suggests that the shard has acknowledged writes after the end of its history. */
+  /**
+   * True if nothing suggests that the shard has acknowledged writes after the end of its history.
+   */
   boolean isInSync(ShardHistory shard) {
     ShardMetadata agreed = agreedOrNull(shard);
     return !isMerged(shard.shard())

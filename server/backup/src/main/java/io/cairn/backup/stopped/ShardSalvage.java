@@ -22,7 +22,8 @@ import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one shard for a {@link Salvage}. Each key comes from the first of these that has it, with the shard's history replayed on top:
+ * Reads one shard for a {@link Salvage}. Each key comes from the first of these that has it, with
+ * the shard's history replayed on top:
  *
  * <ol>
  *   <li>a store that the history continues, or no store if the history has every operation;
@@ -110,7 +111,8 @@ final class ShardSalvage implements Closeable {
 
   /** Returns the range from the shard's first key to its last. */
   KeySelection storedKeys() throws IOException {
-    replay(sources.getFirst(), store -> store.scan(KeySelection.ALL, (key, record) -> enclose(key)));
+    replay(
+        sources.getFirst(), store -> store.scan(KeySelection.ALL, (key, record) -> enclose(key)));
     return stored == null ? NONE : KeySelection.of(List.of(stored));
   }
 

@@ -47,6 +47,10 @@ public final class TestRuns {
     run.flush(RunWriter.NO_CURSOR);
     run.cutAfterFlush(
         new StoredCut(
-            timeMillis, new BackupOrigin("cluster", "", List.of()), Frontier.of(spans), 0, List.of()));
+            timeMillis,
+            new BackupOrigin("cluster", "", List.of()),
+            Frontier.of(spans),
+            0,
+            List.of()));
   }
 }

@@ -180,7 +180,8 @@ class SalvageDamageTest {
 
   @Test
   void amidASplitTheParentIsSoundUntilTheNewShardHasExisted() throws IOException {
-    try (StandaloneMetadata metadata = StandaloneMetadata.open(1, data.resolve(DataDirectory.SOLE_METADATA));
+    try (StandaloneMetadata metadata =
+            StandaloneMetadata.open(1, data.resolve(DataDirectory.SOLE_METADATA));
         ChronicleLog log = ChronicleLog.open(data.resolve("shards/1/log"), LOG, null)) {
       ShardMetadata was = agree(metadata, new SplitChange.PlanSplit(1, key("n2")), 1);
       agree(
@@ -209,7 +210,8 @@ class SalvageDamageTest {
     }
     DurableFiles.delete(data.resolve("shards/0"));
     assertThat(salvage("a copy", data).missing().contains(key("a"))).isTrue();
-    try (StandaloneMetadata metadata = StandaloneMetadata.open(1, data.resolve(DataDirectory.SOLE_METADATA))) {
+    try (StandaloneMetadata metadata =
+        StandaloneMetadata.open(1, data.resolve(DataDirectory.SOLE_METADATA))) {
       List<ShardMetadata> shards = metadata.current().shardsByKey();
       MergePlan plan = new MergePlan(shards.get(0).epoch(), 1, shards.get(1).epoch(), 2000);
       ShardMetadata was = agree(metadata, new MergeChange.PlanMerge(0, plan), 0);
@@ -222,7 +224,8 @@ class SalvageDamageTest {
     return Operation.imported(key.getBytes(ISO_8859_1), value.getBytes(ISO_8859_1), 2, 1, 0);
   }
 
-  private static ShardMetadata agree(StandaloneMetadata metadata, MetadataChange change, int shard) {
+  private static ShardMetadata agree(
+      StandaloneMetadata metadata, MetadataChange change, int shard) {
     assertThat(metadata.propose(change).join()).isInstanceOf(ChangeResult.Applied.class);
     return Objects.requireNonNull(metadata.current().shards().get(shard));
   }

@@ -1,8 +1,8 @@
 package io.cairn.cli.backup;
 
 import io.cairn.backup.BackupDirectory;
-import io.cairn.backup.CutDroppedException;
 import io.cairn.backup.CutCoordinator;
+import io.cairn.backup.CutDroppedException;
 import io.cairn.backup.SingleBackup;
 import io.cairn.backup.Times;
 import io.cairn.cli.shell.CliException;

@@ -55,7 +55,8 @@ final class FollowCommand extends RecordingCommand {
     AtomicBoolean stops = new AtomicBoolean();
     Interruption signal =
         new Interruption(() -> stops.set(true), ContinuousBackup.LAST_CUT.plusSeconds(5));
-    try (ContinuousBackup backup = new ContinuousBackup(backups, client, cutCoordinator, schedule)) {
+    try (ContinuousBackup backup =
+        new ContinuousBackup(backups, client, cutCoordinator, schedule)) {
       while (!Thread.interrupted()) {
         if (stops.get()) {
           backup.finish();

@@ -2,7 +2,10 @@ package io.cairn.cli.bench;
 
 import java.util.SplittableRandom;
 
-/** Creates the operations of a run. The same seed gives the same operations. Only one thread may use it. */
+/**
+ * Creates the operations of a run. The same seed gives the same operations. Only one thread may use
+ * it.
+ */
 final class Workload {
 
   private static final byte[] NO_VALUE = {};

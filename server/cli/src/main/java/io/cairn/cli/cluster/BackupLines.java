@@ -14,7 +14,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The status lines about a cluster's backups. They count as advice rather than problems, because scripts wait for "no problems" before they back up or repeat a restore.
+ * The status lines about a cluster's backups. They count as advice rather than problems, because
+ * scripts wait for "no problems" before they back up or repeat a restore.
  */
 final class BackupLines {
 

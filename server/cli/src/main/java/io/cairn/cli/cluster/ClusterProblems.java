@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * Finds the problems of a cluster in what its nodes report now. If there are none, all nodes serve,
  * every shard has a leader, and all replicas are in sync.
  *
- * <p>The nodes are checked first. If a node's problem explains a later finding, the finding is listed as an effect of that problem.
+ * <p>The nodes are checked first. If a node's problem explains a later finding, the finding is
+ * listed as an effect of that problem.
  */
 final class ClusterProblems {
 

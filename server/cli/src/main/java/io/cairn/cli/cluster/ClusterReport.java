@@ -18,7 +18,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster and its {@link Diagnosis} as JSON, for the page of {@code cairn ui}. The page makes no diagnosis of its own, so it agrees with {@link StatusScreen}.
+ * A cluster and its {@link Diagnosis} as JSON, for the page of {@code cairn ui}. The page makes no
+ * diagnosis of its own, so it agrees with {@link StatusScreen}.
  */
 public final class ClusterReport {
   private static final Gson GSON = new Gson();

@@ -89,7 +89,8 @@ final class ClusterSplitCommand extends ClusterChangeCommand {
   }
 
   /**
-   * Splits at a key that the user may not read. The output shows no such boundary, only that a split is pending, and then done.
+   * Splits at a key that the user may not read. The output shows no such boundary, only that a
+   * split is pending, and then done.
    */
   private int splitAtHiddenKey(ByteString key) throws InterruptedException {
     long version;

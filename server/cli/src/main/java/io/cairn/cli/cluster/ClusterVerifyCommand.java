@@ -173,7 +173,10 @@ final class ClusterVerifyCommand extends ClientCommand {
     }
   }
 
-  /** Asks the leader for its committed offset. If it does not answer, uses what the first node knows. */
+  /**
+   * Asks the leader for its committed offset. If it does not answer, uses what the first node
+   * knows.
+   */
   private long committedOffset(DescribeResponse cluster, ShardDescription shard) {
     long known = shard.getHighWatermark();
     if (shard.getLeader() == 0) {
@@ -253,7 +256,10 @@ final class ClusterVerifyCommand extends ClientCommand {
     incomplete += faults.isEmpty() && !gaps.isEmpty() ? 1 : 0;
   }
 
-  /** Describes a difference. Undamaged files that differ are evidence of a bug, so nothing is repaired automatically. */
+  /**
+   * Describes a difference. Undamaged files that differ are evidence of a bug, so nothing is
+   * repaired automatically.
+   */
   static String difference(int shard, List<List<Integer>> groups) {
     String sentence =
         "the replicas DIFFER: "

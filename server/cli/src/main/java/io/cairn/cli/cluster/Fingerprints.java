@@ -5,7 +5,10 @@ import io.cairn.v1.TlsStatus;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** Identifies certificates by the start of their SHA-256 fingerprint, because two may have the same subject. */
+/**
+ * Identifies certificates by the start of their SHA-256 fingerprint, because two may have the same
+ * subject.
+ */
 final class Fingerprints {
   private static final int SHOWN_CHARS = 23;
 

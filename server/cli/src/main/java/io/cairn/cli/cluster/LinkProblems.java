@@ -18,7 +18,8 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Describes bad network links to the operator. Each link is attributed to the end that explains it best, so one bad host is one problem, however many nodes the cluster has.
+ * Describes bad network links to the operator. Each link is attributed to the end that explains it
+ * best, so one bad host is one problem, however many nodes the cluster has.
  */
 final class LinkProblems {
   private static final int NAMED_NODES = 5;

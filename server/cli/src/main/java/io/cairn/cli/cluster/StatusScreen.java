@@ -19,7 +19,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Prints a cluster and its {@link Diagnosis} as text, with the verdict first. Unless the user asks for all shards, the length does not depend on their number.
+ * Prints a cluster and its {@link Diagnosis} as text, with the verdict first. Unless the user asks
+ * for all shards, the length does not depend on their number.
  */
 record StatusScreen(DataOut out, boolean all) {
   /** A list of up to this many shards is shown whole. */

@@ -217,7 +217,10 @@ public final class ExportCommand extends BulkCommand {
     }
   }
 
-  /** Writes to a stream. Rows that were written cannot be taken back, so a failure is marked after them. */
+  /**
+   * Writes to a stream. Rows that were written cannot be taken back, so a failure is marked after
+   * them.
+   */
   private Totals writeStream(CairnClient client, OutputStream out, Progress progress)
       throws IOException {
     try {

@@ -22,8 +22,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The command that runs under {@code cairn lock}. It must not outlive this process, even if that is
- * killed. So a guard waits beside it: a shell that reads a pipe from this process. If the pipe closes without a final message, the guard runs {@link #main}, which ends the command. Windows needs no
- * guard: it ends the command itself.
+ * killed. So a guard waits beside it: a shell that reads a pipe from this process. If the pipe
+ * closes without a final message, the guard runs {@link #main}, which ends the command. Windows
+ * needs no guard: it ends the command itself.
  */
 public final class LockedProcess implements AutoCloseable {
   private static final String TOKEN = "CAIRN_LOCK_TOKEN";

@@ -71,7 +71,9 @@ final class DemoFailover {
             ClusterView.list(shard.getInSyncReplicasList())));
   }
 
-  /** Returns after 500 acknowledged writes of each level, because new processes are slow at first. */
+  /**
+   * Returns after 500 acknowledged writes of each level, because new processes are slow at first.
+   */
   void awaitFlow() {
     story.tell("Writes begin. A STRONG one is confirmed when all nodes in sync have it on disk,");
     story.add("an EVENTUAL one when the leader has.");

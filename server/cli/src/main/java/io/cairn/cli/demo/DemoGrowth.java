@@ -23,8 +23,8 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * The demo scenario in which a cluster grows under write load: shards are split, two nodes join
- * and get their share of the replicas, and one node is lost for good and replaced.
+ * The demo scenario in which a cluster grows under write load: shards are split, two nodes join and
+ * get their share of the replicas, and one node is lost for good and replaced.
  */
 final class DemoGrowth {
 
@@ -163,8 +163,8 @@ final class DemoGrowth {
   }
 
   /**
-   * Reads each shard from each of its replicas. Returns true if no acknowledged write is missing, and
-   * the replicas of a shard hold the same data.
+   * Reads each shard from each of its replicas. Returns true if no acknowledged write is missing,
+   * and the replicas of a shard hold the same data.
    */
   boolean check() {
     BitSet left = load.confirmed();

@@ -29,7 +29,9 @@ import java.util.stream.Stream;
 import org.slf4j.spi.MDCAdapter;
 
 /**
- * The operator's Logback file, loaded into a separate context so that it can be validated before it is used. Without validation, Logback logs nothing if an appender is wrong, and treats a wrong or missing level as debug, whose messages show keys.
+ * The operator's Logback file, loaded into a separate context so that it can be validated before it
+ * is used. Without validation, Logback logs nothing if an appender is wrong, and treats a wrong or
+ * missing level as debug, whose messages show keys.
  */
 final class LogbackFile extends LoggerContext {
   private static final String LEVELS =

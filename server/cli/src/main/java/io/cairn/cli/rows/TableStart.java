@@ -8,8 +8,9 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 /**
- * The first rows of a table. They show whether a spreadsheet has added a header or quotes, which must not be imported as data silently. Such rows may also be real data, so the user decides. {@link RowWriter}
- * writes nothing that is refused here.
+ * The first rows of a table. They show whether a spreadsheet has added a header or quotes, which
+ * must not be imported as data silently. Such rows may also be real data, so the user decides.
+ * {@link RowWriter} writes nothing that is refused here.
  */
 final class TableStart {
 

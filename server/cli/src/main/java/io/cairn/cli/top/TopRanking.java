@@ -14,7 +14,10 @@ import java.util.stream.Stream;
 
 /** The busiest keys, prefixes, callers and connections among either the reads or the writes. */
 final class TopRanking {
-  /** The smallest share that is shown. A smaller one would rest on so few sampled calls that it could be chance. */
+  /**
+   * The smallest share that is shown. A smaller one would rest on so few sampled calls that it
+   * could be chance.
+   */
   private static final double MIN_SHARE = 0.01;
 
   /** A prefix is left out if a longer prefix has this fraction of its traffic. */

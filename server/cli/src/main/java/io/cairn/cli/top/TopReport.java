@@ -28,8 +28,10 @@ public final class TopReport {
   TopReport(ClusterSample sample, String delimiters, int limit) {
     this.sample = sample;
     this.limit = limit;
-    reads = new TopRanking(sample.calls().stream().filter(it -> !it.getWrite()).toList(), delimiters);
-    writes = new TopRanking(sample.calls().stream().filter(it -> it.getWrite()).toList(), delimiters);
+    reads =
+        new TopRanking(sample.calls().stream().filter(it -> !it.getWrite()).toList(), delimiters);
+    writes =
+        new TopRanking(sample.calls().stream().filter(it -> it.getWrite()).toList(), delimiters);
   }
 
   void print(DataOut out) {

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpServer;
+import io.cairn.backup.files.BackupOrigin;
 import io.cairn.backup.files.DirectoryTarget;
 import io.cairn.backup.files.Gap;
-import io.cairn.backup.files.BackupOrigin;
 import io.cairn.backup.files.Run;
 import io.cairn.backup.files.RunWriter;
 import io.cairn.backup.files.StoredCut;

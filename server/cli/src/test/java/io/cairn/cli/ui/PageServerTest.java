@@ -85,7 +85,8 @@ class PageServerTest {
       }
 
       assertThat(get("")).startsWith("HTTP/1.1 200");
-      idle.getFirst().setSoTimeout(1_000); // it was closed before the page's connection was accepted
+      idle.getFirst()
+          .setSoTimeout(1_000); // it was closed before the page's connection was accepted
       assertThat(idle.getFirst().getInputStream().read()).isEqualTo(-1);
     } finally {
       for (Socket socket : idle) {

@@ -57,7 +57,9 @@ public final class AsyncCairnClient {
    */
   private final boolean mayWait;
 
-  /** True if single-key calls ignore that limit, so that a busy program can still renew its locks. */
+  /**
+   * True if single-key calls ignore that limit, so that a busy program can still renew its locks.
+   */
   private final boolean isOwn;
 
   AsyncCairnClient(ClientState client, boolean mayWait) {

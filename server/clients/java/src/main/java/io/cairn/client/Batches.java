@@ -287,7 +287,8 @@ final class Batches<S> {
   private void onFailure(List<S> slots, Round round, CairnException failure, long sentNanos) {
     long nowNanos = System.nanoTime();
     long beganNanos = round.repetitions == 0 ? nowNanos : round.beganNanos;
-    FailedBatch failedBatch = new FailedBatch(failure, round.repetitions, beganNanos, sentNanos, nowNanos);
+    FailedBatch failedBatch =
+        new FailedBatch(failure, round.repetitions, beganNanos, sentNanos, nowNanos);
     failures.execute(() -> sendAgainOrFail(slots, round, failedBatch));
   }
 
@@ -308,7 +309,8 @@ final class Batches<S> {
     } else {
       send(
           slots,
-          new Round(round.isAlone, round.isFenced, round.repetitions + 1, failedBatch.beganNanos()));
+          new Round(
+              round.isAlone, round.isFenced, round.repetitions + 1, failedBatch.beganNanos()));
     }
   }
 

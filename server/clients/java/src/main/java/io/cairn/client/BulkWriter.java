@@ -83,7 +83,8 @@ public final class BulkWriter<E extends BulkWriter.Entry> implements AutoCloseab
   }
 
   /**
-   * A batch that has failed after all of the client's retries. Times are those of {@link System#nanoTime}.
+   * A batch that has failed after all of the client's retries. Times are those of {@link
+   * System#nanoTime}.
    *
    * @param failure has the reason LOCK_LOST if the batch was fenced off. After INVALID_TRANSACTION
    *     with a known outcome, the node knows no fences, and a repetition has none.

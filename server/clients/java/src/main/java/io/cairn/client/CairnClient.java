@@ -271,8 +271,8 @@ public final class CairnClient implements AutoCloseable {
   }
 
   /**
-   * Runs a function as a transaction: all its reads and writes take effect at one point in time, or not at
-   * all (strict serializability).
+   * Runs a function as a transaction: all its reads and writes take effect at one point in time, or
+   * not at all (strict serializability).
    *
    * <pre>{@code
    * client.transact(tx -> {
@@ -336,7 +336,8 @@ public final class CairnClient implements AutoCloseable {
    * read it to its end.
    *
    * <p>A scan sees each shard at one point in time. If the connection breaks, the scan
-   * automatically resumes after the last entry, and sees the shards as they are then. For a snapshot read of all shards, use {@link ScanOptions#atOneMoment()}.
+   * automatically resumes after the last entry, and sees the shards as they are then. For a
+   * snapshot read of all shards, use {@link ScanOptions#atOneMoment()}.
    */
   public CloseableIterator<KeyValue> scan(ScanOptions options) {
     return openScan(options);

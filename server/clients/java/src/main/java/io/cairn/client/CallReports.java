@@ -5,7 +5,10 @@ import io.cairn.client.internal.Rpc;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
-/** Reports finished calls to a client's {@link CallListener}, and keeps the listener's exceptions from failing the calls. */
+/**
+ * Reports finished calls to a client's {@link CallListener}, and keeps the listener's exceptions
+ * from failing the calls.
+ */
 final class CallReports {
 
   private volatile CallListener listener;

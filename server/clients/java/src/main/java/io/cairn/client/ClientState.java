@@ -15,7 +15,8 @@ import java.util.function.DoubleSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The shared state of a client: its {@link CallState}, plus its exceptions, its listener, and its open locks, elections, watches and kept keys. Thread-safe.
+ * The shared state of a client: its {@link CallState}, plus its exceptions, its listener, and its
+ * open locks, elections, watches and kept keys. Thread-safe.
  */
 final class ClientState extends CallState implements AutoCloseable {
   private final ClientOptions options;

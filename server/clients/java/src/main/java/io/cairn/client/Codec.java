@@ -16,7 +16,8 @@ import java.util.function.Function;
 public interface Codec<T> {
 
   /** UTF-8. */
-  Codec<String> TEXT = of(text -> RowText.encode("text", text), bytes -> RowText.decode("value", bytes));
+  Codec<String> TEXT =
+      of(text -> RowText.encode("text", text), bytes -> RowText.decode("value", bytes));
 
   /** The bytes themselves. */
   Codec<byte[]> BYTES = of(byte[]::clone, bytes -> bytes);

@@ -22,8 +22,9 @@ import java.util.stream.BaseStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects that a transaction's function has returned work that would run after the commit, such as a future or a lazy stream. It searches arrays, records, closures and the JDK's containers, breadth first. It calls no method
- * of other collections, which might load their elements.
+ * Detects that a transaction's function has returned work that would run after the commit, such as
+ * a future or a lazy stream. It searches arrays, records, closures and the JDK's containers,
+ * breadth first. It calls no method of other collections, which might load their elements.
  */
 final class DeferredWorkCheck {
 

@@ -169,7 +169,8 @@ public final class DistributedKVStore implements AutoCloseable {
   }
 
   /**
-   * Returns those of the keys that exist with their values, in the order given. To read keys at one point in time, use a transaction.
+   * Returns those of the keys that exist with their values, in the order given. To read keys at one
+   * point in time, use a transaction.
    *
    * @param keys at most 1,000 by default
    */
@@ -234,7 +235,8 @@ public final class DistributedKVStore implements AutoCloseable {
   /** Deletes a key if it has the expected value. Returns false if it has another or none. */
   public boolean delete(String key, String expected) {
     return client
-        .deleteIf(RowText.encode("key", key), Condition.value(RowText.encode("expected value", expected)))
+        .deleteIf(
+            RowText.encode("key", key), Condition.value(RowText.encode("expected value", expected)))
         .done();
   }
 
@@ -306,8 +308,8 @@ public final class DistributedKVStore implements AutoCloseable {
   }
 
   /**
-   * Runs a function as a transaction: all its reads and writes take effect at one point in time, or not at
-   * all.
+   * Runs a function as a transaction: all its reads and writes take effect at one point in time, or
+   * not at all.
    *
    * <pre>{@code
    * int left = store.transact(tx -> {
@@ -410,7 +412,8 @@ public final class DistributedKVStore implements AutoCloseable {
   }
 
   /**
-   * Returns the entries of a prefix from a {@linkplain ScanOptions#atOneMoment snapshot read}, as they were at one point in time. Close the stream.
+   * Returns the entries of a prefix from a {@linkplain ScanOptions#atOneMoment snapshot read}, as
+   * they were at one point in time. Close the stream.
    */
   public Stream<Map.Entry<String, String>> entryStreamAtOneMoment(String prefix) {
     return entryStream(
@@ -421,7 +424,8 @@ public final class DistributedKVStore implements AutoCloseable {
     return client.scan(options).stream()
         .map(entry ->
             Map.entry(
-                RowText.decode("key", entry.key()), RowText.decode("value", entry.value().value())));
+                RowText.decode("key", entry.key()),
+                RowText.decode("value", entry.value().value())));
   }
 
   /** Counts the keys that start with a prefix. It reads them all, so many keys take long. */

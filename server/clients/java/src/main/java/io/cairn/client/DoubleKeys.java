@@ -8,7 +8,9 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * {@link Codec#DOUBLE} for the keys of one map. It refuses to work with keys that releases up to 0.6 wrote in the text of Java 17, because a lookup would miss them and a put would duplicate them.
+ * {@link Codec#DOUBLE} for the keys of one map. It refuses to work with keys that releases up to
+ * 0.6 wrote in the text of Java 17, because a lookup would miss them and a put would duplicate
+ * them.
  */
 final class DoubleKeys implements Codec<Double> {
 

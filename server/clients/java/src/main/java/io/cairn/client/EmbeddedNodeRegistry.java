@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * when the last of them is closed.
  *
  * <p>There is no shutdown hook. All hooks run at the same time, and one of the program's own hooks
- * may still use its store. Nothing is lost if the JVM ends while a node runs: acknowledged writes are
- * on disk, and the next start replays from the log what the store has not flushed.
+ * may still use its store. Nothing is lost if the JVM ends while a node runs: acknowledged writes
+ * are on disk, and the next start replays from the log what the store has not flushed.
  */
 final class EmbeddedNodeRegistry {
 

@@ -48,7 +48,10 @@ final class KeptCursor {
     return key == null ? null : new KeptCursor(state, options, key);
   }
 
-  /** Adds the cursor's key to the message about an unusable cursor. While that key exists, no watch takes a snapshot. */
+  /**
+   * Adds the cursor's key to the message about an unusable cursor. While that key exists, no watch
+   * takes a snapshot.
+   */
   static FailureStatus withAdvice(FailureStatus failure, WatchOptions options) {
     byte[] key = options.cursorKeyOrNull();
     return key == null || !FeedCursors.isLost(failure.failure())

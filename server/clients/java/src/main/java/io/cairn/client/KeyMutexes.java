@@ -14,11 +14,16 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the threads of one client take turns on a key that they read and write. Each thread passes the value that it wrote to the next, which then needs only one request and has no conflict. This is only an optimisation: the node still checks each version. Thread-safe.
+ * Makes the threads of one client take turns on a key that they read and write. Each thread passes
+ * the value that it wrote to the next, which then needs only one request and has no conflict. This
+ * is only an optimisation: the node still checks each version. Thread-safe.
  */
 final class KeyMutexes {
 
-  /** The longest time that a thread waits for its turn, because the user's function may itself be waiting for that thread. */
+  /**
+   * The longest time that a thread waits for its turn, because the user's function may itself be
+   * waiting for that thread.
+   */
   private static final long LONGEST_TURN_MILLIS = 250;
 
   private final Map<ByteString, Turn> lastInLine = new ConcurrentHashMap<>();

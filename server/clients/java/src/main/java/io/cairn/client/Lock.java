@@ -45,7 +45,9 @@ public final class Lock implements AutoCloseable {
   private final long token;
   private final Thread taker = Thread.currentThread();
 
-  /** The time at which the lock was taken, minus the time for which the client held it just before. */
+  /**
+   * The time at which the lock was taken, minus the time for which the client held it just before.
+   */
   private final long streakSinceNanos;
 
   private final boolean continuesStreak;

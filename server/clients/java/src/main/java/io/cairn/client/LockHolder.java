@@ -18,8 +18,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The process that holds a {@link Lock}, as that process describes itself. The lock's key has a value such as
- * {@code process 4711 on web-3 since 2027-01-05T08:00:00Z 5be0c2d13fa91c0b}.
+ * The process that holds a {@link Lock}, as that process describes itself. The lock's key has a
+ * value such as {@code process 4711 on web-3 since 2027-01-05T08:00:00Z 5be0c2d13fa91c0b}.
  *
  * @param pid the id of the process on its host
  * @param host null if the holder's client is of release 0.5 or older

@@ -23,7 +23,10 @@ final class LockQueue {
   private static final byte[] SUFFIX = "#waiters".getBytes(US_ASCII);
   private static final Pattern ID = Pattern.compile("[0-9a-f]{16}");
 
-  /** The queue's time to live, which removes it once all its waiters have died. Living waiters renew it after half of this time. */
+  /**
+   * The queue's time to live, which removes it once all its waiters have died. Living waiters renew
+   * it after half of this time.
+   */
   private static final Duration TTL = Duration.ofSeconds(10);
 
   private final AsyncCairnClient client;

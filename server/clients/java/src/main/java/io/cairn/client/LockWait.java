@@ -27,7 +27,10 @@ final class LockWait implements OpenResources.Resource {
   /** A waiter that does not take a free lock within this time counts as dead. */
   private static final long TURN_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** After this many unused turns all waiters try at once, so that many dead waiters cause no further delay. */
+  /**
+   * After this many unused turns all waiters try at once, so that many dead waiters cause no
+   * further delay.
+   */
   private static final int MAX_UNUSED_TURNS = 3;
 
   /** The time for an answer, even if the caller's wait ends sooner. */
@@ -211,7 +214,10 @@ final class LockWait implements OpenResources.Resource {
   }
 
   /**
-   * Starts to ask without pause if the lock went from one holder to another although this waiter was first. That other client does not use the queue, and asks again as soon as its release is acknowledged. Only a request that waits at the node gets ahead of it; at an older node, only one that arrives during the release.
+   * Starts to ask without pause if the lock went from one holder to another although this waiter
+   * was first. That other client does not use the queue, and asks again as soon as its release is
+   * acknowledged. Only a request that waits at the node gets ahead of it; at an older node, only
+   * one that arrives during the release.
    */
   private void onHeld(@Nullable VersionedValue found) {
     isFree = false;

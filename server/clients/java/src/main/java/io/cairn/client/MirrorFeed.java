@@ -29,7 +29,10 @@ final class MirrorFeed {
   /** A watch that stays behind the leaders for this long reconnects: its node may be cut off. */
   private static final long BEHIND_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /** The longest pause between loads that the cluster serves but the mirror cannot use, such as those that are too large. */
+  /**
+   * The longest pause between loads that the cluster serves but the mirror cannot use, such as
+   * those that are too large.
+   */
   private static final long LONGEST_PAUSE_SECONDS = 30;
 
   /** A merge of shards can break a snapshot, so even the first load is repeated. */

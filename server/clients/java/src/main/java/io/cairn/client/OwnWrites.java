@@ -7,7 +7,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects that a thread has written the key at which its own iterator stands. A loop may mark an entry as taken and then remove it, and that first write must not count as a conflict.
+ * Detects that a thread has written the key at which its own iterator stands. A loop may mark an
+ * entry as taken and then remove it, and that first write must not count as a conflict.
  */
 final class OwnWrites {
 

@@ -15,7 +15,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call of {@code putAll}: it feeds a {@link BulkWriter} from an iterator. It stops reading after a failure, so it never has to remember more failures than the writer's window holds.
+ * One call of {@code putAll}: it feeds a {@link BulkWriter} from an iterator. It stops reading
+ * after a failure, so it never has to remember more failures than the writer's window holds.
  *
  * <p>A refused entry is no failure once a later entry of its key is written. Otherwise the caller
  * would correct and repeat it, and so overwrite the later one.

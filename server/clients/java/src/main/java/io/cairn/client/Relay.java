@@ -94,7 +94,8 @@ public final class Relay implements AutoCloseable {
   }
 
   /**
-   * Returns a view whose calls other nodes judge by the permissions of this caller; empty for the node.
+   * Returns a view whose calls other nodes judge by the permissions of this caller; empty for the
+   * node.
    */
   public Relay onBehalfOf(String principal) {
     return principal.isEmpty()

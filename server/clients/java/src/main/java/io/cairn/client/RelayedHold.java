@@ -12,7 +12,8 @@ import io.grpc.Status;
 import java.util.function.Consumer;
 
 /**
- * Internal: a node's call of {@code Moments/Hold}, which asks a leader for its part of a snapshot read; programs must not use it. Not thread-safe.
+ * Internal: a node's call of {@code Moments/Hold}, which asks a leader for its part of a snapshot
+ * read; programs must not use it. Not thread-safe.
  */
 public final class RelayedHold implements AutoCloseable {
   private final HoldRequest request;

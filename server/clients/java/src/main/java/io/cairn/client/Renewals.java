@@ -7,7 +7,10 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
 
-/** Finds the puts that only renew a key, for {@link WatchOptions#withoutRenewals}. Only one thread may use it. */
+/**
+ * Finds the puts that only renew a key, for {@link WatchOptions#withoutRenewals}. Only one thread
+ * may use it.
+ */
 final class Renewals {
 
   /** A hash of the value that was last reported, for each key that exists and expires. */

@@ -23,7 +23,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Variants of the {@link Rpc} methods that return the API's result types instead of the node's messages.
+ * Variants of the {@link Rpc} methods that return the API's result types instead of the node's
+ * messages.
  */
 final class Results {
   static final Rpc<GetRequest, GetResponse, @Nullable VersionedValue> GET =

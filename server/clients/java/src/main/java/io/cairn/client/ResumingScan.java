@@ -8,12 +8,12 @@ import io.cairn.client.ScanStream.Chunk;
 import io.cairn.client.ScanStream.End;
 import io.cairn.client.ScanStream.Event;
 import io.cairn.client.internal.Failures;
-import io.cairn.client.internal.SnapshotReadLeaders;
 import io.cairn.client.internal.Node;
 import io.cairn.client.internal.Oversize;
 import io.cairn.client.internal.Probe;
 import io.cairn.client.internal.ScanRetries;
 import io.cairn.client.internal.ShardMap;
+import io.cairn.client.internal.SnapshotReadLeaders;
 import io.cairn.replication.core.position.Frontier;
 import io.cairn.replication.core.position.Frontier.Span;
 import io.cairn.replication.core.record.Key;
@@ -43,8 +43,8 @@ import org.jspecify.annotations.Nullable;
  * when the caller has read one.
  *
  * <p>If the stream breaks, another one is opened after the last item that the caller got, from
- * whichever node then serves the next keys. A snapshot read fails instead. Over several
- * shards, it reads the parts of a {@link SnapshotReadHandle}.
+ * whichever node then serves the next keys. A snapshot read fails instead. Over several shards, it
+ * reads the parts of a {@link SnapshotReadHandle}.
  *
  * <p>A scan that the caller forgot to close ends when it is garbage collected. Until then it holds
  * two chunks and the stream's flow-control window (up to 8 MiB) in the client, and counts towards
@@ -73,7 +73,10 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
   private long returned;
   private final List<Span> read = new ArrayList<>();
 
-  /** True once a snapshot read has received a chunk. Until then it may start over with another snapshot. */
+  /**
+   * True once a snapshot read has received a chunk. Until then it may start over with another
+   * snapshot.
+   */
   private boolean hasSnapshot;
 
   private boolean finished;
@@ -234,7 +237,8 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     Probe lost = leaders.lostProbeOrNull(Math.min(retries.leftNanos(), retries.attemptNanos()));
     FailureStatus failure;
     if (lost == null) {
-      SnapshotReadHandle snapshot = new SnapshotReadHandle(node, client.principal(), options, rpc.keysOnly());
+      SnapshotReadHandle snapshot =
+          new SnapshotReadHandle(node, client.principal(), options, rpc.keysOnly());
       current.snapshot = snapshot;
       failure = snapshot.takeOrRefuse(retries.attemptNanos(), retries.leftNanos());
     } else {

@@ -74,12 +74,13 @@ public record ScanOptions(
   }
 
   /**
-   * The same scan as a snapshot read, with all keys as they were at one point in time, in however many shards they are. It
-   * sees whole transactions, and every STRONG write that was confirmed before it was first read. It
-   * is STRONG whatever the client's default, and never conflicts with writers.
+   * The same scan as a snapshot read, with all keys as they were at one point in time, in however
+   * many shards they are. It sees whole transactions, and every STRONG write that was confirmed
+   * before it was first read. It is STRONG whatever the client's default, and never conflicts with
+   * writers.
    *
-   * <p>It never continues on another snapshot. If a node that it needs fails, reading throws a {@link
-   * CairnException} with the reason MOMENT_LOST.
+   * <p>It never continues on another snapshot. If a node that it needs fails, reading throws a
+   * {@link CairnException} with the reason MOMENT_LOST.
    */
   public ScanOptions atOneMoment() {
     return new ScanOptions(range, reverse, limit, level, after, true);

@@ -16,9 +16,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An open snapshot read: a call of {@code Moments/Open}, during which the leaders keep their parts of the scan's range unchanged for it.
- * The scan's thread uses it, and any thread may close it. It must not refer to the scan, which
- * could then never be garbage collected.
+ * An open snapshot read: a call of {@code Moments/Open}, during which the leaders keep their parts
+ * of the scan's range unchanged for it. The scan's thread uses it, and any thread may close it. It
+ * must not refer to the scan, which could then never be garbage collected.
  */
 final class SnapshotReadHandle extends ClientCall.Listener<OpenMomentResponse> {
   private static final long SIGN_OF_LIFE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
@@ -48,7 +48,8 @@ final class SnapshotReadHandle extends ClientCall.Listener<OpenMomentResponse> {
   }
 
   /**
-   * Asks for the snapshot, and waits for it. Returns null on success, or else the reason for the refusal.
+   * Asks for the snapshot, and waits for it. Returns null on success, or else the reason for the
+   * refusal.
    *
    * @param silenceNanos the longest wait for any message of the node
    * @param totalNanos the longest wait in all

@@ -54,7 +54,8 @@ public final class TextTransaction {
     Map<String, String> entries = new LinkedHashMap<>();
     transaction
         .scan(KeyRange.prefix(RowText.encode("prefix", prefix)), limit)
-        .forEach((key, value) -> entries.put(RowText.decode("key", key), RowText.decode("value", value)));
+        .forEach((key, value) ->
+            entries.put(RowText.decode("key", key), RowText.decode("value", value)));
     return entries;
   }
 

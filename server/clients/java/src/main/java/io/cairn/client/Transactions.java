@@ -18,7 +18,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class Transactions {
   /**
-   * The longest pause, as a multiple of the duration of the previous run. Winning transactions never pause, so a losing one needs many more runs before its deadline than pauses of up to a second would allow.
+   * The longest pause, as a multiple of the duration of the previous run. Winning transactions
+   * never pause, so a losing one needs many more runs before its deadline than pauses of up to a
+   * second would allow.
    */
   private static final int MAX_PAUSE_RUNS = 16;
 

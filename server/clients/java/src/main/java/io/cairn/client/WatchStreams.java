@@ -4,10 +4,10 @@ import com.google.protobuf.ByteString;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.api.FeedCursors;
+import io.cairn.client.internal.ConnectionLiveness;
 import io.cairn.client.internal.Failures;
 import io.cairn.client.internal.Node;
 import io.cairn.client.internal.Oversize;
-import io.cairn.client.internal.ConnectionLiveness;
 import io.cairn.client.internal.ReadAhead;
 import io.cairn.client.internal.ShardMap;
 import io.cairn.client.internal.WatchShards;
@@ -33,8 +33,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The streams of one watch. Usually there is one stream; with several leaders, each sends the
- * changes of its shards. {@link WatchPlan} decides which streams are needed, and this class makes the gRPC calls. If a stream
- * breaks, another node continues after the last message that the reader has taken.
+ * changes of its shards. {@link WatchPlan} decides which streams are needed, and this class makes
+ * the gRPC calls. If a stream breaks, another node continues after the last message that the reader
+ * has taken.
  *
  * <p>No method blocks. The reader polls after {@code onNews} has run. Thread-safe.
  */

@@ -20,7 +20,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The nodes of an {@link Installation}, each on a host of its own. They end with this process. Thread-safe.
+ * The nodes of an {@link Installation}, each on a host of its own. They end with this process.
+ * Thread-safe.
  */
 public final class Cluster {
   private static final int POLL_MILLIS = 100;

@@ -137,8 +137,7 @@ final class Transfers {
   }
 
   /**
-   * Reads all accounts with a snapshot read. The history has it as a transaction that only
-   * reads.
+   * Reads all accounts with a snapshot read. The history has it as a transaction that only reads.
    */
   private void scanAll(CairnClient client, boolean reverse) {
     KeyRange range =

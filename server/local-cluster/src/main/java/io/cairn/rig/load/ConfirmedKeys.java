@@ -8,7 +8,8 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the acknowledged writes of a load that writes each key once. It numbers the keys, and may outlive many loops and clients. Thread-safe.
+ * Tracks the acknowledged writes of a load that writes each key once. It numbers the keys, and may
+ * outlive many loops and clients. Thread-safe.
  */
 public final class ConfirmedKeys {
   private final AtomicInteger next = new AtomicInteger();

@@ -15,7 +15,10 @@ public interface LoopClock {
    */
   void parkUntil(long nanos);
 
-  /** Wakes the sending thread. If it is not waiting, its next wait returns at once. May be called from any thread. */
+  /**
+   * Wakes the sending thread. If it is not waiting, its next wait returns at once. May be called
+   * from any thread.
+   */
   void wake();
 
   /** Returns the real clock, for one loop. */

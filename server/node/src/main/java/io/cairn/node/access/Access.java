@@ -33,7 +33,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Authenticates and authorises the calls of the client port. It intercepts every service, so a call is checked against its {@link AccessRules rule} before the node serves or forwards it. Calls from this process bypass it. One thread calls {@link #maybeReload}; the other methods are thread-safe.
+ * Authenticates and authorises the calls of the client port. It intercepts every service, so a call
+ * is checked against its {@link AccessRules rule} before the node serves or forwards it. Calls from
+ * this process bypass it. One thread calls {@link #maybeReload}; the other methods are thread-safe.
  */
 public final class Access {
 

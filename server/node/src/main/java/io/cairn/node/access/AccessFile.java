@@ -22,8 +22,8 @@ import org.yaml.snakeyaml.nodes.ScalarNode;
 import org.yaml.snakeyaml.nodes.Tag;
 
 /**
- * Parses the access file. It rejects anything ambiguous, because a guess could grant a permission. Its
- * messages quote no value, which might be a token in the wrong place.
+ * Parses the access file. It rejects anything ambiguous, because a guess could grant a permission.
+ * Its messages quote no value, which might be a token in the wrong place.
  */
 final class AccessFile {
   private static final Pattern HASH = Pattern.compile(Tokens.HASH + "[0-9a-f]{64}");
@@ -168,7 +168,10 @@ final class AccessFile {
     return User.of("", own);
   }
 
-  /** Returns a list of prefixes or names. A truncated item is dangerous, because it can grant more than the whole. */
+  /**
+   * Returns a list of prefixes or names. A truncated item is dangerous, because it can grant more
+   * than the whole.
+   */
   private List<ScalarNode> items(@Nullable Node list) {
     List<ScalarNode> items = yaml.list(list);
     for (ScalarNode item : items) {

@@ -41,14 +41,18 @@ final class AccessRules {
     keys(KvGrpc.getTxnMethod(), KeyPermissions::txn);
     keys(ChangeFeedGrpc.getWatchMethod(), KeyPermissions::watch);
     keys(ClusterGrpc.getBackupsMethod(), KeyPermissions::backups);
-    privilege(KvGrpc.getPipelineMethod(), Privilege.USE); // the stream asks its Origin about each operation
+    privilege(
+        KvGrpc.getPipelineMethod(),
+        Privilege.USE); // the stream asks its Origin about each operation
     privilege(ClusterGrpc.getDescribeMethod(), Privilege.USE);
     privilege(ClusterGrpc.getStatusMethod(), Privilege.MONITOR);
     privilege(ClusterGrpc.getChangeMethod(), Privilege.OPERATE);
     privilege(ClusterGrpc.getDigestMethod(), Privilege.OPERATE);
-    privilege(ClusterGrpc.getSampleMethod(), Privilege.ADMINISTER); // it shows the keys of all users
+    privilege(
+        ClusterGrpc.getSampleMethod(), Privilege.ADMINISTER); // it shows the keys of all users
     privilege(ClusterGrpc.getCutMethod(), Privilege.BACK_UP);
-    privilege(MomentsGrpc.getHoldMethod(), Privilege.BACK_UP); // its caller decides how long writes pause
+    privilege(
+        MomentsGrpc.getHoldMethod(), Privilege.BACK_UP); // its caller decides how long writes pause
   }
 
   private static final Rule<HoldRequest> HOLD_FOR_SCAN =
@@ -85,6 +89,7 @@ final class AccessRules {
   /** A call that the table lacks is for administrators only. */
   @SuppressWarnings("unchecked") // each rule was added with its own method
   static <Q> Rule<Q> of(MethodDescriptor<Q, ?> method) {
-    return (Rule<Q>) RULES.getOrDefault(method.getFullMethodName(), withoutKeys(Privilege.ADMINISTER));
+    return (Rule<Q>)
+        RULES.getOrDefault(method.getFullMethodName(), withoutKeys(Privilege.ADMINISTER));
   }
 }

@@ -53,7 +53,10 @@ final class CallLog {
     this.onRefusal = onRefusal;
   }
 
-  /** Also names the users who were removed, because a file that is truncated between two lines looks complete. */
+  /**
+   * Also names the users who were removed, because a file that is truncated between two lines looks
+   * complete.
+   */
   synchronized void uses(Users users) {
     Set<String> now = users.names();
     if (names == null) {
@@ -89,7 +92,9 @@ final class CallLog {
     }
   }
 
-  /** Logs a dangerous request before it has any effect, because its caller may not wait for the end. */
+  /**
+   * Logs a dangerous request before it has any effect, because its caller may not wait for the end.
+   */
   void began(CallOrigin origin, Object request) {
     List<String> deeds = deeds(request, MAX_UNCHECKED_LINES);
     for (int i = 0; i < deeds.size(); i++) { // no iterator for the many calls that have none

@@ -16,7 +16,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The source of a call: its connection, and the token that came with it or the caller that a forwarding node names. Each check uses the newest access file. Thread-safe.
+ * The source of a call: its connection, and the token that came with it or the caller that a
+ * forwarding node names. Each check uses the newest access file. Thread-safe.
  */
 public final class CallOrigin {
   static final Context.Key<CallOrigin> CURRENT = Context.key("cairn-origin");
@@ -81,7 +82,9 @@ public final class CallOrigin {
       // Without an access file a node may ask for no certificate, and so cannot recognise nodes.
       String harmless =
           access.usersOrNull() == null ? Principals.tokenOrNull(claimed) : Principals.INVALID;
-      return harmless == null ? this : new CallOrigin(access, connection, null, harmless, true, false);
+      return harmless == null
+          ? this
+          : new CallOrigin(access, connection, null, harmless, true, false);
     }
     CallOrigin known = callers.get(claimed);
     if (known == null) {
@@ -95,8 +98,8 @@ public final class CallOrigin {
   }
 
   /**
-   * Returns the origin of a call that says that a node has passed it on. If callers have permissions,
-   * only a node is believed, so that no user can hide from a sample.
+   * Returns the origin of a call that says that a node has passed it on. If callers have
+   * permissions, only a node is believed, so that no user can hide from a sample.
    */
   CallOrigin asRelayed() {
     if (!connection.isNode() && access.usersOrNull() != null) {
@@ -150,7 +153,8 @@ public final class CallOrigin {
    *
    * @param request null if it has not arrived yet
    */
-  <Q> @Nullable FailureStatus refusalOrNull(String call, AccessRules.Rule<Q> rule, @Nullable Q request) {
+  <Q> @Nullable FailureStatus refusalOrNull(
+      String call, AccessRules.Rule<Q> rule, @Nullable Q request) {
     User user = user();
     if (!user.has(rule.privilege())) {
       return refuse(user, _ -> "call " + call + ", which needs " + rule.privilege().holders);
@@ -163,7 +167,8 @@ public final class CallOrigin {
   public @Nullable FailureStatus admitOrRefuse(PipelineOperation operation) {
     CallOrigin caller = onBehalfOf(operation.getPrincipal());
     User user = caller.user();
-    Denial denied = user.has(Privilege.ADMINISTER) ? null : KeyPermissions.operation(user, operation);
+    Denial denied =
+        user.has(Privilege.ADMINISTER) ? null : KeyPermissions.operation(user, operation);
     if (denied != null) {
       return caller.refuse(user, denied);
     }

@@ -14,7 +14,8 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The remote end of a connection to the client port. Its certificate is checked only once, because a connection outlives the renewal of certificates and CAs.
+ * The remote end of a connection to the client port. Its certificate is checked only once, because
+ * a connection outlives the renewal of certificates and CAs.
  *
  * @param commonName the name in the certificate of a client or node; null if it has shown none
  */
@@ -34,11 +35,14 @@ record Connection(String address, boolean isNode, @Nullable String commonName) {
         List<X509Certificate> chain =
             Stream.of(session.getPeerCertificates()).map(X509Certificate.class::cast).toList();
         return tls.isOfNode(chain)
-            ? new Connection(address, true, NodeCertificatePolicy.commonNameOrNull(chain.getFirst()))
+            ? new Connection(
+                address, true, NodeCertificatePolicy.commonNameOrNull(chain.getFirst()))
             : new Connection(
                 address,
                 false,
-                tls.isOfClient(chain) ? NodeCertificatePolicy.commonNameOrNull(chain.getFirst()) : null);
+                tls.isOfClient(chain)
+                    ? NodeCertificatePolicy.commonNameOrNull(chain.getFirst())
+                    : null);
       } catch (SSLPeerUnverifiedException noCertificate) {
         // it may still send a token
       }

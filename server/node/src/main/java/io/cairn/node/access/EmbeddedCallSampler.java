@@ -12,7 +12,8 @@ import io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports to the {@link Sampler} the calls of the program that embeds this node, which bypass the access checks. Only calls that begin during a recording are wrapped.
+ * Reports to the {@link Sampler} the calls of the program that embeds this node, which bypass the
+ * access checks. Only calls that begin during a recording are wrapped.
  */
 public final class EmbeddedCallSampler implements ClientInterceptor {
   private final Sampler sampler;
@@ -20,7 +21,8 @@ public final class EmbeddedCallSampler implements ClientInterceptor {
 
   public EmbeddedCallSampler(Access access, int nodeId) {
     sampler = access.sampler();
-    origin = new CallOrigin(access, new Connection("the process of node " + nodeId, true, null), null);
+    origin =
+        new CallOrigin(access, new Connection("the process of node " + nodeId, true, null), null);
   }
 
   @Override

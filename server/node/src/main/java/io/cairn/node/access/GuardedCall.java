@@ -30,7 +30,11 @@ final class GuardedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
   private boolean isExplained; // guarded by trace
 
   GuardedCall(
-      ServerCall<Q, R> call, CallOrigin origin, AccessRules.Rule<Q> rule, CallLog log, SlowCalls slowCalls) {
+      ServerCall<Q, R> call,
+      CallOrigin origin,
+      AccessRules.Rule<Q> rule,
+      CallLog log,
+      SlowCalls slowCalls) {
     super(call);
     this.origin = origin;
     this.rule = rule;

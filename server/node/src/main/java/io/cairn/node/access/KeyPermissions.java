@@ -12,7 +12,8 @@ import io.cairn.v1.WatchRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks a user's permissions for the keys of a request. Each check returns null if the user has all of them, and then allocates nothing. Otherwise it returns the first action that is denied.
+ * Checks a user's permissions for the keys of a request. Each check returns null if the user has
+ * all of them, and then allocates nothing. Otherwise it returns the first action that is denied.
  */
 final class KeyPermissions {
 

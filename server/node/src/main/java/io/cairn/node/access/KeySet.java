@@ -7,7 +7,10 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 
-/** The set of all keys that start with one of several prefixes. Immutable; its queries allocate nothing. */
+/**
+ * The set of all keys that start with one of several prefixes. Immutable; its queries allocate
+ * nothing.
+ */
 final class KeySet {
   // Ranges in key order that neither overlap nor touch. An empty end means no upper bound.
   private final byte[][] starts;

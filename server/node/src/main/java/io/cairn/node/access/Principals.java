@@ -15,7 +15,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes the identity of a caller for other nodes. A principal holds the caller's credentials rather than a user name, so each node looks the user up in its own access file. It may contain a token, and must never be logged.
+ * Encodes the identity of a caller for other nodes. A principal holds the caller's credentials
+ * rather than a user name, so each node looks the user up in its own access file. It may contain a
+ * token, and must never be logged.
  */
 public final class Principals {
   /** The node itself, or any caller in a cluster without TLS. */

@@ -22,7 +22,9 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 
 /**
- * Removes the keys that a user may not read from the responses that could reveal them: shard boundaries, the ends of range deletes, and the ranges of restores. All other responses only have keys within their request, which {@link KeyPermissions} has checked.
+ * Removes the keys that a user may not read from the responses that could reveal them: shard
+ * boundaries, the ends of range deletes, and the ranges of restores. All other responses only have
+ * keys within their request, which {@link KeyPermissions} has checked.
  */
 final class Redaction {
   private static final String HIDDEN = "(hidden)";

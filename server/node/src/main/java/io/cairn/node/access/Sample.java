@@ -17,7 +17,10 @@ import java.util.zip.CRC32C;
  * calls are skipped, which takes no lock and no memory.
  */
 final class Sample {
-  /** The minimum number of sampled calls behind each estimate of a total. A share of 5 % therefore rests on 100 calls. */
+  /**
+   * The minimum number of sampled calls behind each estimate of a total. A share of 5 % therefore
+   * rests on 100 calls.
+   */
   private static final int KEPT = 2_000;
 
   /** Thinning leaves at most about twice {@link #KEPT}: those for calls, and those for bytes. */

@@ -21,7 +21,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * One call of {@code Cluster/Cut}, which takes a restore point. It passes each of the two steps, pause and resume, to the shards that this node leads, and collects their answers. However the call ends, their writes resume.
+ * One call of {@code Cluster/Cut}, which takes a restore point. It passes each of the two steps,
+ * pause and resume, to the shards that this node leads, and collects their answers. However the
+ * call ends, their writes resume.
  */
 final class CutCall implements StreamObserver<CutRequest> {
   private enum State {

@@ -10,7 +10,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Tracks the other nodes whose access file has differed from this node's for too long. Thread-safe. */
+/**
+ * Tracks the other nodes whose access file has differed from this node's for too long. Thread-safe.
+ */
 final class AccessDifferences {
   private static final Logger LOG = LoggerFactory.getLogger(AccessDifferences.class);
 

@@ -20,7 +20,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares this node's access file with those of the quorum's members, and has the members authorise the requests that they carry out together. Thread-safe.
+ * Compares this node's access file with those of the quorum's members, and has the members
+ * authorise the requests that they carry out together. Thread-safe.
  */
 public final class AccessExchange {
   private static final long COMPARE_EVERY_MILLIS = 3_000;

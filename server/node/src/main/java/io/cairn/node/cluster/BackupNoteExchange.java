@@ -26,8 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries out the {@link BackupNoteReplicator} for this node's {@link BackupNotes}, and answers the requests
- * about them.
+ * Carries out the {@link BackupNoteReplicator} for this node's {@link BackupNotes}, and answers the
+ * requests about them.
  *
  * <p>The notes are no metadata, so that a cut each minute does not disturb the quorum. All work is
  * done on a thread that may wait for the disk.
@@ -71,7 +71,8 @@ public final class BackupNoteExchange {
     this.quorum = quorum;
     this.network = network;
     this.thread = thread;
-    rounds = new BackupNoteReplicator(self.nodeId(), quorum, System::nanoTime, thread, this::exchange);
+    rounds =
+        new BackupNoteReplicator(self.nodeId(), quorum, System::nanoTime, thread, this::exchange);
   }
 
   void start() {

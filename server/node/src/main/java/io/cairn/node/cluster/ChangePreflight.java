@@ -33,8 +33,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks an operator's change before it is proposed, by asking the affected nodes whether their disks allow it. The metadata cannot tell that. A node objects to leading a shard of which it has no store, and
- * to a split that does not fit on its disk. The {@link ForcedLeaderRule} compares their logs. Thread-safe.
+ * Checks an operator's change before it is proposed, by asking the affected nodes whether their
+ * disks allow it. The metadata cannot tell that. A node objects to leading a shard of which it has
+ * no store, and to a split that does not fit on its disk. The {@link ForcedLeaderRule} compares
+ * their logs. Thread-safe.
  *
  * @param reserveBytes the free space below which this node refuses puts
  * @param shards gives null until they are open

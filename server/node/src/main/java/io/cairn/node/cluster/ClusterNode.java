@@ -10,9 +10,9 @@ import io.cairn.node.data.NodeStartException;
 import io.cairn.node.flow.HeapAccount;
 import io.cairn.node.kv.commit.CommitLinks;
 import io.cairn.node.kv.commit.Commits;
+import io.cairn.node.peer.ClusterIdCheck;
 import io.cairn.node.peer.PeerCodec;
 import io.cairn.node.peer.PeerNetwork;
-import io.cairn.node.peer.ClusterIdCheck;
 import io.cairn.node.quorum.MetadataClient;
 import io.cairn.node.quorum.QuorumMember;
 import io.cairn.node.shard.ReplicaLinks;
@@ -270,7 +270,8 @@ public final class ClusterNode implements AutoCloseable {
             new Membership.Dependencies(quorum, network, opened, upkeep, failStop, timer, router));
     membership = started;
     router.attach(started);
-    ShardSizeMonitor watch = new ShardSizeMonitor(hello.getNodeId(), opened, upkeep, started::propose);
+    ShardSizeMonitor watch =
+        new ShardSizeMonitor(hello.getNodeId(), opened, upkeep, started::propose);
     sizes = watch;
     upkeep.onMeasured(watch::check);
     if (client != null) {

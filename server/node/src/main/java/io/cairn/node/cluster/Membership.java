@@ -7,8 +7,8 @@ import io.cairn.node.peer.AddressBook;
 import io.cairn.node.peer.PeerNetwork;
 import io.cairn.node.quorum.ForkCheck;
 import io.cairn.node.quorum.LevelCheck;
-import io.cairn.node.shard.ReconcilerDriver;
 import io.cairn.node.shard.IdleTimers;
+import io.cairn.node.shard.ReconcilerDriver;
 import io.cairn.node.shard.Shards;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
@@ -22,8 +22,8 @@ import io.cairn.replication.core.cluster.LinkStatus;
 import io.cairn.replication.core.link.LinkReport;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
-import io.cairn.replication.core.metadata.IsrChange.AlterIsr;
 import io.cairn.replication.core.metadata.FeatureLevelUpgrade;
+import io.cairn.replication.core.metadata.IsrChange.AlterIsr;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
@@ -149,7 +149,8 @@ final class Membership {
     if (clocks != null) {
       dependencies.router().attach(clock);
     }
-    registrar = new NodeRegistrar(directory, endpoints, zone, timeoutTicks, dependencies, this::register);
+    registrar =
+        new NodeRegistrar(directory, endpoints, zone, timeoutTicks, dependencies, this::register);
     member =
         new ClusterMember(
             new ClusterMember.Setup(
@@ -179,7 +180,10 @@ final class Membership {
     }
   }
 
-  /** Returns a sentence if this node's wall clock differs from the others. May be called from any thread. */
+  /**
+   * Returns a sentence if this node's wall clock differs from the others. May be called from any
+   * thread.
+   */
   List<String> clockProblems() {
     return clock.problems();
   }
@@ -209,7 +213,10 @@ final class Membership {
             }));
   }
 
-  /** Proposes the in-sync replicas of a shard, batched with other shards' proposals. May be called from any thread. */
+  /**
+   * Proposes the in-sync replicas of a shard, batched with other shards' proposals. May be called
+   * from any thread.
+   */
   void proposeIsr(AlterIsr change) {
     thread.execute(
         () -> member.proposeIsr(change.shard(), upkeep.disk().excuseOrNull(change, metadata)));
@@ -225,13 +232,16 @@ final class Membership {
     return registrar.isRegistered();
   }
 
-  /** Returns the controller's last plan; an empty one on other nodes. May be called from any thread. */
+  /**
+   * Returns the controller's last plan; an empty one on other nodes. May be called from any thread.
+   */
   Placement.Plan placementPlan() {
     return member.controller().placementPlan();
   }
 
   /**
-   * Returns the time until the feature level is raised automatically, or -1 if no raise is due. May be called from any thread.
+   * Returns the time until the feature level is raised automatically, or -1 if no raise is due. May
+   * be called from any thread.
    */
   long millisUntilLevelRises() {
     long ticksLeft = member.controller().ticksUntilLevelRises();
@@ -338,7 +348,8 @@ final class Membership {
   /**
    * Passes metadata from the quorum or from the answer to a proposal to the cluster's thread.
    * Versions may arrive out of order. Only the newest waiting version is kept: a failure causes
-   * hundreds of versions a second, and the thread must still send heartbeats. May be called from any thread.
+   * hundreds of versions a second, and the thread must still send heartbeats. May be called from
+   * any thread.
    */
   private void hear(ClusterMetadata newer) {
     ClusterMetadata waiting =

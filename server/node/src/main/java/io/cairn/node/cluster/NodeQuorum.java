@@ -7,8 +7,8 @@ import io.cairn.node.shard.Shards;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.peer.v1.MoveAnswer;
 import io.cairn.peer.v1.MoveRequest;
-import io.cairn.replication.core.cluster.MetadataGossip;
 import io.cairn.replication.core.cluster.LeaderDrain;
+import io.cairn.replication.core.cluster.MetadataGossip;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.MetadataChange;
@@ -24,7 +24,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This node's access to the metadata quorum. It includes what {@link MetadataGossip} has learned from other nodes, and lets {@link LeaderDrain} prepare each proposal.
+ * This node's access to the metadata quorum. It includes what {@link MetadataGossip} has learned
+ * from other nodes, and lets {@link LeaderDrain} prepare each proposal.
  */
 final class NodeQuorum implements MetadataQuorum, LeaderDrain.Host {
   private final MetadataQuorum quorum;

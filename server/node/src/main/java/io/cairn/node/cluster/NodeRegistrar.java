@@ -17,7 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Registers this process with its cluster, and stops the node if {@link Registration} finds that it must not run. Used only by the cluster's thread.
+ * Registers this process with its cluster, and stops the node if {@link Registration} finds that it
+ * must not run. Used only by the cluster's thread.
  */
 final class NodeRegistrar {
 

@@ -21,8 +21,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a node that has no access file or client CA from serving the data of a secured (<i>closed</i>) cluster. An empty data directory cannot remember that the cluster is secured, so a new node polls the members. It serves no client until most of them have answered, and stops if any is stricter than itself. A node that has passed this check stops only if most members become stricter, so that one stray file cannot stop a cluster. A node with users is checked only once, so that a cluster can add a client
- * CA node by node.
+ * Keeps a node that has no access file or client CA from serving the data of a secured
+ * (<i>closed</i>) cluster. An empty data directory cannot remember that the cluster is secured, so
+ * a new node polls the members. It serves no client until most of them have answered, and stops if
+ * any is stricter than itself. A node that has passed this check stops only if most members become
+ * stricter, so that one stray file cannot stop a cluster. A node with users is checked only once,
+ * so that a cluster can add a client CA node by node.
  *
  * <p>Runs on a thread of its own.
  */

@@ -13,8 +13,8 @@ import io.cairn.node.snapshot.SnapshotFetcher;
 import io.cairn.peer.v1.Hello;
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.cluster.ClusterClock;
-import io.cairn.replication.core.host.ReplicaHistory;
 import io.cairn.replication.core.host.RepairHost;
+import io.cairn.replication.core.host.ReplicaHistory;
 import io.cairn.replication.core.link.LinkMeter;
 import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.replication.core.metadata.MergeChange;
@@ -204,7 +204,8 @@ final class PeerRouter implements ReplicaLinks, Repairer.Links, PeerNetwork.List
     if (started != null) {
       started.fetchHistory(shard, then);
     } else { // a standalone node, whose shard was merged
-      then.accept(ReplicaHistory.of(Invariant.checkPresent(shards, "shards").table().metadata(), shard));
+      then.accept(
+          ReplicaHistory.of(Invariant.checkPresent(shards, "shards").table().metadata(), shard));
     }
   }
 

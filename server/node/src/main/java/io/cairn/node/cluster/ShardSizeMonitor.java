@@ -24,7 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Proposes a split of the shards that {@link SplitPlanner} finds too large, and reports those that lack the disk space for it. Used only by the thread that measures them.
+ * Proposes a split of the shards that {@link SplitPlanner} finds too large, and reports those that
+ * lack the disk space for it. Used only by the thread that measures them.
  */
 final class ShardSizeMonitor {
   private static final Logger LOG = LoggerFactory.getLogger(ShardSizeMonitor.class);
@@ -42,7 +43,10 @@ final class ShardSizeMonitor {
    * @param proposals proposes a change for a shard
    */
   ShardSizeMonitor(
-      int nodeId, Shards shards, PeriodicTasks upkeep, BiConsumer<Integer, MetadataChange> proposals) {
+      int nodeId,
+      Shards shards,
+      PeriodicTasks upkeep,
+      BiConsumer<Integer, MetadataChange> proposals) {
     this.nodeId = nodeId;
     this.shards = shards;
     this.upkeep = upkeep;

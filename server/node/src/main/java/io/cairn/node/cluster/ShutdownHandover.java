@@ -8,8 +8,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * Waits during a graceful shutdown until the cluster no longer needs this node. Its replicas keep working
- * meanwhile, because no write is committed without a replica that still counts as in sync.
+ * Waits during a graceful shutdown until the cluster no longer needs this node. Its replicas keep
+ * working meanwhile, because no write is committed without a replica that still counts as in sync.
  */
 record ShutdownHandover(int self, Shards shards) {
   private static final long CHECK_MILLIS = 10;

@@ -28,7 +28,8 @@ final class StandaloneFile {
     // The directory's level follows that of the metadata.
     checkNotLost(directory, directory.identity().level() > CairnVersion.release().oldestLevel());
     try {
-      return StandaloneMetadata.open(directory.identity().nodeId(), directory.soleMetadata(), threads);
+      return StandaloneMetadata.open(
+          directory.identity().nodeId(), directory.soleMetadata(), threads);
     } catch (IOException failed) {
       String advice = Advice.after(failed);
       throw new NodeStartException(

@@ -137,7 +137,8 @@ public final class NodeConfigLoader {
 
   /**
    * Refuses a new data directory if another one that the operator may have meant has data. The node
-   * would look as if it had lost everything. A directory that is given as a flag is always accepted.
+   * would look as if it had lost everything. A directory that is given as a flag is always
+   * accepted.
    */
   private static void checkNotAmiss(Value used, List<String> others, List<String> problems) {
     if (used.source().equals(FLAG) || !identityIn(used.value()).isEmpty()) {

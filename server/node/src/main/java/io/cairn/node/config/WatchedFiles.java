@@ -15,7 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A value that is loaded from files, and reloaded when their contents change. If the new contents cannot be used, the value stays as it is. One thread calls {@link #maybeReload}; any thread may read the value.
+ * A value that is loaded from files, and reloaded when their contents change. If the new contents
+ * cannot be used, the value stays as it is. One thread calls {@link #maybeReload}; any thread may
+ * read the value.
  */
 public final class WatchedFiles<T> {
   private static final Logger LOG = LoggerFactory.getLogger(WatchedFiles.class);
@@ -68,7 +70,8 @@ public final class WatchedFiles<T> {
   }
 
   /**
-   * Reads the files again, and returns true if the value is new. Contents count only when two reads in a row find them, because half of a file may be valid too.
+   * Reads the files again, and returns true if the value is new. Contents count only when two reads
+   * in a row find them, because half of a file may be valid too.
    */
   public boolean maybeReload() {
     try {

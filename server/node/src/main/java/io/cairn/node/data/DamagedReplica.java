@@ -1,8 +1,8 @@
 package io.cairn.node.data;
 
 import io.cairn.files.DurableFiles;
-import io.cairn.replication.core.host.ReplicaHistory;
 import io.cairn.replication.core.host.DamagedReplicaState;
+import io.cairn.replication.core.host.ReplicaHistory;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.replica.CommitMark;
@@ -22,8 +22,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The log and the store of a damaged replica that is closed, and about to be replaced or deleted.
- * They may be the last copy of acknowledged writes, because a leader was elected without them. So they
- * are set aside unless the rule of {@link DamagedReplicaState} shows that they are not (I16).
+ * They may be the last copy of acknowledged writes, because a leader was elected without them. So
+ * they are set aside unless the rule of {@link DamagedReplicaState} shows that they are not (I16).
  *
  * <pre>
  *   shards/N.set-aside     while it is filled; after a crash the next attempt continues
@@ -102,7 +102,8 @@ public final class DamagedReplica {
     }
   }
 
-  private DamagedReplicaState examine(LogSalvager logged, ReplicaHistory successor) throws IOException {
+  private DamagedReplicaState examine(LogSalvager logged, ReplicaHistory successor)
+      throws IOException {
     long epoch = Math.max(logged.lastEpoch(), applied.epoch());
     Map<Long, Long> ends = new TreeMap<>(logged.epochEnds());
     // The mark may be from a log that a snapshot has replaced since.
@@ -126,7 +127,8 @@ public final class DamagedReplica {
     if (first != null) {
       crcs.put(first.epoch(), first.crc());
     }
-    return new DamagedReplicaState(new ReplicaHistory(ends, crcs, 0), applied, committed, end, Files.exists(store));
+    return new DamagedReplicaState(
+        new ReplicaHistory(ends, crcs, 0), applied, committed, end, Files.exists(store));
   }
 
   private long storedOffset(LogSalvager remains) throws IOException {

@@ -148,7 +148,8 @@ public final class DataDirectory implements AutoCloseable {
 
   private static Set<Integer> standaloneShards(Path path, NodeIdentity identity)
       throws IOException {
-    try (StandaloneMetadata sole = StandaloneMetadata.open(identity.nodeId(), path.resolve(SOLE_METADATA))) {
+    try (StandaloneMetadata sole =
+        StandaloneMetadata.open(identity.nodeId(), path.resolve(SOLE_METADATA))) {
       return sole.current().shards().keySet();
     }
   }

@@ -13,10 +13,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides whether to retry failed work on a shard's files: always if {@link DiskErrors} finds the disk full, and otherwise once. Thread-safe; each call may wait for the disk.
+ * Decides whether to retry failed work on a shard's files: always if {@link DiskErrors} finds the
+ * disk full, and otherwise once. Thread-safe; each call may wait for the disk.
  */
 public final class DiskFullPolicy {
-  /** A disk with less free space counts as full, because the work that filled it may have deleted this much again when it failed. */
+  /**
+   * A disk with less free space counts as full, because the work that filled it may have deleted
+   * this much again when it failed.
+   */
   private static final long MIN_BYTES = 64 << 20;
 
   private static final long FORGIVEN_NANOS = TimeUnit.MINUTES.toNanos(10);

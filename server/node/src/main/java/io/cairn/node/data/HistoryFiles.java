@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the {@link ReplicaHistory} of each shard beyond its log, so that a replica that returns after any
- * absence can be compared with it. Thread-safe.
+ * Keeps the {@link ReplicaHistory} of each shard beyond its log, so that a replica that returns
+ * after any absence can be compared with it. Thread-safe.
  *
  * <pre>
  *   shards/N/epochs   written before the log is trimmed, and when a snapshot replaces the log
@@ -40,7 +40,8 @@ public final class HistoryFiles {
 
   /** Returns the history of an open log, with the epochs that were trimmed from it. */
   public ReplicaHistory of(int shard, ReplicaLog log) {
-    ReplicaHistory logged = ReplicaHistory.of(log); // first, because a trim may move epochs into the file
+    ReplicaHistory logged =
+        ReplicaHistory.of(log); // first, because a trim may move epochs into the file
     return saved(shard).continuedBy(logged);
   }
 

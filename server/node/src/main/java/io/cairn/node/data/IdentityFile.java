@@ -9,7 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The two files that store a directory's {@link NodeIdentity}. The identity cannot be recovered from other nodes, so there is a copy. The copy is written first, and read only if the original is damaged.
+ * The two files that store a directory's {@link NodeIdentity}. The identity cannot be recovered
+ * from other nodes, so there is a copy. The copy is written first, and read only if the original is
+ * damaged.
  */
 final class IdentityFile {
   private static final Logger LOG = LoggerFactory.getLogger(IdentityFile.class);

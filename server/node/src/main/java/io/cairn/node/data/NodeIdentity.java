@@ -58,7 +58,10 @@ public record NodeIdentity(
     return new NodeIdentity(clusterId, clusterName, nodeId, storeId, newLevel, randomId);
   }
 
-  /** Also raises the level, so that an earlier release refuses the directory. It would not find the quorum's data, and would vote a second time. */
+  /**
+   * Also raises the level, so that an earlier release refuses the directory. It would not find the
+   * quorum's data, and would vote a second time.
+   */
   NodeIdentity withRandomId(String id) {
     int needed = Math.max(level, FeatureLevel.CLUSTER_ID);
     return new NodeIdentity(clusterId, clusterName, nodeId, storeId, needed, id);

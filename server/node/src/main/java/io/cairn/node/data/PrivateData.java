@@ -10,8 +10,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Keeps other users out of a data directory. Removing their permissions from the folders covers every file inside, whichever library or release has created it. Folders that the node creates later are private from
- * the start.
+ * Keeps other users out of a data directory. Removing their permissions from the folders covers
+ * every file inside, whichever library or release has created it. Folders that the node creates
+ * later are private from the start.
  */
 final class PrivateData {
   private PrivateData() {}
@@ -27,7 +28,8 @@ final class PrivateData {
 
   /**
    * Makes the directory private, and those of its data folders that are links to other disks. The
-   * root of a volume may belong to another user, as with Kubernetes' fsGroup. Then all data folders are made private instead.
+   * root of a volume may belong to another user, as with Kubernetes' fsGroup. Then all data folders
+   * are made private instead.
    */
   static void close(Path directory, Chmod chmod) throws IOException {
     boolean isPrivate = tryMakePrivate(directory, chmod);

@@ -5,7 +5,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The folders of {@linkplain DamagedReplica damaged replicas} that were set aside, and that the operator has not removed yet. The list is cached, because the status must answer while the disk hangs. Thread-safe.
+ * The folders of {@linkplain DamagedReplica damaged replicas} that were set aside, and that the
+ * operator has not removed yet. The list is cached, because the status must answer while the disk
+ * hangs. Thread-safe.
  */
 public final class QuarantinedFolders {
   private static final String NAME = "[0-9]+\\" + DamagedReplica.SET_ASIDE + "-[0-9]+";

@@ -7,7 +7,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Records in the data directory which security settings its node has used, so that losing a setting does not silently open the node. Each marker is an empty file, which has no contents that could be damaged.
+ * Records in the data directory which security settings its node has used, so that losing a setting
+ * does not silently open the node. Each marker is an empty file, which has no contents that could
+ * be damaged.
  */
 public final class SecurityMarkers {
   private final Path accessFile;

@@ -153,7 +153,8 @@ public final class ShardFolders {
   }
 
   /**
-   * Store ids are random, so a text that matches three quarters of this one is a damaged copy of it.
+   * Store ids are random, so a text that matches three quarters of this one is a damaged copy of
+   * it.
    */
   private boolean isOurs(String owner) {
     long same =
@@ -329,7 +330,8 @@ public final class ShardFolders {
     Path folder = deleted.poll();
     try {
       if (folder != null) {
-        deleted.add(folder); // moved to the end, so that a folder that cannot be deleted delays no other
+        deleted.add(
+            folder); // moved to the end, so that a folder that cannot be deleted delays no other
         if (deleteSomeIn(folder)) {
           ends.write(); // until then the empty folder shows that the shard is not missing
           DurableFiles.delete(folder);

@@ -236,7 +236,8 @@ public final class DiskEngines implements Engines {
   @Override
   public void installSnapshot(int shard) {
     try {
-      ReplicaHistory successor = ReceivedSnapshot.successorOrNull(directory, shard, marks.of(shard));
+      ReplicaHistory successor =
+          ReceivedSnapshot.successorOrNull(directory, shard, marks.of(shard));
       if (successor != null) {
         maybeSetAside(shard, successor);
       }

@@ -18,7 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks the log and the store of a closed shard against each other. Opening either one deletes what looks like the leftovers of a crash, so damage must be found before that.
+ * Checks the log and the store of a closed shard against each other. Opening either one deletes
+ * what looks like the leftovers of a crash, so damage must be found before that.
  */
 final class ShardFiles {
   /**

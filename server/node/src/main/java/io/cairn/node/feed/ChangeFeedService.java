@@ -8,10 +8,10 @@ import io.cairn.node.flow.Admission;
 import io.cairn.node.forward.Forwarder;
 import io.cairn.node.forward.Routing;
 import io.cairn.node.metrics.NodeMetrics;
-import io.cairn.node.request.CallDefinition;
-import io.cairn.node.request.RequestValidator;
-import io.cairn.node.request.Gate;
 import io.cairn.node.request.CallContext;
+import io.cairn.node.request.CallDefinition;
+import io.cairn.node.request.Gate;
+import io.cairn.node.request.RequestValidator;
 import io.cairn.node.thread.FailStop;
 import io.cairn.v1.ChangeFeedGrpc;
 import io.cairn.v1.WatchRequest;
@@ -38,7 +38,8 @@ public final class ChangeFeedService extends ChangeFeedGrpc.ChangeFeedImplBase
         new CallDefinition<>(
             metrics.call(NodeMetrics.Call.WATCH),
             CallDefinition.Access.READ,
-            request -> new RequestValidator(config.limits()).watch(request, config.feed().maxRanges()),
+            request ->
+                new RequestValidator(config.limits()).watch(request, config.feed().maxRanges()),
             request -> Admission.CALL_BYTES + (long) request.getSerializedSize(),
             (request, bytes, caller) -> {
               try {

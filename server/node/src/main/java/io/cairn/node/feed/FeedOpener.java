@@ -6,10 +6,10 @@ import io.cairn.api.FailureStatus;
 import io.cairn.api.FeedCursors;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
-import io.cairn.replication.core.feed.FeedResolver;
-import io.cairn.replication.core.feed.FeedRefusal;
-import io.cairn.replication.core.feed.FeedSource;
 import io.cairn.replication.core.feed.FeedOpenResult;
+import io.cairn.replication.core.feed.FeedRefusal;
+import io.cairn.replication.core.feed.FeedResolver;
+import io.cairn.replication.core.feed.FeedSource;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.position.Cursor;
 import io.cairn.replication.core.position.FeedPosition;
@@ -20,7 +20,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens change feeds on this node's shards through {@link FeedResolver}, and converts its results to messages. Thread-safe.
+ * Opens change feeds on this node's shards through {@link FeedResolver}, and converts its results
+ * to messages. Thread-safe.
  */
 final class FeedOpener {
 

@@ -30,7 +30,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All change feeds of the node: admits them, limits their memory and open files, and ends them. Thread-safe.
+ * All change feeds of the node: admits them, limits their memory and open files, and ends them.
+ * Thread-safe.
  */
 final class Feeds implements AutoCloseable {
 
@@ -96,7 +97,9 @@ final class Feeds implements AutoCloseable {
 
   /** Begins a subscription whose request has been checked. */
   void begin(WatchRequest request, WatchCaller caller) {
-    begin(new Subscription(request, caller, this, callContext.answers()), open.size() - forwarded.get());
+    begin(
+        new Subscription(request, caller, this, callContext.answers()),
+        open.size() - forwarded.get());
   }
 
   /** Continues a feed through other nodes. Returns false if that cannot help. */
@@ -109,7 +112,8 @@ final class Feeds implements AutoCloseable {
     Relay relay =
         forwarder.mayOvercome(failure) ? forwarder.relayOrNull(caller.principal(), routing) : null;
     if (relay != null) {
-      begin(new ForwardedFeed(relay, request, caller, this, callContext.answers()), forwarded.get());
+      begin(
+          new ForwardedFeed(relay, request, caller, this, callContext.answers()), forwarded.get());
     }
     return relay != null;
   }
@@ -221,7 +225,9 @@ final class Feeds implements AutoCloseable {
   /** Delivers a tick to all feeds. Does not wait. */
   void tick() {
     byShard.values().forEach(ShardFeeds::tick);
-    byShard.keySet().removeIf(shard -> callContext.shards().openOrNull(shard) == null); // it was merged
+    byShard
+        .keySet()
+        .removeIf(shard -> callContext.shards().openOrNull(shard) == null); // it was merged
     long nowNanos = System.nanoTime();
     open.forEach(subscription -> subscription.tick(nowNanos));
     if (callContext.shards().heap().displacesWatches()) {

@@ -76,13 +76,19 @@ abstract class OpenFeed implements Holder {
   /** Frees what the feed may not keep between two turns. */
   abstract void afterTurn();
 
-  /** True if {@link #afterTurn} has something to free when the client stalls. May be called from any thread. */
+  /**
+   * True if {@link #afterTurn} has something to free when the client stalls. May be called from any
+   * thread.
+   */
   abstract boolean holdsMuch();
 
   /** Frees everything, because the feed has ended. */
   abstract void release();
 
-  /** The most operations that this feed has yet to read in any one shard here. May be called from any thread. */
+  /**
+   * The most operations that this feed has yet to read in any one shard here. May be called from
+   * any thread.
+   */
   abstract long lag();
 
   /** Must have returned true before {@link #begin}. */

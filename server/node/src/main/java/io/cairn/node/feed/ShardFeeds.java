@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The change feeds of one shard. Feeds that have caught up are parked: they use no thread until
- * they are woken. When the high watermark rises, the feeds that the new changes affect are woken. Thread-safe.
+ * they are woken. When the high watermark rises, the feeds that the new changes affect are woken.
+ * Thread-safe.
  */
 final class ShardFeeds {
   private final Shard shard;

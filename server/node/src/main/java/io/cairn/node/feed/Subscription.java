@@ -2,9 +2,9 @@ package io.cairn.node.feed;
 
 import io.cairn.node.request.Answers;
 import io.cairn.node.shard.Shard;
+import io.cairn.replication.core.feed.FeedOpenResult;
 import io.cairn.replication.core.feed.FeedRefusal;
 import io.cairn.replication.core.feed.FeedStopReason;
-import io.cairn.replication.core.feed.FeedOpenResult;
 import io.cairn.replication.core.feed.ShardFeed;
 import io.cairn.replication.core.position.FeedPosition;
 import io.cairn.v1.ResponseHeader;
@@ -47,7 +47,10 @@ final class Subscription extends OpenFeed {
       sentEndOffset = feed.place().bound().offset();
     }
 
-    /** The number of operations that the feed has yet to read in this shard. May be called from any thread. */
+    /**
+     * The number of operations that the feed has yet to read in this shard. May be called from any
+     * thread.
+     */
     private long lag() {
       return parked ? 0 : Math.max(0, feeds.shard().status().highWatermark() - sentEndOffset);
     }
@@ -57,7 +60,8 @@ final class Subscription extends OpenFeed {
   private static final long BEHIND_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * For each byte of the initial copy, this many bytes of changes may be sent ahead of it. Changes are more urgent, because the log is trimmed and the store is not, but the copy must finish too.
+   * For each byte of the initial copy, this many bytes of changes may be sent ahead of it. Changes
+   * are more urgent, because the log is trimmed and the store is not, but the copy must finish too.
    */
   private static final int CHANGES_PER_COPY = 7;
 

@@ -7,7 +7,9 @@ import io.cairn.v1.WatchResponse;
 import java.util.function.Supplier;
 
 /**
- * The changes that a subscription has read from any of its shards, collected for its next message. Each message carries the cursor of all shards, so one message per shard would get more expensive with every shard. Not thread-safe.
+ * The changes that a subscription has read from any of its shards, collected for its next message.
+ * Each message carries the cursor of all shards, so one message per shard would get more expensive
+ * with every shard. Not thread-safe.
  */
 final class UnsentChanges {
   private final boolean joinsShards;

@@ -3,8 +3,8 @@ package io.cairn.node.feed;
 import com.google.protobuf.ByteString;
 import io.cairn.api.FailureStatus;
 import io.cairn.node.access.Principals;
-import io.cairn.node.request.RequestMemory;
 import io.cairn.node.request.Refusable;
+import io.cairn.node.request.RequestMemory;
 import io.cairn.node.request.StreamWakeups;
 import io.cairn.v1.WatchRequest;
 import io.cairn.v1.WatchResponse;
@@ -57,7 +57,8 @@ final class WatchCaller implements Refusable {
   }
 
   /**
-   * Sets the handler that is offered the feed if this node cannot continue it. The handler returns true if it takes over.
+   * Sets the handler that is offered the feed if this node cannot continue it. The handler returns
+   * true if it takes over.
    */
   void setSuccessor(@Nullable Predicate<FailureStatus> newSuccessor) {
     successor = newSuccessor;

@@ -4,7 +4,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
- * Counts the bytes or slots that one kind of work holds. That work has a guaranteed reserve and a maximum. Between the two, it gets whatever other work leaves free. Thread-safe.
+ * Counts the bytes or slots that one kind of work holds. That work has a guaranteed reserve and a
+ * maximum. Between the two, it gets whatever other work leaves free. Thread-safe.
  */
 public final class Account {
   private final long reserved;

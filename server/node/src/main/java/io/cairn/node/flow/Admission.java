@@ -23,7 +23,10 @@ public final class Admission {
    */
   public static final int CALL_BYTES = 512;
 
-  /** If the heap has no room beyond the limit, unread results may keep the limit divided by this number. */
+  /**
+   * If the heap has no room beyond the limit, unread results may keep the limit divided by this
+   * number.
+   */
   private static final int KEPT_PARTS = 4;
 
   /** A call or a stream whose results hold bytes of this budget. */
@@ -82,7 +85,8 @@ public final class Admission {
 
   /**
    * Keeps results that their clients do not read from displacing other calls. They raise the limit,
-   * to twice its size if the heap has room. Beyond that their streams give way. Only one thread may call it.
+   * to twice its size if the heap has room. Beyond that their streams give way. Only one thread may
+   * call it.
    */
   public void onTick(long nowNanos) {
     Map<Results, Long> unread = new HashMap<>();

@@ -124,7 +124,10 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
       channel.unsafe().closeForcibly(); // close() needs an event loop, which it lacks yet
     }
 
-    /** Closes the connection below gRPC, which would wait for the caller. The port accepts no more connections until then. */
+    /**
+     * Closes the connection below gRPC, which would wait for the caller. The port accepts no more
+     * connections until then.
+     */
     @Override
     public void close() {
       listening.config().setAutoRead(false);

@@ -1,6 +1,9 @@
 package io.cairn.node.flow;
 
-/** Limits recurring work to a fraction of the time: the longer a run took, the longer the pause after it. */
+/**
+ * Limits recurring work to a fraction of the time: the longer a run took, the longer the pause
+ * after it.
+ */
 public final class DutyCycle {
 
   private final int parts;

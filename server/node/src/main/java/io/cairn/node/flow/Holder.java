@@ -4,7 +4,10 @@ import java.util.Collection;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A stream that holds a part of a resource until its client reads, and can be evicted to free it. Thread-safe. */
+/**
+ * A stream that holds a part of a resource until its client reads, and can be evicted to free it.
+ * Thread-safe.
+ */
 public interface Holder {
   /** A stream counts as idle once its client has taken nothing for this long. */
   long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -20,7 +23,9 @@ public interface Holder {
     return idlestOrNull(holders, IDLE_NANOS, nowNanos);
   }
 
-  /** The same among those that have been idle for at least this long. Of equals, it is the first. */
+  /**
+   * The same among those that have been idle for at least this long. Of equals, it is the first.
+   */
   static <H extends Holder> @Nullable H idlestOrNull(
       Collection<H> holders, long leastNanos, long nowNanos) {
     H idlest = null;

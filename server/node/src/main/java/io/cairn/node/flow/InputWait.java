@@ -46,7 +46,8 @@ public record InputWait(long waitedNanos, long formerNanos) {
   }
 
   /**
-   * True if this is a standing queue, by the same measure as for the other queues: even the shorter of the two waits exceeds half of the timeout. A pause or a burst lengthens only one of them.
+   * True if this is a standing queue, by the same measure as for the other queues: even the shorter
+   * of the two waits exceeds half of the timeout. A pause or a burst lengthens only one of them.
    */
   public boolean stands(long timeoutNanos) {
     return Math.min(waitedNanos, formerNanos) > Math.max(0, timeoutNanos) / 2;

@@ -8,7 +8,8 @@ import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Stream;
 import java.util.function.IntSupplier;
 
 /**
- * Observes how a stream's messages flow to its client. gRPC reports only that a whole message has left, so it cannot tell a large message on a slow link from one that nobody reads.
+ * Observes how a stream's messages flow to its client. gRPC reports only that a whole message has
+ * left, so it cannot tell a large message on a slow link from one that nobody reads.
  *
  * @param connection the same object for all streams of a connection
  * @param window the stream's HTTP/2 flow-control window, which changes as its bytes leave or are
@@ -16,7 +17,8 @@ import java.util.function.IntSupplier;
  */
 public record ResponseFlow(Object connection, IntSupplier window) {
   private static final ResponseFlow UNKNOWN = new ResponseFlow(new Object(), () -> 0);
-  private static final Context.Key<ResponseFlow> CURRENT = Context.keyWithDefault("outflow", UNKNOWN);
+  private static final Context.Key<ResponseFlow> CURRENT =
+      Context.keyWithDefault("outflow", UNKNOWN);
 
   /** Returns the instance for the stream whose headers this thread is decoding. */
   public static ResponseFlow ofNewStream() {

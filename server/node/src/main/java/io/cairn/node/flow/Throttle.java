@@ -5,9 +5,10 @@ import java.util.ArrayDeque;
 import java.util.function.Consumer;
 
 /**
- * Applies backpressure to the writers of a store whose compactions fall behind, by delaying the acknowledgements of their writes. The rate falls smoothly as the {@link KeyValueStore#backlog} grows, and so
- * it settles where compactions keep up. The writes themselves are not delayed, so no read, split or
- * new leader waits for them.
+ * Applies backpressure to the writers of a store whose compactions fall behind, by delaying the
+ * acknowledgements of their writes. The rate falls smoothly as the {@link KeyValueStore#backlog}
+ * grows, and so it settles where compactions keep up. The writes themselves are not delayed, so no
+ * read, split or new leader waits for them.
  *
  * <p>Items leave in their order, and after a limited time whatever the rate. That bounds the queue.
  * Used by the thread that runs the replica.

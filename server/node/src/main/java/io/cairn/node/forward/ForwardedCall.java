@@ -24,7 +24,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A unary call from a client that does not route its requests. If this node has the shard, it tries the call locally first, with this object as the caller. Otherwise, or if that fails in a way that a retry may fix, the {@link Relay} forwards the call.
+ * A unary call from a client that does not route its requests. If this node has the shard, it tries
+ * the call locally first, with this object as the caller. Otherwise, or if that fails in a way that
+ * a retry may fix, the {@link Relay} forwards the call.
  */
 final class ForwardedCall<Q, R> extends FailureFilter<R> implements Runnable {
 
@@ -85,7 +87,8 @@ final class ForwardedCall<Q, R> extends FailureFilter<R> implements Runnable {
       return request;
     }
     WriteId id =
-        forwarder.newId(forwarder.callContext().shards().of(ids.key().apply(request).toByteArray()));
+        forwarder.newId(
+            forwarder.callContext().shards().of(ids.key().apply(request).toByteArray()));
     ownId = id;
     return ids.withId().apply(request, id);
   }

@@ -45,7 +45,11 @@ final class ForwardedClear extends CompletableFuture<ClearResponse> {
   private volatile @Nullable CompletableFuture<?> current;
 
   ForwardedClear(
-      CallContext callContext, Relay relay, KeySelection keys, Consistency level, long timeoutNanos) {
+      CallContext callContext,
+      Relay relay,
+      KeySelection keys,
+      Consistency level,
+      long timeoutNanos) {
     this.callContext = callContext;
     this.relay = relay;
     this.keys = keys;
@@ -92,7 +96,8 @@ final class ForwardedClear extends CompletableFuture<ClearResponse> {
   }
 
   private void finish() {
-    complete((parts == 1 ? joined : joined.setHeader(callContext.answers().header(List.of()))).build());
+    complete(
+        (parts == 1 ? joined : joined.setHeader(callContext.answers().header(List.of()))).build());
   }
 
   @Override

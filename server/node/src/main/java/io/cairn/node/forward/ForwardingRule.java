@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param isLocal true if this node can probably answer by itself
  * @param ids null if the request cannot have a write id
  */
-public record ForwardingRule<Q, R>(Predicate<Q> isLocal, Sender<Q, R> sender, @Nullable Ids<Q> ids) {
+public record ForwardingRule<Q, R>(
+    Predicate<Q> isLocal, Sender<Q, R> sender, @Nullable Ids<Q> ids) {
 
   public interface Sender<Q, R> {
     CompletableFuture<R> send(Relay relay, Q request, long timeoutNanos);

@@ -5,8 +5,8 @@ import io.cairn.api.FeedCursors;
 import io.cairn.node.request.Answers;
 import io.cairn.node.request.CallDefinition;
 import io.cairn.node.request.Caller;
-import io.cairn.node.request.RequestValidator;
 import io.cairn.node.request.PipelinedCall;
+import io.cairn.node.request.RequestValidator;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.ShardTable;
 import io.cairn.node.shard.Shards;
@@ -39,7 +39,8 @@ public record Forwards(Forwarder forwarder, Routing routing, boolean pipelined) 
       ForwardingRule.Sender<Q, R> sender,
       Function<Q, ByteString> key,
       Function<Q, Consistency> level) {
-    return add(own, new ForwardingRule<>(it -> serves(key.apply(it), level.apply(it)), sender, null));
+    return add(
+        own, new ForwardingRule<>(it -> serves(key.apply(it), level.apply(it)), sender, null));
   }
 
   /** Adds forwarding to a request that may have a write id. */
@@ -52,7 +53,8 @@ public record Forwards(Forwarder forwarder, Routing routing, boolean pipelined) 
     ForwardingRule.Ids<Q> ids = new ForwardingRule.Ids<>(key, id, withId);
     return add(
         own,
-        new ForwardingRule<>(it -> serves(key.apply(it), Consistency.CONSISTENCY_STRONG), sender, ids));
+        new ForwardingRule<>(
+            it -> serves(key.apply(it), Consistency.CONSISTENCY_STRONG), sender, ids));
   }
 
   /**
@@ -101,7 +103,11 @@ public record Forwards(Forwarder forwarder, Routing routing, boolean pipelined) 
             this::leadsOnlyShardOf,
             (relay, request, nanos) ->
                 new ForwardedClear(
-                        forwarder.callContext(), relay, keysOf(request), request.getConsistency(), nanos)
+                        forwarder.callContext(),
+                        relay,
+                        keysOf(request),
+                        request.getConsistency(),
+                        nanos)
                     .clearFrom(Key.EMPTY),
             null);
     return add(own, rule, it -> routing.forwards(pipelined || it.getPartial()));
@@ -137,7 +143,8 @@ public record Forwards(Forwarder forwarder, Routing routing, boolean pipelined) 
   }
 
   private boolean serves(ByteString key, Consistency level) {
-    return forwarder.isAlone() || serves(forwarder.callContext().shards().of(key.toByteArray()), level);
+    return forwarder.isAlone()
+        || serves(forwarder.callContext().shards().of(key.toByteArray()), level);
   }
 
   private static boolean serves(Shard shard, Consistency level) {

@@ -18,9 +18,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wraps the table of calls so that it refuses to clear a range without bounds. On the wire, an empty
- * prefix or a forgotten range looks the same as all keys. Only Cairn's Java client is exempt: it
- * tells them apart itself, and nodes forward through it.
+ * Wraps the table of calls so that it refuses to clear a range without bounds. On the wire, an
+ * empty prefix or a forgotten range looks the same as all keys. Only Cairn's Java client is exempt:
+ * it tells them apart itself, and nodes forward through it.
  */
 final class UnboundedClears implements PipelinePath.Table {
   private static final FailureStatus REFUSAL =

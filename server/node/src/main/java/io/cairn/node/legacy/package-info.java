@@ -9,8 +9,9 @@
  *   <li>{@code NodeConfigLoader.keepFormerName}: releases 0.1 and 0.2 read {@code cluster.name: no}
  *       as "false", and the cluster keeps that name.
  *   <li>{@code CheckedText} and {@code IdentityFile}: old releases wrote small files without a
- *       checksum or a copy. After such a release has run, {@code Incarnations} ignores its stale copy,
- *       and {@code DataDirectory.dropStaleNotes} deletes the notes that the release did not update.
+ *       checksum or a copy. After such a release has run, {@code Incarnations} ignores its stale
+ *       copy, and {@code DataDirectory.dropStaleNotes} deletes the notes that the release did not
+ *       update.
  *   <li>{@code BackupNotes}: the note of a restore has no stamp of its own before release 0.6.
  * </ul>
  */

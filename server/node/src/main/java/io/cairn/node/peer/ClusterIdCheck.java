@@ -26,7 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Refuses calls between nodes of different clusters, even if the clusters have the same name. Each call and each response has a header with the sender's store id and the random id of its cluster. Thread-safe.
+ * Refuses calls between nodes of different clusters, even if the clusters have the same name. Each
+ * call and each response has a header with the sender's store id and the random id of its cluster.
+ * Thread-safe.
  *
  * <p>A node without an id may still belong here: it is new, or it was away when the cluster got its
  * id. In the second case the others know its disk, and it takes the id from their answer.

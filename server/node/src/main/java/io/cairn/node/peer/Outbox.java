@@ -9,8 +9,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * Batches the messages that wait for the event loop of a link. With many busy shards they are numerous and small, and gRPC spends more time on each than its replica does, so they are sent as one message. Not
- * thread-safe.
+ * Batches the messages that wait for the event loop of a link. With many busy shards they are
+ * numerous and small, and gRPC spends more time on each than its replica does, so they are sent as
+ * one message. Not thread-safe.
  */
 final class Outbox {
   /** The largest batch. A larger message leaves alone. */

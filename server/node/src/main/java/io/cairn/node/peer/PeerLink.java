@@ -42,8 +42,9 @@ final class PeerLink implements AutoCloseable {
   private static final long LAST_WORDS_MILLIS = 100;
 
   /**
-   * Padding that fills a jumbo frame, and fits in TCP's initial window. The greeting has it, and so do two probes a second unless the node is idle. A path that drops only large packets would otherwise
-   * look healthy.
+   * Padding that fills a jumbo frame, and fits in TCP's initial window. The greeting has it, and so
+   * do two probes a second unless the node is idle. A path that drops only large packets would
+   * otherwise look healthy.
    */
   private static final ByteString PADDING = ByteString.copyFrom(new byte[9_216]);
 

@@ -5,7 +5,8 @@ import io.cairn.replication.journal.ChronicleSetup;
 import java.lang.reflect.Field;
 
 /**
- * Prepares a program's JVM for a node, and says what to do if it does not let Chronicle Queue use {@code sun.misc.Unsafe}. Otherwise the start would fail in a class initializer.
+ * Prepares a program's JVM for a node, and says what to do if it does not let Chronicle Queue use
+ * {@code sun.misc.Unsafe}. Otherwise the start would fail in a class initializer.
  */
 public final class JvmRequirements {
 

@@ -10,7 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A small file whose text is also cached in memory, so that it can be checked and rewritten. Thread-safe.
+ * A small file whose text is also cached in memory, so that it can be checked and rewritten.
+ * Thread-safe.
  */
 final class CachedTextFile {
   private static final Logger LOG = LoggerFactory.getLogger(CachedTextFile.class);

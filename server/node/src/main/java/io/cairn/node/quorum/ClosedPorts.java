@@ -14,7 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports the members that answer on their peer port but not on their metadata port, while that may be what keeps the cluster from working. Used only by the quorum's thread.
+ * Reports the members that answer on their peer port but not on their metadata port, while that may
+ * be what keeps the cluster from working. Used only by the quorum's thread.
  */
 final class ClosedPorts {
   private static final Logger LOG = LoggerFactory.getLogger(ClosedPorts.class);

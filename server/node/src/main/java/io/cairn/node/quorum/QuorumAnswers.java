@@ -37,7 +37,10 @@ public final class QuorumAnswers {
   private final Set<MetadataWatch> watches = ConcurrentHashMap.newKeySet();
 
   QuorumAnswers(
-      RatisMetadata metadata, QuorumBootstrap founding, QuorumReconfiguration seats, RandomId randomId) {
+      RatisMetadata metadata,
+      QuorumBootstrap founding,
+      QuorumReconfiguration seats,
+      RandomId randomId) {
     this.randomId = randomId;
     this.metadata = metadata;
     this.founding = founding;

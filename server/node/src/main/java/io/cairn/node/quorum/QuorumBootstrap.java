@@ -333,7 +333,8 @@ final class QuorumBootstrap implements MemberHost {
 
   @Override
   public boolean wasRegistered() {
-    return knownIncarnations.of(peers.self().nodeId(), PeerCodec.uuid(peers.hello().getStoreId())) != 0;
+    return knownIncarnations.of(peers.self().nodeId(), PeerCodec.uuid(peers.hello().getStoreId()))
+        != 0;
   }
 
   @Override

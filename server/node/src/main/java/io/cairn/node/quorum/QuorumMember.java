@@ -76,7 +76,8 @@ public final class QuorumMember {
             options(cluster, directory, tls),
             () -> Inodes.areFewerThan(Inodes.FOR_A_SHARD, directory.path()));
     stopWith(metadata, failStop);
-    KnownIncarnations starts = new KnownIncarnations(directory.newestStarts(), directory.clusterMetadata());
+    KnownIncarnations starts =
+        new KnownIncarnations(directory.newestStarts(), directory.clusterMetadata());
     metadata.listen(starts::onMetadata);
     randomId = new RandomId(directory, metadata);
     long timeoutMillis = config.replication().failureTimeoutMillis();

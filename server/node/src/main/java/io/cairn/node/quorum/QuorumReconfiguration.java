@@ -14,7 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Changes the membership of the metadata quorum, while this node is the controller. It replaces members that have lost their disk, and removes those that will not return. A member's entry in Raft's configuration is called its <i>seat</i>.
+ * Changes the membership of the metadata quorum, while this node is the controller. It replaces
+ * members that have lost their disk, and removes those that will not return. A member's entry in
+ * Raft's configuration is called its <i>seat</i>.
  */
 final class QuorumReconfiguration {
   private static final Logger LOG = LoggerFactory.getLogger(QuorumReconfiguration.class);

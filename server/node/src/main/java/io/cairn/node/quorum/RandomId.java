@@ -2,8 +2,8 @@ package io.cairn.node.quorum;
 
 import io.cairn.node.config.CairnVersion;
 import io.cairn.node.data.DataDirectory;
-import io.cairn.node.peer.PeerCodec;
 import io.cairn.node.peer.ClusterIdCheck;
+import io.cairn.node.peer.PeerCodec;
 import io.cairn.replication.core.metadata.AssignId;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.FeatureLevel;

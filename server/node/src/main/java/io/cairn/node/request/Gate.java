@@ -16,7 +16,8 @@ public record Gate(Admission admission, Answers answers) {
           "Calls arrive faster than the node reads them: try again later.");
 
   /** Like {@link #enter}, but spends no work on a call that has waited too long to be decoded. */
-  public <Q, R> void enterOrShed(CallDefinition<Q, Caller<R>> call, Q request, UnaryCaller<R> caller) {
+  public <Q, R> void enterOrShed(
+      CallDefinition<Q, Caller<R>> call, Q request, UnaryCaller<R> caller) {
     if (caller.isShed(call.access())) {
       answers.refuse(call.access(), caller, SHED);
     } else {
@@ -32,7 +33,8 @@ public record Gate(Admission admission, Answers answers) {
   /**
    * @param leastBytes the size of a message around the request, which the call keeps
    */
-  <Q, C extends Refusable> void enter(CallDefinition<Q, C> call, Q request, long leastBytes, C caller) {
+  <Q, C extends Refusable> void enter(
+      CallDefinition<Q, C> call, Q request, long leastBytes, C caller) {
     FailureStatus problem = call.check().problemOrNull(request);
     if (problem != null) {
       answers.refuse(call.access(), caller, problem);

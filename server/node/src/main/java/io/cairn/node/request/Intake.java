@@ -20,8 +20,8 @@ import java.util.List;
 
 /**
  * Intercepts every service of the client port, so that no request can exhaust the node's memory.
- * Each call has a {@link RequestMemory}, and each request passes the {@link RequestParser}. The server
- * must run its calls on the event loops, and have this as a tracer.
+ * Each call has a {@link RequestMemory}, and each request passes the {@link RequestParser}. The
+ * server must run its calls on the event loops, and have this as a tracer.
  */
 public final class Intake extends ServerStreamTracer.Factory {
   private final NodeConfig config;

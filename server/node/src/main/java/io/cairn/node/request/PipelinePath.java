@@ -90,7 +90,8 @@ public final class PipelinePath {
    */
   void refuse(PipelineOperation operation, PipelineStream stream, FailureStatus status) {
     PipelinedCall<?, ?> known = stream.table().callOrNull(operation);
-    CallDefinition.Access access = known == null ? CallDefinition.Access.WRITE : known.call().access();
+    CallDefinition.Access access =
+        known == null ? CallDefinition.Access.WRITE : known.call().access();
     gate.answers().refuse(access, stream.refused(operation), status);
   }
 

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Parses the requests of one method. It first counts a request's items, and reserves their heap. A
- * marshaller cannot fail with a status, so it refuses the call through its {@link RequestMemory}, and
- * returns an empty request that no service sees.
+ * marshaller cannot fail with a status, so it refuses the call through its {@link RequestMemory},
+ * and returns an empty request that no service sees.
  */
 final class RequestParser<Q> implements MethodDescriptor.Marshaller<Q> {
   private static final int MIN_MAX_ITEMS = 100_000;
@@ -126,7 +126,8 @@ final class RequestParser<Q> implements MethodDescriptor.Marshaller<Q> {
     return standard.getMessageClass().cast(request == null ? empty : request);
   }
 
-  private @Nullable Message parseOrRefuse(InputStream in, RequestMemory requestMemory) throws IOException {
+  private @Nullable Message parseOrRefuse(InputStream in, RequestMemory requestMemory)
+      throws IOException {
     Scratch scratch = SCRATCH.get();
     int length = in instanceof KnownLength ? in.available() : -1;
     if (length > SMALL_BYTES && !requestMemory.holdOrRefuse(length)) {
@@ -152,11 +153,14 @@ final class RequestParser<Q> implements MethodDescriptor.Marshaller<Q> {
   }
 
   /** Reserves for the largest request before it reads a large one, whose size is unknown. */
-  private byte @Nullable [] decompressOrRefuse(InputStream in, RequestMemory requestMemory) throws IOException {
+  private byte @Nullable [] decompressOrRefuse(InputStream in, RequestMemory requestMemory)
+      throws IOException {
     byte[] start = in.readNBytes(SMALL_BYTES);
     if (start.length < SMALL_BYTES) {
       return start;
     }
-    return requestMemory.holdOrRefuse(2L * maxBytes) ? Bytes.concat(start, in.readAllBytes()) : null;
+    return requestMemory.holdOrRefuse(2L * maxBytes)
+        ? Bytes.concat(start, in.readAllBytes())
+        : null;
   }
 }

@@ -6,7 +6,9 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wakes the sender of a stream when its client accepts messages again, or has cancelled. gRPC accepts such handlers only at the start of a call, but a stream changes its sender when it is forwarded.
+ * Wakes the sender of a stream when its client accepts messages again, or has cancelled. gRPC
+ * accepts such handlers only at the start of a call, but a stream changes its sender when it is
+ * forwarded.
  */
 public final class StreamWakeups {
 

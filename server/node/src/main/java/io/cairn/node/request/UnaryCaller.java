@@ -19,7 +19,8 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Receives the answer to a request that came as a single gRPC call. An answer that its client does not read can be evicted to make room for other calls, like the results of a stream.
+ * Receives the answer to a request that came as a single gRPC call. An answer that its client does
+ * not read can be evicted to make room for other calls, like the results of a stream.
  */
 public final class UnaryCaller<R> implements Caller<R>, Admission.Results {
   private final ServerCallStreamObserver<R> observer;

@@ -27,7 +27,9 @@ import org.jspecify.annotations.Nullable;
  * limits.max-unapplied} bytes wait here.
  */
 final class Applier {
-  /** A request for a cursor on the store as it is after the first record that reaches the offset. */
+  /**
+   * A request for a cursor on the store as it is after the first record that reaches the offset.
+   */
   private record Halt(
       long offset, Supplier<StoreCursor> opener, CompletableFuture<@Nullable StoreCursor> cursor) {}
 
@@ -97,7 +99,9 @@ final class Applier {
     }
   }
 
-  /** Triggers a check of the store's {@link #backlog} and errors, which otherwise only a batch does. */
+  /**
+   * Triggers a check of the store's {@link #backlog} and errors, which otherwise only a batch does.
+   */
   void measure() {
     askForTurn();
   }

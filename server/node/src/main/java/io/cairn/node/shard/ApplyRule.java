@@ -6,16 +6,25 @@ import io.cairn.replication.core.record.OperationCursor;
 import java.util.function.LongSupplier;
 
 /**
- * Decides when a shard's committed records are applied to its store, if no call waits for that. Until then
- * readers find them in the pending tail. A batch costs a wake-up and a call of RocksDB, so with many busy shards small batches wait for up to a second. A sustained <i>stream</i> of writes gets large batches, which the store sorts, unless that would slow down scans. Used only by the thread that runs the replica.
+ * Decides when a shard's committed records are applied to its store, if no call waits for that.
+ * Until then readers find them in the pending tail. A batch costs a wake-up and a call of RocksDB,
+ * so with many busy shards small batches wait for up to a second. A sustained <i>stream</i> of
+ * writes gets large batches, which the store sorts, unless that would slow down scans. Used only by
+ * the thread that runs the replica.
  */
 final class ApplyRule {
   static final int BATCH_BYTES = 64 << 10;
 
-  /** The batch size for a stream of writes; twice as much gains little more. With its last record, such a batch fits a buffer of 1 MiB. */
+  /**
+   * The batch size for a stream of writes; twice as much gains little more. With its last record,
+   * such a batch fits a buffer of 1 MiB.
+   */
   static final int STREAM_BATCH_BYTES = 768 << 10;
 
-  /** Writes count as a stream while each tick brings this many bytes, which in a second is enough to be worth sorting. */
+  /**
+   * Writes count as a stream while each tick brings this many bytes, which in a second is enough to
+   * be worth sorting.
+   */
   static final int STREAM_TICK_BYTES = 1 << 10;
 
   /** Batches stay small for this long after a call has needed the store or the whole tail. */

@@ -21,10 +21,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Saves how far each shard is committed. After a crash, the marks tell acknowledged writes from those
- * that a new leader may cut off, so that a leader on an old copy of its disk is noticed. A start
- * also replays the marked records into the stores, which would otherwise wait in the heap for a
- * leader. And if a log is lost, a mark tells a repair to which epoch the store's offset belongs. Thread-safe.
+ * Saves how far each shard is committed. After a crash, the marks tell acknowledged writes from
+ * those that a new leader may cut off, so that a leader on an old copy of its disk is noticed. A
+ * start also replays the marked records into the stores, which would otherwise wait in the heap for
+ * a leader. And if a log is lost, a mark tells a repair to which epoch the store's offset belongs.
+ * Thread-safe.
  *
  * <p>Two files are overwritten in turn and in place, which takes one fsync and no free space. An
  * entry has shard (4 bytes), epoch (8), end offset (8) and CRC32C (4), big-endian. Each intact

@@ -22,7 +22,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The shards in which this node has found damaged files. Logs and stores remember the damage that any caller has met, and {@link #collect} gathers it. {@link io.cairn.replication.core.host.ReplicaRepairs} decides what to do. Thread-safe.
+ * The shards in which this node has found damaged files. Logs and stores remember the damage that
+ * any caller has met, and {@link #collect} gathers it. {@link
+ * io.cairn.replication.core.host.ReplicaRepairs} decides what to do. Thread-safe.
  */
 public final class DamagedShards {
   private static final Logger LOG = LoggerFactory.getLogger(DamagedShards.class);

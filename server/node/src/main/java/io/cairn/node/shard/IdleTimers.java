@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.IntConsumer;
 
-/** The timers that slow down while the node is idle (<i>rests</i>), and return to their normal period as soon as there is work. Thread-safe. */
+/**
+ * The timers that slow down while the node is idle (<i>rests</i>), and return to their normal
+ * period as soon as there is work. Thread-safe.
+ */
 public final class IdleTimers extends IdleDetector {
   private final List<Ticker> tickers = new CopyOnWriteArrayList<>();
 

@@ -3,7 +3,9 @@ package io.cairn.node.shard;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides how long a {@link ReplyLane} lets new proposals linger, so that they form larger records. They linger while fewer are waiting than are in flight. A lone write therefore never waits, and a slow disk always has a second group to fsync. Used only by the lane's thread.
+ * Decides how long a {@link ReplyLane} lets new proposals linger, so that they form larger records.
+ * They linger while fewer are waiting than are in flight. A lone write therefore never waits, and a
+ * slow disk always has a second group to fsync. Used only by the lane's thread.
  */
 final class LingerPolicy {
 
@@ -15,7 +17,9 @@ final class LingerPolicy {
   private long heldSinceNanos;
   private int underWay;
 
-  /** Only the proposals that were released in this era count as in flight. A stall begins a new era. */
+  /**
+   * Only the proposals that were released in this era count as in flight. A stall begins a new era.
+   */
   private long era = 1;
 
   void onHeld(int bytes, long arrivedNanos) {

@@ -5,7 +5,10 @@ import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.core.replica.WriteResult;
 import java.util.function.Consumer;
 
-/** A write with a {@link WriteGuard}. Every result is handed to a callback, on its {@link ReplyLane}. */
+/**
+ * A write with a {@link WriteGuard}. Every result is handed to a callback, on its {@link
+ * ReplyLane}.
+ */
 public final class OwnWrite extends PendingWrite {
   private final Consumer<WriteResult> answer;
   private final Runnable flush;

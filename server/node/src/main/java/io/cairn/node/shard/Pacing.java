@@ -4,17 +4,19 @@ import io.cairn.node.flow.Limit;
 import io.cairn.node.flow.Throttle;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.replica.Effect;
-import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.core.replica.Input;
 import io.cairn.replication.core.replica.Proposal;
+import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.core.replica.WriteResult;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * Applies backpressure from a replica's store to the writers, through a {@link Throttle}. A leader delays its responses. A follower delays the report that its log is durable, and therefore its acknowledgements. To the protocol these look like a slow network and a slow disk. While the sweep of
- * expired keys is late, a leader also holds back the confirmations of new expiring keys. Used by
+ * Applies backpressure from a replica's store to the writers, through a {@link Throttle}. A leader
+ * delays its responses. A follower delays the report that its log is durable, and therefore its
+ * acknowledgements. To the protocol these look like a slow network and a slow disk. While the sweep
+ * of expired keys is late, a leader also holds back the confirmations of new expiring keys. Used by
  * the thread that runs the replica.
  */
 final class Pacing {
@@ -67,7 +69,8 @@ final class Pacing {
     } else if (confirmations.isOpen() || !isConfirmed) {
       answers.accept(write);
     } else {
-      confirmations.add(write, WriteGuard.bytes(complete.proposal().operations()), System.nanoTime());
+      confirmations.add(
+          write, WriteGuard.bytes(complete.proposal().operations()), System.nanoTime());
     }
   }
 

@@ -2,9 +2,9 @@ package io.cairn.node.shard;
 
 import io.cairn.node.data.DamagedReplica;
 import io.cairn.node.thread.NodeThread;
-import io.cairn.replication.core.host.ReplicaReconciler;
-import io.cairn.replication.core.host.ReplicaHistory;
 import io.cairn.replication.core.host.ReconcilerHost;
+import io.cairn.replication.core.host.ReplicaHistory;
+import io.cairn.replication.core.host.ReplicaReconciler;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
@@ -25,8 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the node's {@link ReplicaReconciler} on the cluster's thread, and its jobs on other threads. Only the
- * cluster's thread calls it.
+ * Runs the node's {@link ReplicaReconciler} on the cluster's thread, and its jobs on other threads.
+ * Only the cluster's thread calls it.
  */
 public final class ReconcilerDriver implements ReconcilerHost {
   private static final Logger LOG = LoggerFactory.getLogger(ReconcilerDriver.class);

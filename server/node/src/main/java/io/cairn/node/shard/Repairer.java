@@ -3,9 +3,9 @@ package io.cairn.node.shard;
 import io.cairn.node.data.NodeStartException;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.replication.core.commit.Outcome;
-import io.cairn.replication.core.host.ReplicaReconciler;
-import io.cairn.replication.core.host.ReplicaHistory;
 import io.cairn.replication.core.host.RepairHost;
+import io.cairn.replication.core.host.ReplicaHistory;
+import io.cairn.replication.core.host.ReplicaReconciler;
 import io.cairn.replication.core.host.ReplicaRepairs;
 import io.cairn.replication.core.metadata.IsrChange;
 import io.cairn.replication.core.metadata.ProcessId;
@@ -21,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the node's {@link ReplicaRepairs} on the cluster's thread, and their jobs on other threads. Only
- * the cluster's thread calls it.
+ * Runs the node's {@link ReplicaRepairs} on the cluster's thread, and their jobs on other threads.
+ * Only the cluster's thread calls it.
  */
 public final class Repairer implements RepairHost {
 

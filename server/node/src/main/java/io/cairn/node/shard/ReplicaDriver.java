@@ -102,7 +102,10 @@ final class ReplicaDriver extends Worker<ReplicaEvent> implements WriteDelay.Lis
       ApplyRule applyRule,
       Consumer<Effect.ReadLog> logReads,
       Consumer<Effect.ReadKeys> keyReads) {
-    super("cairn-replica-" + dependencies.shard(), dependencies.node().failStop, dependencies.node().helpers);
+    super(
+        "cairn-replica-" + dependencies.shard(),
+        dependencies.node().failStop,
+        dependencies.node().helpers);
     this.replica = replica;
     this.log = log;
     this.applier = applier;
@@ -232,7 +235,10 @@ final class ReplicaDriver extends Worker<ReplicaEvent> implements WriteDelay.Lis
     }
   }
 
-  /** False if its writes may take long, so that no others should wait for them. May be called from any thread. */
+  /**
+   * False if its writes may take long, so that no others should wait for them. May be called from
+   * any thread.
+   */
   boolean answersPromptly() {
     return answersPromptly;
   }

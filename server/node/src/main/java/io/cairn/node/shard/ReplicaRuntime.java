@@ -11,7 +11,8 @@ import io.cairn.replication.core.replica.NodeBudget;
 import java.util.concurrent.ThreadPoolExecutor;
 
 /**
- * The threads and the memory that all replicas of a node share. Opens replicas that run on them. Thread-safe.
+ * The threads and the memory that all replicas of a node share. Opens replicas that run on them.
+ * Thread-safe.
  */
 final class ReplicaRuntime {
   final NodeConfig config;

@@ -7,10 +7,10 @@ import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.metadata.ShardKeys;
 import io.cairn.replication.core.replica.Input;
+import io.cairn.replication.core.replica.RecoveredState;
 import io.cairn.replication.core.replica.Replica;
 import io.cairn.replication.core.replica.ReplicaOptions;
 import io.cairn.replication.core.replica.ReplicaStatus;
-import io.cairn.replication.core.replica.RecoveredState;
 import io.cairn.storage.StoreClosedException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -19,7 +19,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds a shard's replica on this node: a {@link RunningReplica}, or a placeholder that refuses all requests. It swaps between the two, and gives each the shard's keys and the newest metadata. Thread-safe.
+ * Holds a shard's replica on this node: a {@link RunningReplica}, or a placeholder that refuses all
+ * requests. It swaps between the two, and gives each the shard's keys and the newest metadata.
+ * Thread-safe.
  */
 final class ReplicaSlot {
   private final int number;

@@ -124,7 +124,10 @@ public final class ReplyLane {
     }
   }
 
-  /** Answers the calls, together with those that other shards settle in this round. May be called from any thread. */
+  /**
+   * Answers the calls, together with those that other shards settle in this round. May be called
+   * from any thread.
+   */
   void answerSoon(Settled calls) {
     settled.add(calls);
     if (isCurrent()) {

@@ -184,7 +184,8 @@ final class RunningReplica {
         operations.add(operation);
       }
     } catch (StoreClosedException | StoreException failed) {
-      LOG.info("Shard {}: its keys cannot be copied now: {}", dependencies.shard(), failed.getMessage());
+      LOG.info(
+          "Shard {}: its keys cannot be copied now: {}", dependencies.shard(), failed.getMessage());
       return;
     }
     report(new Input.KeysRead(read, operations));
@@ -256,7 +257,10 @@ final class RunningReplica {
     }
   }
 
-  /** Returns the mark of the newest record that is known to be committed. May be called from any thread. */
+  /**
+   * Returns the mark of the newest record that is known to be committed. May be called from any
+   * thread.
+   */
   CommitMark committed() {
     long highWatermark = replica.status().highWatermark();
     return new CommitMark(
@@ -451,7 +455,9 @@ final class RunningReplica {
     } catch (IOException failed) {
       // The offset that was saved earlier stays. It is lower, but still committed.
       LOG.warn(
-          "Shard {}: its committed offset cannot be noted: {}", dependencies.shard(), failed.toString());
+          "Shard {}: its committed offset cannot be noted: {}",
+          dependencies.shard(),
+          failed.toString());
     }
   }
 }

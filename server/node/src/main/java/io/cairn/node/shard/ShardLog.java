@@ -24,7 +24,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries out the appends, fsyncs, truncations and trims of a shard's log. It runs in short tasks, called turns, on the threads of the {@link LogWriter}. Only one turn runs at a time, so the state needs no lock.
+ * Carries out the appends, fsyncs, truncations and trims of a shard's log. It runs in short tasks,
+ * called turns, on the threads of the {@link LogWriter}. Only one turn runs at a time, so the state
+ * needs no lock.
  *
  * <p>Its queue holds at most {@code log.max-unsynced-records} records, and one trim for each flush
  * of the store. Any failure is final: it is not retried, and it stops the node. A full disk is not
@@ -294,7 +296,10 @@ final class ShardLog {
     }
   }
 
-  /** Returns the damage that has ended this log, but not the node; else null. May be called from any thread. */
+  /**
+   * Returns the damage that has ended this log, but not the node; else null. May be called from any
+   * thread.
+   */
   @Nullable RuntimeException outlivedOrNull() {
     return outlived;
   }
@@ -491,7 +496,8 @@ final class ShardLog {
   }
 
   /**
-   * The time at which the log's free space last changed, by {@link System#nanoTime}. May be called from any thread.
+   * The time at which the log's free space last changed, by {@link System#nanoTime}. May be called
+   * from any thread.
    */
   long spaceSinceNanos() {
     return spaceSinceNanos;
@@ -502,7 +508,10 @@ final class ShardLog {
     return appendedBytes.get();
   }
 
-  /** The time that the running fsync has taken so far; 0 if none runs. May be called from any thread. */
+  /**
+   * The time that the running fsync has taken so far; 0 if none runs. May be called from any
+   * thread.
+   */
   long syncingNanos() {
     long since = syncBeganNanos;
     return since == 0 ? 0 : System.nanoTime() - since;

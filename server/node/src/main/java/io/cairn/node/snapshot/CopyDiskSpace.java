@@ -12,8 +12,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds disk space for the incoming copy of one shard. The old store normally stays until the copy is
- * complete. It is deleted earlier only if all of this holds (I16):
+ * Finds disk space for the incoming copy of one shard. The old store normally stays until the copy
+ * is complete. It is deleted earlier only if all of this holds (I16):
  *
  * <ul>
  *   <li>The copy does not fit beside it, and does fit in its place.

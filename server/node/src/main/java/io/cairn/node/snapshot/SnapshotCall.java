@@ -25,10 +25,16 @@ import org.jspecify.annotations.Nullable;
  * connection, as it would if its own keepalive queued behind the copy for too long.
  */
 final class SnapshotCall implements AutoCloseable {
-  /** The number of waits without any sign of life after which the call fails. It allows for handshakes and retransmissions on a long link. */
+  /**
+   * The number of waits without any sign of life after which the call fails. It allows for
+   * handshakes and retransmissions on a long link.
+   */
   private static final int SILENT_WAITS = 8;
 
-  /** The number of waits without data after which the call fails. A source sends one copy at a time, so another node may answer sooner. */
+  /**
+   * The number of waits without data after which the call fails. A source sends one copy at a time,
+   * so another node may answer sooner.
+   */
   private static final int BUSY_WAITS = 60;
 
   private final Channel channel;

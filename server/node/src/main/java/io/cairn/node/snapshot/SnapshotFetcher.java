@@ -10,8 +10,8 @@ import io.cairn.peer.v1.FetchSnapshotRequest;
 import io.cairn.peer.v1.Hello;
 import io.cairn.peer.v1.SnapshotHeader;
 import io.cairn.peer.v1.SnapshotPart;
-import io.cairn.replication.core.host.ReplicaHistory;
 import io.cairn.replication.core.host.RepairHost;
+import io.cairn.replication.core.host.ReplicaHistory;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.MetadataQuorum;
 import io.cairn.replication.core.metadata.NodeMetadata;
@@ -164,7 +164,9 @@ public final class SnapshotFetcher implements AutoCloseable {
     }
   }
 
-  /** Returns a sentence for each copy that does not fit on the disk. May be called from any thread. */
+  /**
+   * Returns a sentence for each copy that does not fit on the disk. May be called from any thread.
+   */
   public List<String> problems() {
     return unfinished.values().stream()
         .flatMap(copy -> Stream.ofNullable(copy.problemOrNull()))

@@ -8,9 +8,9 @@ import io.cairn.node.shard.PendingRead;
 import io.cairn.node.shard.ReplyLane;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
+import io.cairn.node.thread.ByteRateLimiter;
 import io.cairn.node.thread.FailStop;
 import io.cairn.node.thread.NodeThread;
-import io.cairn.node.thread.ByteRateLimiter;
 import io.cairn.peer.v1.FetchSnapshotRequest;
 import io.cairn.peer.v1.SnapshotChunk;
 import io.cairn.peer.v1.SnapshotEnd;
@@ -135,7 +135,8 @@ public final class SnapshotSource implements AutoCloseable {
     if (receiver.isCancelled()) {
       return;
     }
-    ReplicaHistory former = request.getHeaderOnly() ? merged.apply(request.getShard()) : ReplicaHistory.NONE;
+    ReplicaHistory former =
+        request.getHeaderOnly() ? merged.apply(request.getShard()) : ReplicaHistory.NONE;
     if (former.lastEpoch() > 0) {
       SnapshotHeader.Builder header =
           SnapshotCopy.headerWith(former)

@@ -17,7 +17,10 @@ import java.util.function.Supplier;
  * to drop the other part's keys. Only one thread at a time may call {@link #maybeDrop}.
  */
 final class SplitLeftovers {
-  /** Leftovers that are smaller than the shard's own data divided by this number are not worth a compaction. */
+  /**
+   * Leftovers that are smaller than the shard's own data divided by this number are not worth a
+   * compaction.
+   */
   private static final int MIN_PART = 8;
 
   private static final long NO_SPLIT = -1;

@@ -9,8 +9,8 @@
  *       that follows it, and sends the files in chunks, on a connection that carries nothing else.
  *   <li>On the receiver, {@link io.cairn.node.snapshot.ReceivedSnapshot} writes them to the shard's
  *       folder. An interrupted copy continues where it stopped, also after a restart. {@link
- *       io.cairn.node.snapshot.CopyDiskSpace} deletes the old store first if the disk is too small for
- *       both.
+ *       io.cairn.node.snapshot.CopyDiskSpace} deletes the old store first if the disk is too small
+ *       for both.
  *   <li>When the copy is complete, the shard is reopened ({@code Shards.reopen}). First, {@code
  *       ReceivedSnapshot.install} replaces its log and store, also after a crash.
  *   <li>The replica joins the leader like any other, and gets the rest from the log.

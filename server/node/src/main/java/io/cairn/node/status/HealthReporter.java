@@ -15,8 +15,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 
 /**
- * Computes a node's health for its status and its HTTP probes, and publishes it through gRPC's health service. Each probe has a method that lists its problems, and passes if the list is empty. <p>grpc.health.v1 reports readiness for the whole node (the empty name) and for each service. Under the name {@code servez} it reports
- * whether the node can serve calls.
+ * Computes a node's health for its status and its HTTP probes, and publishes it through gRPC's
+ * health service. Each probe has a method that lists its problems, and passes if the list is empty.
+ *
+ * <p>grpc.health.v1 reports readiness for the whole node (the empty name) and for each service.
+ * Under the name {@code servez} it reports whether the node can serve calls.
  */
 public final class HealthReporter {
   private static final String SERVEZ = "servez";
@@ -34,7 +37,8 @@ public final class HealthReporter {
   private volatile NodeHealth health = NodeHealth.NODE_HEALTH_STARTING;
 
   /** The suppliers are asked only after {@link #onServing}. */
-  public HealthReporter(FailStop failStop, Supplier<List<Shard>> held, Supplier<ClusterNode> cluster) {
+  public HealthReporter(
+      FailStop failStop, Supplier<List<Shard>> held, Supplier<ClusterNode> cluster) {
     this.failStop = failStop;
     this.held = held;
     this.cluster = cluster;
@@ -74,7 +78,10 @@ public final class HealthReporter {
     return reasons.isEmpty() ? cluster.get().readinessProblems(isStrict) : reasons;
   }
 
-  /** Returns why this node should get no calls, for {@code /servez}. A node in a cluster can serve without a working replica, because it forwards calls. */
+  /**
+   * Returns why this node should get no calls, for {@code /servez}. A node in a cluster can serve
+   * without a working replica, because it forwards calls.
+   */
   public List<String> servingProblems() {
     List<String> reasons = lifecycleProblems();
     if (!reasons.isEmpty()) {

@@ -13,7 +13,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A read-only view of a running node, from which its status and its gauges are computed. Thread-safe.
+ * A read-only view of a running node, from which its status and its gauges are computed.
+ * Thread-safe.
  *
  * @param warnings what the checks at the start have found, one sentence each
  * @param startedNanos by {@link System#nanoTime}

@@ -86,7 +86,8 @@ public final class NodeThread extends ScheduledThreadPoolExecutor
   }
 
   /**
-   * Runs the task repeatedly, with this pause before each run. Runs that were missed during a stall are skipped, because they would all come before the heartbeats that arrived meanwhile.
+   * Runs the task repeatedly, with this pause before each run. Runs that were missed during a stall
+   * are skipped, because they would all come before the heartbeats that arrived meanwhile.
    */
   public void every(long pauseMillis, Runnable task) {
     scheduleWithFixedDelay(task, pauseMillis, pauseMillis, TimeUnit.MILLISECONDS);

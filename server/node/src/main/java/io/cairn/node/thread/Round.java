@@ -6,8 +6,9 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Batches wake-ups: within a <i>round</i>, a thread defers waking other threads until it has stepped all replicas that it has work for. The log thread,
- * each link and each lane are then woken once, and find the work of all shards.
+ * Batches wake-ups: within a <i>round</i>, a thread defers waking other threads until it has
+ * stepped all replicas that it has work for. The log thread, each link and each lane are then woken
+ * once, and find the work of all shards.
  *
  * <p>Within a round, a thread must not wait for anything.
  */

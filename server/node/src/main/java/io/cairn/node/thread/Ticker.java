@@ -6,7 +6,8 @@ import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a task periodically, like {@link NodeThread#every}. The task can ask to sleep for several periods while it expects no work, because waking a thread costs more than most checks.
+ * Runs a task periodically, like {@link NodeThread#every}. The task can ask to sleep for several
+ * periods while it expects no work, because waking a thread costs more than most checks.
  */
 public final class Ticker {
   private final NodeThread thread;
@@ -28,7 +29,9 @@ public final class Ticker {
   }
 
   /**
-   * Starts the ticker, or ends a sleep of several periods early. The task then runs one period after its previous run, or at once if that time has passed, and is told that it has slept for one period. May be called from any thread.
+   * Starts the ticker, or ends a sleep of several periods early. The task then runs one period
+   * after its previous run, or at once if that time has passed, and is told that it has slept for
+   * one period. May be called from any thread.
    */
   public void wake() {
     thread.execute(() -> {

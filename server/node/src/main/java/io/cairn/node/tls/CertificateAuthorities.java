@@ -15,7 +15,8 @@ record CertificateAuthorities(List<X509Certificate> certificates, X509ExtendedTr
   /** The key exchange of TLS 1.3, as Java names it. */
   private static final String ANY_EXCHANGE = "UNKNOWN";
 
-  static CertificateAuthorities of(List<X509Certificate> certificates) throws GeneralSecurityException {
+  static CertificateAuthorities of(List<X509Certificate> certificates)
+      throws GeneralSecurityException {
     KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
     try {
       store.load(null, null);
@@ -28,7 +29,8 @@ record CertificateAuthorities(List<X509Certificate> certificates, X509ExtendedTr
     TrustManagerFactory factory =
         TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
     factory.init(store);
-    return new CertificateAuthorities(certificates, (X509ExtendedTrustManager) factory.getTrustManagers()[0]);
+    return new CertificateAuthorities(
+        certificates, (X509ExtendedTrustManager) factory.getTrustManagers()[0]);
   }
 
   boolean acceptCaller(List<X509Certificate> chain) {

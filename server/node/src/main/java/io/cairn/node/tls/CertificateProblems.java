@@ -16,7 +16,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the reasons why callers would refuse the node's certificate. Each reason continues a sentence that names the file. A renewal is rejected if it would add one. At startup there are no older files to fall back on, so the reasons are only reported.
+ * Finds the reasons why callers would refuse the node's certificate. Each reason continues a
+ * sentence that names the file. A renewal is rejected if it would add one. At startup there are no
+ * older files to fall back on, so the reasons are only reported.
  */
 final class CertificateProblems {
   /** The extended key usages serverAuth and anyExtendedKeyUsage. */
@@ -123,7 +125,8 @@ final class CertificateProblems {
     }
     return issuers.isEmpty()
         ? next.chain.size() == 1
-        : issuers.stream().allMatch(ca -> !isRoot(ca) && CertificateAuthorities.above(known, ca).size() > 1);
+        : issuers.stream()
+            .allMatch(ca -> !isRoot(ca) && CertificateAuthorities.above(known, ca).size() > 1);
   }
 
   private static boolean hasShortKey(Certificates files) {
@@ -138,7 +141,10 @@ final class CertificateProblems {
     return certificate.getSubjectX500Principal().equals(certificate.getIssuerX500Principal());
   }
 
-  /** Returns a host that clients may use and the renewal lacks, or null. Unless the former certificate had the host of {@code listen}, clients may use any host that it had. */
+  /**
+   * Returns a host that clients may use and the renewal lacks, or null. Unless the former
+   * certificate had the host of {@code listen}, clients may use any host that it had.
+   */
   private @Nullable String droppedHostOrNull(Certificates former, Certificates next) {
     List<String> used =
         !listen.isWildcard() && serves(former, listen.host())

@@ -26,7 +26,10 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
-/** The contents of the TLS files as they were loaded together, checked against each other. Immutable. */
+/**
+ * The contents of the TLS files as they were loaded together, checked against each other.
+ * Immutable.
+ */
 final class Certificates {
   private static final Comparator<X509Certificate> BY_END =
       Comparator.comparing(X509Certificate::getNotAfter);
@@ -106,9 +109,13 @@ final class Certificates {
     return all;
   }
 
-  private @Nullable CertificateAuthorities authoritiesOrNull(Setting setting, Map<Setting, byte[]> contents) {
+  private @Nullable CertificateAuthorities authoritiesOrNull(
+      Setting setting, Map<Setting, byte[]> contents) {
     return files.containsKey(setting)
-        ? read(setting, contents, file -> CertificateAuthorities.of(certificates(file, MAX_AUTHORITIES)))
+        ? read(
+            setting,
+            contents,
+            file -> CertificateAuthorities.of(certificates(file, MAX_AUTHORITIES)))
         : null;
   }
 
@@ -139,7 +146,8 @@ final class Certificates {
       } else if (asked != ClientAuth.NONE) {
         builder.trustManager(
             CurrentTrust.in(
-                CertificateAuthorities.of(all(clients, peers)), caller -> objectionOrNull(caller, asked)));
+                CertificateAuthorities.of(all(clients, peers)),
+                caller -> objectionOrNull(caller, asked)));
       }
       return GrpcSslContexts.configure(builder).clientAuth(asked).build();
     } catch (GeneralSecurityException | SSLException | IllegalArgumentException unusable) {

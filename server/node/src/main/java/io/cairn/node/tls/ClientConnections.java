@@ -13,7 +13,10 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLPeerUnverifiedException;
 
-/** Tracks the open connections of the client port, so that they can be closed when the CA of their certificate is no longer trusted. Thread-safe. */
+/**
+ * Tracks the open connections of the client port, so that they can be closed when the CA of their
+ * certificate is no longer trusted. Thread-safe.
+ */
 @SuppressWarnings("FutureReturnValueIgnored") // nobody waits for a listener or a close
 final class ClientConnections {
   private final Set<Channel> open = ConcurrentHashMap.newKeySet();

@@ -12,7 +12,10 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
-/** Checks the signatures of a handshake's certificate, and then whether that certificate may use the port. */
+/**
+ * Checks the signatures of a handshake's certificate, and then whether that certificate may use the
+ * port.
+ */
 final class CurrentTrust extends X509ExtendedTrustManager {
   private final Supplier<CertificateAuthorities> authorities;
   private final Function<List<X509Certificate>, @Nullable String> objection;
@@ -31,8 +34,8 @@ final class CurrentTrust extends X509ExtendedTrustManager {
   }
 
   /**
-   * Admits only nodes, by the newest files and the {@link NodeCertificatePolicy}. Announces no CA: a
-   * server asks once, and would announce the list after it has changed.
+   * Admits only nodes, by the newest files and the {@link NodeCertificatePolicy}. Announces no CA:
+   * a server asks once, and would announce the list after it has changed.
    */
   static CurrentTrust inNodes(
       Supplier<Certificates> current, Consumer<CertificateException> onRefusedCaller) {

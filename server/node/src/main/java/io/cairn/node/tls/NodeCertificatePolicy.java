@@ -16,7 +16,8 @@ import javax.naming.ldap.Rdn;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides for all three ports whether a certificate belongs to a node. A signature of {@code tls.peer-ca} is not enough, because that CA may sign for clients too. Thread-safe.
+ * Decides for all three ports whether a certificate belongs to a node. A signature of {@code
+ * tls.peer-ca} is not enough, because that CA may sign for clients too. Thread-safe.
  */
 public final class NodeCertificatePolicy {
   private final List<String> allowedNames;
@@ -83,7 +84,9 @@ public final class NodeCertificatePolicy {
         if (!own.clients.above(signed).isEmpty()) {
           return true;
         }
-        rest.stream().filter(signer -> CertificateAuthorities.isAbove(signer, signed)).forEach(path::add);
+        rest.stream()
+            .filter(signer -> CertificateAuthorities.isAbove(signer, signed))
+            .forEach(path::add);
         rest.removeAll(path);
       }
     }

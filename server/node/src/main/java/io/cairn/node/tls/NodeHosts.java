@@ -46,7 +46,9 @@ final class NodeHosts {
     return Stream.concat(
             configured.stream(),
             joined.get().stream().filter(address -> !address.isEmpty()).map(Address::parse))
-        .filter(node -> names.stream().anyMatch(name -> NodeCertificatePolicy.covers(name, normal(node.host()))))
+        .filter(node ->
+            names.stream()
+                .anyMatch(name -> NodeCertificatePolicy.covers(name, normal(node.host()))))
         .anyMatch(node -> !node.isLoopback() || hasMySubject || hasIssuerOfNodes(shown, own));
   }
 

@@ -12,7 +12,10 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 import org.jspecify.annotations.Nullable;
 
-/** Runs a TLS handshake in memory, so that a certificate's hosts and key are checked exactly as a real client would check them. */
+/**
+ * Runs a TLS handshake in memory, so that a certificate's hosts and key are checked exactly as a
+ * real client would check them.
+ */
 final class TrialHandshake {
   private static final int BUFFER_BYTES = 64 << 10;
   private static final int MAX_TURNS = 100;

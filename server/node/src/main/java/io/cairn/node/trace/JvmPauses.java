@@ -3,7 +3,8 @@ package io.cairn.node.trace;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Detects pauses of this process, from a timer that fires late. Unlike the garbage collector's notifications, this also reveals a CPU quota, swapping and a frozen virtual machine.
+ * Detects pauses of this process, from a timer that fires late. Unlike the garbage collector's
+ * notifications, this also reveals a CPU quota, swapping and a frozen virtual machine.
  */
 public final class JvmPauses {
   /** The timer's period, and the lateness from which it counts as a pause. */

@@ -2,7 +2,10 @@ package io.cairn.node.trace;
 
 import java.util.Locale;
 
-/** The stages among which a call's time is divided. docs/run/monitoring.md explains each to operators. */
+/**
+ * The stages among which a call's time is divided. docs/run/monitoring.md explains each to
+ * operators.
+ */
 public enum Stage {
   ADMISSION,
   KEY_LOCK,

@@ -6,7 +6,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides when a node that no longer serves sends GOAWAY to plain gRPC stubs, which do not check its health as Cairn's clients do. A load balancer chooses a node only once for each connection, so the stubs would otherwise stay for as long as the fault lasts. <p>GOAWAY is repeated, because the balancer may not have noticed the fault yet, and route some stubs back. Used by the thread that ticks.
+ * Decides when a node that no longer serves sends GOAWAY to plain gRPC stubs, which do not check
+ * its health as Cairn's clients do. A load balancer chooses a node only once for each connection,
+ * so the stubs would otherwise stay for as long as the fault lasts.
+ *
+ * <p>GOAWAY is repeated, because the balancer may not have noticed the fault yet, and route some
+ * stubs back. Used by the thread that ticks.
  */
 public final class GoAwayPolicy {
   private static final Logger LOG = LoggerFactory.getLogger(GoAwayPolicy.class);

@@ -58,7 +58,8 @@ public final class DiskMonitor {
   private final boolean isAlone;
   private final List<LongSupplier> waits = new CopyOnWriteArrayList<>();
 
-  DiskMonitor(Collection<Shard> shards, Engines engines, DataDirectory directory, NodeConfig config) {
+  DiskMonitor(
+      Collection<Shard> shards, Engines engines, DataDirectory directory, NodeConfig config) {
     this.shards = shards;
     this.engines = engines;
     this.directory = directory;

@@ -19,7 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Times small fsyncs and reads, so that the node notices a slow disk even while it is idle. Errors are ignored here, and left to the code that uses the disk for data. One thread probes; any thread may read the results.
+ * Times small fsyncs and reads, so that the node notices a slow disk even while it is idle. Errors
+ * are ignored here, and left to the code that uses the disk for data. One thread probes; any thread
+ * may read the results.
  */
 final class DiskProbe {
   private static final Logger LOG = LoggerFactory.getLogger(DiskProbe.class);

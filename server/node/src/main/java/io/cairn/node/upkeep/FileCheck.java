@@ -11,7 +11,8 @@ import java.util.Deque;
 
 /**
  * Reads the files of a replica in small steps, and verifies their checksums: first the tables of
- * its store, then its log. Data that is written after it began is left out. Only one thread may use it.
+ * its store, then its log. Data that is written after it began is left out. Only one thread may use
+ * it.
  */
 public final class FileCheck {
 

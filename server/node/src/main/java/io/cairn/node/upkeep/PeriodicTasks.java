@@ -29,11 +29,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The tasks that a node runs periodically for its shards and its disk, and their latest results. Any thread may read the results.
+ * The tasks that a node runs periodically for its shards and its disk, and their latest results.
+ * Any thread may read the results.
  */
 public final class PeriodicTasks {
   /**
-   * The threads, named {@code cairn-flush} and so on. The tasks of one thread delay each other, so {@code TICK}, {@code WATCHDOG} and {@code DISK} get none that may wait for the disk.
+   * The threads, named {@code cairn-flush} and so on. The tasks of one thread delay each other, so
+   * {@code TICK}, {@code WATCHDOG} and {@code DISK} get none that may wait for the disk.
    */
   private enum On {
     FLUSH,
@@ -75,7 +77,8 @@ public final class PeriodicTasks {
   /** Asked by the thread that reclaims, until it has been false. */
   private volatile BooleanSupplier isStarting = () -> false;
 
-  public PeriodicTasks(Shards shards, DataDirectory directory, NodeConfig config, long writeMemoryBytes) {
+  public PeriodicTasks(
+      Shards shards, DataDirectory directory, NodeConfig config, long writeMemoryBytes) {
     this.shards = shards;
     heap = HeapBudget.ofThisProcess(config);
     meter = new UsageMeter(shards.engines(), config.storage().readThreads());

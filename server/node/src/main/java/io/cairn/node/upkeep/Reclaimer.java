@@ -1,7 +1,7 @@
 package io.cairn.node.upkeep;
 
-import io.cairn.node.flow.SlowCursors;
 import io.cairn.node.flow.DutyCycle;
+import io.cairn.node.flow.SlowCursors;
 import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.KeyValueStore.GarbageState;
 import io.cairn.storage.StoreClosedException;
@@ -18,10 +18,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Frees the disk space of deleted and overwritten data. The stores take turns. In its
- * turn, a store is compacted if much of it is deleted or the disk is short of space, and then
- * {@linkplain KeyValueStore#collectGarbage searched for other garbage}. It is also compacted here
- * if the disk has no room for its own compactions. Used by one thread.
+ * Frees the disk space of deleted and overwritten data. The stores take turns. In its turn, a store
+ * is compacted if much of it is deleted or the disk is short of space, and then {@linkplain
+ * KeyValueStore#collectGarbage searched for other garbage}. It is also compacted here if the disk
+ * has no room for its own compactions. Used by one thread.
  */
 final class Reclaimer {
   private static final Logger LOG = LoggerFactory.getLogger(Reclaimer.class);
@@ -127,8 +127,7 @@ final class Reclaimer {
     // The work begins with a flush. One that finds no space would stop the store's deletes, too.
     long leftBytes = freeBytes - sizes.memoryBytes();
     long leastBytes = Math.max(MIN_BYTES, (sizes.diskBytes() + sizes.memoryBytes()) / MIN_PART);
-    boolean compacts =
-        leftBytes > MIN_BYTES && (isBehind || deleted >= (isShort ? 1 : leastBytes));
+    boolean compacts = leftBytes > MIN_BYTES && (isBehind || deleted >= (isShort ? 1 : leastBytes));
     if (compacts && isShort && !store.openCursors().isEmpty() && waitedForReaders.add(store)) {
       pause(store, READERS_PAUSE_NANOS);
       return false;

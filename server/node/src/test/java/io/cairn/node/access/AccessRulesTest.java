@@ -84,7 +84,8 @@ class AccessRulesTest {
                 .filter(method -> AccessRules.of(method).privilege() != Privilege.USE)
                 .collect(
                     Collectors.toMap(
-                        MethodDescriptor::getFullMethodName, method -> AccessRules.of(method).privilege())))
+                        MethodDescriptor::getFullMethodName,
+                        method -> AccessRules.of(method).privilege())))
         .isEqualTo(
             Map.of(
                 "cairn.v1.Cluster/Status",
@@ -140,7 +141,8 @@ class AccessRulesTest {
   @SuppressWarnings("unchecked") // the request was made for the method
   private static <Q> boolean isAllowed(User user, MethodDescriptor<Q, ?> method, Object request) {
     return request instanceof PipelineRequest many
-        ? many.getOperationsList().stream().allMatch(one -> KeyPermissions.operation(user, one) == null)
+        ? many.getOperationsList().stream()
+            .allMatch(one -> KeyPermissions.operation(user, one) == null)
         : AccessRules.of(method).keys().apply(user, (Q) request) == null;
   }
 
@@ -160,7 +162,8 @@ class AccessRulesTest {
             null,
             new SlowCalls(TestNodes.load(Map.of()), key -> 0, metrics),
             () -> {});
-    CallOrigin origin = new CallOrigin(access, new Connection("here", false, null), "Bearer secret");
+    CallOrigin origin =
+        new CallOrigin(access, new Connection("here", false, null), "Bearer secret");
     ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     for (Probe probe : probes()) {
       Object request = probe.request("orders/1", "orders/0");

@@ -10,8 +10,8 @@ import io.cairn.replication.core.metadata.ClusterSettings;
 import io.cairn.replication.core.metadata.FormerShards;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.MetadataQuorum;
-import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.NodeLocation;
+import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.Release;
 import io.cairn.replication.core.metadata.ReplicaChange;
 import io.cairn.replication.core.metadata.SplitChange;
@@ -45,7 +45,8 @@ class OperatorChangeTest {
   @Test
   void aNodeThatStandsAsideIsNotTakenForStopped() {
     NodeMetadata node =
-        new NodeMetadata(3, new UUID(0, 3), 1, List.of(), false, 1, Release.UNKNOWN, NodeLocation.ANY);
+        new NodeMetadata(
+            3, new UUID(0, 3), 1, List.of(), false, 1, Release.UNKNOWN, NodeLocation.ANY);
     ClusterMetadata metadata = withOnly(node);
     ChangeRequest.Builder request = ChangeRequest.newBuilder();
 
@@ -73,7 +74,8 @@ class OperatorChangeTest {
 
   private static ClusterMetadata oneShard() {
     NodeMetadata node =
-        new NodeMetadata(1, new UUID(0, 1), 1, List.of(), true, 1, Release.UNKNOWN, NodeLocation.ANY);
+        new NodeMetadata(
+            1, new UUID(0, 1), 1, List.of(), true, 1, Release.UNKNOWN, NodeLocation.ANY);
     return after(withOnly(node), new ReplicaChange.CreateShard(0, List.of(1), 0));
   }
 

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
 import io.cairn.replication.core.replica.Input;
+import io.cairn.replication.core.replica.RecoveredState;
 import io.cairn.replication.core.replica.Replica;
 import io.cairn.replication.core.replica.ReplicaOptions;
-import io.cairn.replication.core.replica.RecoveredState;
 import io.cairn.replication.core.replica.TestMetadata;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -17,7 +17,8 @@ class ShutdownHandoverTest {
   private static final ProcessId OTHER = TestMetadata.process(2);
   private static final List<ProcessId> BOTH = List.of(SELF, OTHER);
 
-  private final Replica replica = new Replica(SELF, 0, ReplicaOptions.defaults(), RecoveredState.empty());
+  private final Replica replica =
+      new Replica(SELF, 0, ReplicaOptions.defaults(), RecoveredState.empty());
 
   private boolean isNeeded(long epoch, int leader, List<ProcessId> isr) {
     replica.step(

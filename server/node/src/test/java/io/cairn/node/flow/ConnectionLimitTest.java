@@ -53,7 +53,10 @@ class ConnectionLimitTest {
         assertThat(watch(server).next().getStatus()).isEqualTo(SERVING);
         assertThat(table.size()).isEqualTo(4);
         silent.getFirst().setSoTimeout(30_000);
-        silent.getFirst().getInputStream().readAllBytes(); // returns because the server has closed it
+        silent
+            .getFirst()
+            .getInputStream()
+            .readAllBytes(); // returns because the server has closed it
         health.setStatus("", NOT_SERVING);
         assertThat(watch.next().getStatus()).isEqualTo(NOT_SERVING);
       } finally {

@@ -87,7 +87,8 @@ class ClusterIdCheckTest {
     }
   }
 
-  private record Memory(boolean isFounded, boolean knowsAll) implements ClusterIdCheck.ClusterIdentity {
+  private record Memory(boolean isFounded, boolean knowsAll)
+      implements ClusterIdCheck.ClusterIdentity {
     @Override
     public boolean knows(IsrMember disk) {
       return knowsAll;

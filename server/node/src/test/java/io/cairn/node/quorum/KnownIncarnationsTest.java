@@ -89,7 +89,9 @@ class KnownIncarnationsTest {
       flipped[at] ^= 1;
       for (byte[] damaged : List.of(flipped, Arrays.copyOf(sound, at))) {
         Files.write(file, damaged);
-        assertThat(new KnownIncarnations(file, directory).of(3, DISK)).as("byte %s", at).isEqualTo(17);
+        assertThat(new KnownIncarnations(file, directory).of(3, DISK))
+            .as("byte %s", at)
+            .isEqualTo(17);
       }
     }
   }

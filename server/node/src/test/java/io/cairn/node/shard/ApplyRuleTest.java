@@ -31,8 +31,7 @@ class ApplyRuleTest {
         batches += each.takeBatch(false) ? 1 : 0;
       }
     }
-    assertThat(batches)
-        .isBetween(200, 200 + ApplyRule.MAX_TICKS * Appliers.SMALL_BATCHES_PER_TICK);
+    assertThat(batches).isBetween(200, 200 + ApplyRule.MAX_TICKS * Appliers.SMALL_BATCHES_PER_TICK);
   }
 
   @Test

@@ -16,7 +16,8 @@ import org.junit.jupiter.api.Test;
 
 class IdleTimersTest {
   private static IdleTimers quiet(Map<String, String> settings) {
-    IdleTimers idleTimers = new IdleTimers(NodeConfigLoader.load(settings, Map.of(), null).config().replication());
+    IdleTimers idleTimers =
+        new IdleTimers(NodeConfigLoader.load(settings, Map.of(), null).config().replication());
     for (int i = 0; i < Timeouts.NODE_REST_TICKS; i++) {
       assertThat(idleTimers.isResting()).isFalse();
       idleTimers.onTick();

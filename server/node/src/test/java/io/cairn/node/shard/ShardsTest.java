@@ -14,8 +14,8 @@ import io.cairn.node.thread.NodeThread;
 import io.cairn.node.upkeep.PeriodicTasks;
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.cluster.NodeUsage;
-import io.cairn.replication.core.host.ReplicaHistory;
 import io.cairn.replication.core.host.RepairHost;
+import io.cairn.replication.core.host.ReplicaHistory;
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ClusterMetadata;
@@ -202,8 +202,8 @@ class ShardsTest {
   }
 
   /**
-   * Shard 1 was split from shard 0 long ago, and now moves to this node, which holds shard 0.
-   * Shard 0 has moved on since, so the new replica neither copies it nor waits for it.
+   * Shard 1 was split from shard 0 long ago, and now moves to this node, which holds shard 0. Shard
+   * 0 has moved on since, so the new replica neither copies it nor waits for it.
    */
   @Test
   void aReplicaThatMovesHereTakesNothingOfTheShardItWasDividedFrom() throws Exception {

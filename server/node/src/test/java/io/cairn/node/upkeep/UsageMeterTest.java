@@ -6,10 +6,10 @@ import io.cairn.node.shard.TestEngines;
 import io.cairn.node.shard.TestStores;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ProcessId;
+import io.cairn.replication.core.replica.RecoveredState;
 import io.cairn.replication.core.replica.Replica;
 import io.cairn.replication.core.replica.ReplicaOptions;
 import io.cairn.replication.core.replica.ReplicaStatus;
-import io.cairn.replication.core.replica.RecoveredState;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
@@ -63,7 +63,8 @@ class UsageMeterTest {
 
   private static boolean isAtLimit(double replicaShare, double applierShare) {
     ProcessId self = new ProcessId(1, new UUID(1, 1), 1);
-    ReplicaStatus status = new Replica(self, 0, ReplicaOptions.defaults(), RecoveredState.empty()).status();
+    ReplicaStatus status =
+        new Replica(self, 0, ReplicaOptions.defaults(), RecoveredState.empty()).status();
     UsageMeter.Load load = UsageMeter.Load.NONE;
     for (long second = 1; second < 5 * Rate.SECONDS; second++) {
       long now = second * 1_000_000_000;
@@ -76,8 +77,10 @@ class UsageMeterTest {
   void aSnapshotIsNoLoad() {
     ProcessId self = new ProcessId(1, new UUID(1, 1), 1);
     long second = 1_000_000_000;
-    ReplicaStatus empty = new Replica(self, 0, ReplicaOptions.defaults(), RecoveredState.empty()).status();
-    ReplicaStatus copied = new Replica(self, 0, ReplicaOptions.defaults(), RecoveredState.empty()).status();
+    ReplicaStatus empty =
+        new Replica(self, 0, ReplicaOptions.defaults(), RecoveredState.empty()).status();
+    ReplicaStatus copied =
+        new Replica(self, 0, ReplicaOptions.defaults(), RecoveredState.empty()).status();
     UsageMeter.Load load =
         UsageMeter.Load.NONE
             .next(empty, 0, 0, 0, 0, second)

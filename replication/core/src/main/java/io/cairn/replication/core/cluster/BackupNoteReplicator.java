@@ -12,8 +12,10 @@ import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /**
- * Replicates the cluster's backup notes (the last restore point, and unfinished restores) to all nodes, and decides when a node may rely on them. A request first collects the notes of the other nodes, and then sends its change to all. Both rounds need
- * a majority of the members. A node that was down catches up through a periodic exchange.
+ * Replicates the cluster's backup notes (the last restore point, and unfinished restores) to all
+ * nodes, and decides when a node may rely on them. A request first collects the notes of the other
+ * nodes, and then sends its change to all. Both rounds need a majority of the members. A node that
+ * was down catches up through a periodic exchange.
  *
  * <p>The note of a restore is also its lease. A node honours it only for a short time after it has
  * gathered the notes of a majority. So a revoked lease is dead once all nodes have the new note, or

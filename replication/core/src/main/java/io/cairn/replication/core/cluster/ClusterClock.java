@@ -28,7 +28,9 @@ public final class ClusterClock {
   /** Two clocks drift apart by at most one part in this many. */
   private static final long DRIFT_PARTS = 1000;
 
-  /** A reading of another node's wall clock, taken between two times of this node's monotonic clock. */
+  /**
+   * A reading of another node's wall clock, taken between two times of this node's monotonic clock.
+   */
   private record Reading(long wallMillis, long askedMillis, long answeredMillis) {}
 
   /**
@@ -55,13 +57,18 @@ public final class ClusterClock {
     return ownMillis(last) + last.latestShiftMillis;
   }
 
-  /** Like {@link #millis}, but returns the earlier time after a tied vote, so that a tie never lengthens an interval. */
+  /**
+   * Like {@link #millis}, but returns the earlier time after a tied vote, so that a tie never
+   * lengthens an interval.
+   */
   public long earliestMillis() {
     Vote last = vote;
     return ownMillis(last) + last.earliestShiftMillis;
   }
 
-  /** Returns this node's own time. A step of its wall clock takes effect only after the next vote. */
+  /**
+   * Returns this node's own time. A step of its wall clock takes effect only after the next vote.
+   */
   private long ownMillis(Vote last) {
     long own = wallMillis.getAsLong();
     long expected = last.baseMillis + monotonicMillis.getAsLong();
@@ -122,7 +129,10 @@ public final class ClusterClock {
     return last.latestShiftMillis - last.earliestShiftMillis > TOLERANCE_MILLIS;
   }
 
-  /** Returns a warning for the operator, unless most of the nodes that answer agree with this node's clock. */
+  /**
+   * Returns a warning for the operator, unless most of the nodes that answer agree with this node's
+   * clock.
+   */
   public synchronized List<String> problems() {
     int voters = 1;
     List<String> differences = new ArrayList<>();

@@ -10,7 +10,8 @@ import java.util.List;
  * does not count, or every failover would take all nodes out of a load balancer at once. The node
  * asks at every tick, so a loss is timed from its beginning.
  *
- * <p>The reachability of the node's own client port is ignored, because traffic may be routed to that port only once a health probe succeeds. Thread-safe.
+ * <p>The reachability of the node's own client port is ignored, because traffic may be routed to
+ * that port only once a health probe succeeds. Thread-safe.
  */
 public final class ClusterConnectivity {
 

@@ -32,7 +32,8 @@ public interface ClusterHost extends ControllerHost {
   void sendHeartbeat(int nodeId, Heartbeat heartbeat);
 
   /**
-   * Sends a heartbeat that also tells the node's {@link MetadataGossip} that this one is the controller.
+   * Sends a heartbeat that also tells the node's {@link MetadataGossip} that this one is the
+   * controller.
    *
    * @param newer null if the node has the newest metadata
    */

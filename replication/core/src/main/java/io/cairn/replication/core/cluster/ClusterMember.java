@@ -11,7 +11,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cluster logic of one node, without I/O. It exchanges {@link Heartbeats}, monitors the network with {@link LinkMonitor}, and acts in the {@link ControllerRole} while it leads the metadata quorum. The node or the simulator passes it events and ticks, and does its I/O. Not thread-safe.
+ * The cluster logic of one node, without I/O. It exchanges {@link Heartbeats}, monitors the network
+ * with {@link LinkMonitor}, and acts in the {@link ControllerRole} while it leads the metadata
+ * quorum. The node or the simulator passes it events and ticks, and does its I/O. Not thread-safe.
  */
 public final class ClusterMember {
 
@@ -44,17 +46,16 @@ public final class ClusterMember {
    * @param peers null if the node measures no links
    */
   public ClusterMember(
-      Setup setup, MetadataGossip gossip, IdleDetector idleDetector, ClusterHost host, @Nullable LinkHost peers) {
+      Setup setup,
+      MetadataGossip gossip,
+      IdleDetector idleDetector,
+      ClusterHost host,
+      @Nullable LinkHost peers) {
     this.gossip = gossip;
     this.host = host;
     controller =
         new ControllerRole(
-            setup.self.nodeId(),
-            setup.members,
-            setup.timeouts,
-            setup.gathersLeaders,
-            gossip,
-            host);
+            setup.self.nodeId(), setup.members, setup.timeouts, setup.gathersLeaders, gossip, host);
     heartbeats = new Heartbeats(setup, controller, gossip, idleDetector, host);
     links =
         peers == null

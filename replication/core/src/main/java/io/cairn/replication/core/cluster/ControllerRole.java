@@ -77,7 +77,8 @@ public final class ControllerRole {
   }
 
   /**
-   * Returns the ticks until the feature level rises automatically, or {@link FeatureLevelUpgrade#NEVER}. May be called from any thread.
+   * Returns the ticks until the feature level rises automatically, or {@link
+   * FeatureLevelUpgrade#NEVER}. May be called from any thread.
    */
   public long ticksUntilLevelRises() {
     return ticksUntilLevelRises;

@@ -19,8 +19,7 @@ import java.util.TreeSet;
  */
 final class Heartbeats {
 
-  private static final int MAX_HEARTBEATS_BEHIND =
-      Timeouts.BEHIND_TICKS / Timeouts.HEARTBEAT_TICKS;
+  private static final int MAX_HEARTBEATS_BEHIND = Timeouts.BEHIND_TICKS / Timeouts.HEARTBEAT_TICKS;
 
   private final ProcessId self;
   private final List<Integer> members;

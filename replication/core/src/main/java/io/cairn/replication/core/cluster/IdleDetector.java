@@ -6,7 +6,9 @@ import io.cairn.replication.core.replica.PeerMessage;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Detects that a node has been idle for some seconds, so that it can slow its timers to save CPU. The node is then said to <i>rest</i>. Each component calls {@link #disturb} when it gets work or news. Thread-safe.
+ * Detects that a node has been idle for some seconds, so that it can slow its timers to save CPU.
+ * The node is then said to <i>rest</i>. Each component calls {@link #disturb} when it gets work or
+ * news. Thread-safe.
  */
 public class IdleDetector {
   private final boolean isAllowed;
@@ -33,7 +35,10 @@ public class IdleDetector {
   /** Called by the thread that has ended the rest. */
   protected void onRestEnded() {}
 
-  /** Notes an input for a replica. Each input counts as activity, except for the rare heartbeat rounds of an idle shard. */
+  /**
+   * Notes an input for a replica. Each input counts as activity, except for the rare heartbeat
+   * rounds of an idle shard.
+   */
   public final void onInput(Input input) {
     boolean isRound =
         input instanceof Input.Received received

@@ -13,7 +13,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a leader commit its pending writes before a planned leader transfer, which would otherwise truncate its newest records. A leader that is slow, silent or of an older release is moved all the same. Thread-safe.
+ * Lets a leader commit its pending writes before a planned leader transfer, which would otherwise
+ * truncate its newest records. A leader that is slow, silent or of an older release is moved all
+ * the same. Thread-safe.
  */
 public record LeaderDrain(int self, Scheduler timer, Host host) {
   private static final long PATIENCE_MILLIS = 250;

@@ -87,7 +87,10 @@ final class LinkMonitor {
     }
   }
 
-  /** Handles another node's report. Ignores it if it comes from a second process while the node's first one is still alive. */
+  /**
+   * Handles another node's report. Ignores it if it comes from a second process while the node's
+   * first one is still alive.
+   */
   void onReport(ProcessId from, LinkReport report, ClusterMetadata metadata) {
     NodeMetadata node = metadata.nodes().get(from.nodeId());
     if (node == null || node.process().equals(from)) {
@@ -253,7 +256,10 @@ final class LinkMonitor {
     return closed;
   }
 
-  /** True if the node runs. An ended process looks like a partitioned one, and its successor may report before it has registered. */
+  /**
+   * True if the node runs. An ended process looks like a partitioned one, and its successor may
+   * report before it has registered.
+   */
   private boolean runs(NodeMetadata node) {
     return node.nodeId() == self
         ? node.process().equals(setup.self())

@@ -7,7 +7,10 @@ import io.cairn.replication.core.metadata.QuorumView;
 import java.util.function.LongSupplier;
 
 /**
- * This node's newest knowledge of the metadata and the controller, from its own Raft member or from other nodes' heartbeats. The second source matters when the Raft member's fsyncs hang or its port is blocked: the node would otherwise never learn of new leaders, and misroute its clients. One thread writes; any thread reads.
+ * This node's newest knowledge of the metadata and the controller, from its own Raft member or from
+ * other nodes' heartbeats. The second source matters when the Raft member's fsyncs hang or its port
+ * is blocked: the node would otherwise never learn of new leaders, and misroute its clients. One
+ * thread writes; any thread reads.
  */
 public final class MetadataGossip {
   final QuorumView quorum;

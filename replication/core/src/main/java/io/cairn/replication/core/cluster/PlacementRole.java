@@ -369,7 +369,8 @@ final class PlacementRole {
   }
 
   /**
-   * True while a transfer keeps its leader from being moved again. That lasts for a day if the node copes and nothing else has changed, because following the daily load cycle would gain nothing.
+   * True while a transfer keeps its leader from being moved again. That lasts for a day if the node
+   * copes and nothing else has changed, because following the daily load cycle would gain nothing.
    */
   private boolean holds(Transferred transfer) {
     boolean isCalm =

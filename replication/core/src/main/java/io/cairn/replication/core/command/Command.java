@@ -31,7 +31,10 @@ public record Command(
     Frontier read,
     @Nullable BooleanSupplier fence) {
 
-  /** The number of the failed check if {@link Write.Kind#EXTEND_EXPIRY} changes nothing, because the key already lives longer. */
+  /**
+   * The number of the failed check if {@link Write.Kind#EXTEND_EXPIRY} changes nothing, because the
+   * key already lives longer.
+   */
   public static final int LIVES_LONGER = 2;
 
   /** A command without a fence. */

@@ -3,16 +3,18 @@ package io.cairn.replication.core.command;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.record.Key;
-import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.core.replica.PendingTail;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.ShardClock;
+import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.core.replica.WriteResult;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The operations that a {@link CommandRun} needs from its node and from the replica of its shard. */
+/**
+ * The operations that a {@link CommandRun} needs from its node and from the replica of its shard.
+ */
 public interface CommandHost {
 
   /** The result of {@link #cachedOrNull} for a key that the store must read from its disk. */

@@ -18,7 +18,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** A command that is split into one part for each shard. Collects the evaluation of each part, and combines them into one reply. */
+/**
+ * A command that is split into one part for each shard. Collects the evaluation of each part, and
+ * combines them into one reply.
+ */
 public final class CommandParts {
 
   /** One shard's part, with the places of its checks and gets in the whole command. */
@@ -139,7 +142,9 @@ public final class CommandParts {
   }
 
   /**
-   * Returns the reply to the whole command, which is the one that a single shard would give. But if a check failed, it has no values: that part locked nothing, so the values would not be from one point in time.
+   * Returns the reply to the whole command, which is the one that a single shard would give. But if
+   * a check failed, it has no values: that part locked nothing, so the values would not be from one
+   * point in time.
    *
    * @param written what all shards have logged
    */

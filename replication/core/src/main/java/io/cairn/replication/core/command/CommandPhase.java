@@ -8,7 +8,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** The work that a shard does for a command: the whole command, or one phase of its two-phase commit. */
+/**
+ * The work that a shard does for a command: the whole command, or one phase of its two-phase
+ * commit.
+ */
 public sealed interface CommandPhase {
 
   /** Returns the id of the proposal. The first of {@link #operations} carries it. */

@@ -11,11 +11,11 @@ import io.cairn.replication.core.position.Frontier;
 import io.cairn.replication.core.position.Frontier.Span;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.replica.Consistency;
-import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.core.replica.KeyLookup;
 import io.cairn.replication.core.replica.PendingTail.Entry;
 import io.cairn.replication.core.replica.ReadRule;
 import io.cairn.replication.core.replica.ReplicaStatus;
+import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.core.replica.WriteResult;
 import io.cairn.replication.core.replica.WriteResult.Refusal;
 import java.util.ArrayList;
@@ -26,9 +26,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs a command, or one shard's part of it, on the shard's leader. It looks up the keys like a
- * read, and proposes the write. The replica brings the {@link KeyLookup} up to date and has the command evaluated against it.
+ * read, and proposes the write. The replica brings the {@link KeyLookup} up to date and has the
+ * command evaluated against it.
  *
- * <p>If nothing is written, the reply waits like that of a STRONG read. The values that were evaluated must be committed, and it must be certain that no other node led meanwhile.
+ * <p>If nothing is written, the reply waits like that of a STRONG read. The values that were
+ * evaluated must be committed, and it must be certain that no other node led meanwhile.
  *
  * <p>One thread at a time: each step hands the run to the next through the {@link CommandHost}.
  */
@@ -39,7 +41,10 @@ public final class CommandRun {
   /** The thread that begins the run looks up at most this number of keys itself. */
   private static final int FEW_KEYS = 16;
 
-  /** The extra space for a value that is logged again, because it may grow after the lookup, as a busy counter does. */
+  /**
+   * The extra space for a value that is logged again, because it may grow after the lookup, as a
+   * busy counter does.
+   */
   private static final int SPARE_BYTES = 64;
 
   /**
@@ -64,7 +69,11 @@ public final class CommandRun {
    * @param caller gets the one reply, on any thread
    */
   public CommandRun(
-      CommandHost host, Command command, CommandPhase stage, Limits limits, Consumer<Reply> caller) {
+      CommandHost host,
+      Command command,
+      CommandPhase stage,
+      Limits limits,
+      Consumer<Reply> caller) {
     this.host = host;
     this.command = command;
     this.stage = stage;
@@ -130,7 +139,10 @@ public final class CommandRun {
     /** The operations as planned, and after the evaluation as logged. */
     private List<byte[]> operations = List.of();
 
-    /** Null if the replica has not evaluated the command, because it knows the result of an earlier attempt. */
+    /**
+     * Null if the replica has not evaluated the command, because it knows the result of an earlier
+     * attempt.
+     */
     private @Nullable Evaluation evaluation;
 
     private long judgedHighWatermark;
@@ -241,7 +253,8 @@ public final class CommandRun {
     /** Leaves the value room to grow, but never so much that the room alone exceeds a record. */
     private int roomForValue() {
       int needed = valueBytes(look);
-      int most = limits.loggedBytes - WriteGuard.bytes(Evaluation.plan(command, stage.writeId(), 0));
+      int most =
+          limits.loggedBytes - WriteGuard.bytes(Evaluation.plan(command, stage.writeId(), 0));
       return Math.max(needed, Math.min(most, Math.max(keptValueBytes, needed + SPARE_BYTES)));
     }
 
@@ -295,12 +308,20 @@ public final class CommandRun {
 
     private void onConfirmed(WriteResult.Confirmed confirmed) {
       long offset = confirmed.offset();
-      CommittedOperations written = new CommittedOperations(host.shard(), look.epoch(), offset, operations);
+      CommittedOperations written =
+          new CommittedOperations(host.shard(), look.epoch(), offset, operations);
       if (!confirmed.duplicate()) {
         Span seen = seen(look.epoch(), offset + operations.size());
-        reply(answer(true, 0, stage instanceof CommandPhase.Prepare ? List.of() : List.of(written), seen));
+        reply(
+            answer(
+                true,
+                0,
+                stage instanceof CommandPhase.Prepare ? List.of() : List.of(written),
+                seen));
       } else {
-        readLater(List.of(), () -> reply(recall(offset, isPlain() ? written : CommittedOperations.UNKNOWN)));
+        readLater(
+            List.of(),
+            () -> reply(recall(offset, isPlain() ? written : CommittedOperations.UNKNOWN)));
       }
     }
 
@@ -377,7 +398,8 @@ public final class CommandRun {
           command.hull(), new Bound(host.shard(), epoch, Math.max(endOffset, judgedHighWatermark)));
     }
 
-    private Answer answer(boolean done, int failedCheck, List<CommittedOperations> written, Span seen) {
+    private Answer answer(
+        boolean done, int failedCheck, List<CommittedOperations> written, Span seen) {
       Invariant.check(evaluation != null, "a command that is not repeated was judged");
       int checks = command.checks().size();
       return new Answer(

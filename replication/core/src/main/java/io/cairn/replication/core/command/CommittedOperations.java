@@ -144,8 +144,9 @@ public record CommittedOperations(int shard, long epoch, long offset, List<byte[
   }
 
   /**
-   * Returns the version of each write. It matches writes by key rather than by position, because the shards may have changed since the writes were logged. A clear has the version with which it deleted its first
-   * key.
+   * Returns the version of each write. It matches writes by key rather than by position, because
+   * the shards may have changed since the writes were logged. A clear has the version with which it
+   * deleted its first key.
    */
   static List<Long> versions(List<Write> writes, List<CommittedOperations> logged) {
     Map<Key, Long> ofKeys = new TreeMap<>();

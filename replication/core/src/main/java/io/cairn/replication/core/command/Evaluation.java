@@ -66,7 +66,8 @@ record Evaluation(int failedCheck, @Nullable Problem problem, List<byte[]> write
    * @param planned the result of {@link #plan}
    * @param newest the state of the keys that the command {@linkplain Command#lookedUp looks up}
    */
-  static Evaluation of(Command command, List<byte[]> planned, KeyLookup newest, int maxAnswerBytes) {
+  static Evaluation of(
+      Command command, List<byte[]> planned, KeyLookup newest, int maxAnswerBytes) {
     int checks = command.checks().size();
     int index = checks + command.gets().size();
     long foundBytes = 0;

@@ -38,7 +38,10 @@ public sealed interface Reply {
       List<Span> seen)
       implements Reply {
 
-    /** Returns the version of each write, or {@link CommittedOperations#UNKNOWN_VERSION}; none if not done. */
+    /**
+     * Returns the version of each write, or {@link CommittedOperations#UNKNOWN_VERSION}; none if
+     * not done.
+     */
     public List<Long> versions(Command command) {
       return done ? CommittedOperations.versions(command.writes(), written) : List.of();
     }

@@ -1,8 +1,8 @@
 package io.cairn.replication.core.command;
 
 import io.cairn.replication.core.record.Operation;
-import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.core.replica.Proposal;
+import io.cairn.replication.core.replica.WriteGuard;
 
 /** Identifies a write, so that a retry is recognised. {@link Proposal} explains the fields. */
 public record WriteId(long clientId, long sequence, long seenOffset, boolean firstAttempt) {

@@ -1,11 +1,11 @@
 package io.cairn.replication.core.commit;
 
-import io.cairn.replication.core.command.WriteId;
 import io.cairn.replication.core.command.CommittedOperations;
-import io.cairn.replication.core.replica.WriteGuard;
+import io.cairn.replication.core.command.WriteId;
 import io.cairn.replication.core.replica.KeyLookup;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.ReplicaStatus.Role;
+import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.core.replica.WriteResult;
 import io.cairn.replication.core.transaction.OpenTransactions;
 import io.cairn.replication.core.transaction.TransactionId;
@@ -143,7 +143,9 @@ public final class Coordinator {
   }
 
   /**
-   * @param lastNumber the number before that of the first transaction. The numbers become write ids, so they must be unpredictable: a client could otherwise use one first, and the transaction's part would count as a retry.
+   * @param lastNumber the number before that of the first transaction. The numbers become write
+   *     ids, so they must be unpredictable: a client could otherwise use one first, and the
+   *     transaction's part would count as a retry.
    */
   public Coordinator(int shard, CommitNode node, long lastNumber) {
     this.shard = shard;
@@ -300,7 +302,9 @@ public final class Coordinator {
    * @param patienceTicks after this time, the callback gets what is known by then
    */
   public void whenEnded(
-      OpenTransactions.Decision decision, int patienceTicks, Consumer<List<CommittedOperations>> then) {
+      OpenTransactions.Decision decision,
+      int patienceTicks,
+      Consumer<List<CommittedOperations>> then) {
     Ending ending = end(decision.id(), decision.shards());
     ending.listeners.add(new Listener(ending.ticks + patienceTicks, then));
     ending.maybeTellListeners();

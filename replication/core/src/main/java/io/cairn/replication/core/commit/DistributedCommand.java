@@ -2,16 +2,16 @@ package io.cairn.replication.core.commit;
 
 import io.cairn.replication.core.command.Command;
 import io.cairn.replication.core.command.CommandHost;
+import io.cairn.replication.core.command.CommandParts;
+import io.cairn.replication.core.command.CommandPhase;
 import io.cairn.replication.core.command.CommandRun;
 import io.cairn.replication.core.command.CommandRun.Limits;
-import io.cairn.replication.core.command.ShardLayout;
-import io.cairn.replication.core.command.CommandParts;
+import io.cairn.replication.core.command.CommittedOperations;
 import io.cairn.replication.core.command.Reply;
 import io.cairn.replication.core.command.Reply.Answer;
 import io.cairn.replication.core.command.Reply.Problem;
-import io.cairn.replication.core.command.CommandPhase;
+import io.cairn.replication.core.command.ShardLayout;
 import io.cairn.replication.core.command.WriteId;
-import io.cairn.replication.core.command.CommittedOperations;
 import io.cairn.replication.core.commit.Coordinator.Vote;
 import io.cairn.replication.core.replica.Consistency;
 import io.cairn.replication.core.replica.WriteResult.Refusal;
@@ -26,7 +26,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a command that spans several shards, on the leader of its deciding shard. The {@link Coordinator} drives its two-phase commit. Only the coordinator's thread may use it.
+ * Runs a command that spans several shards, on the leader of its deciding shard. The {@link
+ * Coordinator} drives its two-phase commit. Only the coordinator's thread may use it.
  */
 public final class DistributedCommand implements Coordinator.Transaction {
 
@@ -46,12 +47,15 @@ public final class DistributedCommand implements Coordinator.Transaction {
   public interface Host extends CommandHost {
 
     /**
-     * Has the leader of a shard run its part with {@link CommandPhase.Prepare}. The reply comes on the
-     * coordinator's thread. It may get lost, but the request must not arrive twice.
+     * Has the leader of a shard run its part with {@link CommandPhase.Prepare}. The reply comes on
+     * the coordinator's thread. It may get lost, but the request must not arrive twice.
      */
     void prepare(int shard, TransactionId id, Command part, Consumer<Reply> reply);
 
-    /** Runs a task on the coordinator's thread, after those given earlier. May be called from any thread. */
+    /**
+     * Runs a task on the coordinator's thread, after those given earlier. May be called from any
+     * thread.
+     */
     void execute(Runnable task);
   }
 

@@ -1,10 +1,10 @@
 package io.cairn.replication.core.commit;
 
-import io.cairn.replication.core.command.WriteId;
 import io.cairn.replication.core.command.CommittedOperations;
-import io.cairn.replication.core.replica.WriteGuard;
+import io.cairn.replication.core.command.WriteId;
 import io.cairn.replication.core.replica.KeyLookup;
 import io.cairn.replication.core.replica.ReplicaStatus.Role;
+import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.core.replica.WriteResult;
 import io.cairn.replication.core.transaction.OpenTransactions;
 import io.cairn.replication.core.transaction.TransactionId;
@@ -62,9 +62,13 @@ public final class Participant {
             case WriteResult.BelowLevel ended when ended.duplicate() ->
                 node.recall(ended.offset(), done);
             case WriteResult.Confirmed ended ->
-                done.accept(new CommittedOperations(shard, inThisEpoch.epoch(), ended.offset(), operations));
+                done.accept(
+                    new CommittedOperations(
+                        shard, inThisEpoch.epoch(), ended.offset(), operations));
             case WriteResult.BelowLevel ended ->
-                done.accept(new CommittedOperations(shard, inThisEpoch.epoch(), ended.offset(), operations));
+                done.accept(
+                    new CommittedOperations(
+                        shard, inThisEpoch.epoch(), ended.offset(), operations));
             case WriteResult.Refused _,
                 WriteResult.Unknown _,
                 WriteResult.NotMet _,

@@ -9,8 +9,8 @@ import io.cairn.replication.core.metadata.ShardKeys.Origin;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.position.Bound;
 import io.cairn.replication.core.position.Cursor;
-import io.cairn.replication.core.position.Frontier;
 import io.cairn.replication.core.position.FeedPosition;
+import io.cairn.replication.core.position.Frontier;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.KeySelection.Range;
@@ -26,9 +26,13 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Resolves where the change feeds of one request start or resume on this node. Create one instance for each request. <p>A {@code FeedPosition}, the feed's position in one key range, follows its keys. The feed reads the log of its shard up to a split, where the place becomes two. A merged shard's log is gone, so only a place at its very end continues. That place waits
- * until the neighbour's place has reached the merge, and then the two become one. Whatever these
- * rules cannot follow is refused.
+ * Resolves where the change feeds of one request start or resume on this node. Create one instance
+ * for each request.
+ *
+ * <p>A {@code FeedPosition}, the feed's position in one key range, follows its keys. The feed reads
+ * the log of its shard up to a split, where the place becomes two. A merged shard's log is gone, so
+ * only a place at its very end continues. That place waits until the neighbour's place has reached
+ * the merge, and then the two become one. Whatever these rules cannot follow is refused.
  */
 public final class FeedResolver {
   private final ClusterMetadata metadata;
@@ -89,7 +93,8 @@ public final class FeedResolver {
           || !lineage.keysAt(shard, now.epoch(), isBehindSplit).equals(keys)) {
         return FeedRefusal.behind(shard);
       }
-      FeedPosition place = new FeedPosition(keys, now, 0, withSnapshot ? Key.EMPTY : null, isBehindSplit);
+      FeedPosition place =
+          new FeedPosition(keys, now, 0, withSnapshot ? Key.EMPTY : null, isBehindSplit);
       ShardFeed feed = new ShardFeed(watched, place);
       if (feed.attachOrNull(source) != null) {
         return FeedRefusal.behind(shard); // its log was trimmed meanwhile
@@ -200,7 +205,9 @@ public final class FeedResolver {
     if (kept != null && obstacle == FeedStopReason.MERGED) {
       return lacking(watchedOf(kept).without(feed.keys()), shard, place.bound().epoch());
     }
-    return kept != null && obstacle == FeedStopReason.SPLIT && lineage.split(place, kept).size() == 1
+    return kept != null
+            && obstacle == FeedStopReason.SPLIT
+            && lineage.split(place, kept).size() == 1
         ? FeedRefusal.gone(shard)
         : null;
   }

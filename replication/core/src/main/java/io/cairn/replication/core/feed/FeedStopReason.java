@@ -28,7 +28,8 @@ public enum FeedStopReason {
    * @param history the epochs of the replica's log
    * @param highWatermark the replica's high watermark, read before the history
    */
-  static @Nullable FeedStopReason atOrNull(Bound bound, List<EpochStart> history, long highWatermark) {
+  static @Nullable FeedStopReason atOrNull(
+      Bound bound, List<EpochStart> history, long highWatermark) {
     if (!history.isEmpty() && bound.offset() < history.getFirst().startOffset()) {
       return TRIMMED;
     }

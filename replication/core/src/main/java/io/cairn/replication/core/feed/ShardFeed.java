@@ -167,7 +167,9 @@ public final class ShardFeed {
   /** Returns why the feed must stop where its shard gets this range; null if it need not. */
   @Nullable FeedStopReason obstacleOrNull(KeySelection.Range newRange) {
     KeySelection then = watched.and(KeySelection.of(newRange));
-    return then.isSameAs(keys) ? null : then.containsAll(keys) ? FeedStopReason.MERGED : FeedStopReason.SPLIT;
+    return then.isSameAs(keys)
+        ? null
+        : then.containsAll(keys) ? FeedStopReason.MERGED : FeedStopReason.SPLIT;
   }
 
   /** True if the feed's place stays as it is when the shard gets this range. */
@@ -180,7 +182,8 @@ public final class ShardFeed {
     release();
     source = null;
     long highWatermark = replica.highWatermark();
-    FeedStopReason found = FeedStopReason.atOrNull(place().bound(), replica.epochHistory(), highWatermark);
+    FeedStopReason found =
+        FeedStopReason.atOrNull(place().bound(), replica.epochHistory(), highWatermark);
     if (found != null) {
       return found;
     }
@@ -368,7 +371,8 @@ public final class ShardFeed {
     try (FeedSource.Copy entries = replica.copy(rest)) {
       long appliedOffset = entries.appliedOffset();
       if (appliedOffset < offset) {
-        obstacle = FeedStopReason.AHEAD; // the store lacks changes that the feed has, or should have
+        obstacle =
+            FeedStopReason.AHEAD; // the store lacks changes that the feed has, or should have
         return Progress.STOPPED;
       }
       Progress followed = follow(replica, appliedOffset, sink);

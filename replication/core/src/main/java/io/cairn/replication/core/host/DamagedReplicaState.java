@@ -9,9 +9,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a damaged replica is known to have held. Decides whether its files may be the last copy of acknowledged writes, and must therefore be kept (invariant I16). <p>The check is the same as for a healthy replica that joins a leader. The two histories show where
- * the logs diverge. A record after that offset counts as confirmed if it is known to be committed,
- * has an EVENTUAL write, or cannot be read. The others are the usual leftovers of a failover.
+ * What a damaged replica is known to have held. Decides whether its files may be the last copy of
+ * acknowledged writes, and must therefore be kept (invariant I16).
+ *
+ * <p>The check is the same as for a healthy replica that joins a leader. The two histories show
+ * where the logs diverge. A record after that offset counts as confirmed if it is known to be
+ * committed, has an EVENTUAL write, or cannot be read. The others are the usual leftovers of a
+ * failover.
  *
  * @param mark a committed record of the replica
  * @param committedOffset everything below it is known to be committed
@@ -19,7 +23,11 @@ import org.jspecify.annotations.Nullable;
  * @param hasStore false if only the log is left, because the store has made room for a copy
  */
 public record DamagedReplicaState(
-    ReplicaHistory history, CommitMark mark, long committedOffset, long endOffset, boolean hasStore) {
+    ReplicaHistory history,
+    CommitMark mark,
+    long committedOffset,
+    long endOffset,
+    boolean hasStore) {
 
   /** The part of the replica's log that can still be read. */
   public interface Log<E extends Exception> {

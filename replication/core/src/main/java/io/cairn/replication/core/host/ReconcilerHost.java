@@ -12,8 +12,9 @@ import org.jspecify.annotations.Nullable;
  * The operations that {@link ReplicaReconciler} needs from its node. No method blocks.
  *
  * <p>{@link #open}, {@link #split} and {@link #delete} only begin a job. When it has ended, the
- * node calls {@link ReplicaReconciler#onJobEnded}, but not from within these methods. A job may fail, for
- * example on a full disk. The node then reports its end after a pause, and the job is begun again.
+ * node calls {@link ReplicaReconciler#onJobEnded}, but not from within these methods. A job may
+ * fail, for example on a full disk. The node then reports its end after a pause, and the job is
+ * begun again.
  */
 public interface ReconcilerHost {
 

@@ -24,7 +24,8 @@ import java.util.TreeMap;
  *     number was given out again, because old disks have also taken the metadata back in time.
  * @param doubtfulEpoch see {@link ShardMetadata#doubtfulEpoch}; not part of {@link #toText}
  */
-public record ReplicaHistory(Map<Long, Long> epochEnds, Map<Long, Integer> startCrcs, long doubtfulEpoch) {
+public record ReplicaHistory(
+    Map<Long, Long> epochEnds, Map<Long, Integer> startCrcs, long doubtfulEpoch) {
   public static final ReplicaHistory NONE = new ReplicaHistory(Map.of(), Map.of(), 0);
 
   /** The number of epochs that are remembered. A history must not grow for ever. */
@@ -76,7 +77,8 @@ public record ReplicaHistory(Map<Long, Long> epochEnds, Map<Long, Integer> start
   public static ReplicaHistory of(ClusterMetadata metadata, int shard) {
     ShardMetadata agreed = metadata.shards().get(shard);
     if (agreed != null) {
-      return new ReplicaHistory(Map.of(agreed.epoch(), Long.MAX_VALUE), Map.of(), agreed.doubtfulEpoch());
+      return new ReplicaHistory(
+          Map.of(agreed.epoch(), Long.MAX_VALUE), Map.of(), agreed.doubtfulEpoch());
     }
     MergedShard merged = metadata.former().mergedOrNull(shard);
     return merged == null ? NONE : of(List.of(), merged.lastEpoch(), merged.endOffset());

@@ -18,7 +18,10 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reconciles a node's replicas with the newest metadata: it opens newly assigned replicas, carries out splits, passes the metadata on, and deletes replicas that have moved away. It never blocks, so a shard whose store is full or busy delays no other shard. Each process has one instance, which is not thread-safe.
+ * Reconciles a node's replicas with the newest metadata: it opens newly assigned replicas, carries
+ * out splits, passes the metadata on, and deletes replicas that have moved away. It never blocks,
+ * so a shard whose store is full or busy delays no other shard. Each process has one instance,
+ * which is not thread-safe.
  *
  * <p>A replica keeps its keys until the shard that takes them over has them on this node (I17). So
  * a new shard is made from whatever its parent has here, also on a node that has missed the split.
@@ -409,7 +412,10 @@ public final class ReplicaReconciler {
     return areAllWithdrawn;
   }
 
-  /** True if the shard was merged, and its data must stay because a replica that has missed the merge may still have to lead. */
+  /**
+   * True if the shard was merged, and its data must stay because a replica that has missed the
+   * merge may still have to lead.
+   */
   private boolean isAwaitedByHeir(int shard) {
     MergeSuccessors successors = MergeSuccessors.of(newest, shard);
     return successors.shards().stream()

@@ -18,7 +18,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replaces a node's damaged replicas. It works beside the node's {@link ReplicaReconciler}, on its thread.
+ * Replaces a node's damaged replicas. It works beside the node's {@link ReplicaReconciler}, on its
+ * thread.
  *
  * <p>If another in-sync replica runs, a damaged one hands over the lead, stops, and leaves the
  * in-sync replicas. Then a verified copy from the leader replaces its log and store in one step.
@@ -30,8 +31,9 @@ import org.jspecify.annotations.Nullable;
  * replica is deleted first. The replica then cannot be opened, so it is still never empty.
  *
  * <p>While no other replica is known to be better, the damaged one runs and serves what it can. Its
- * files also stay while they are {@linkplain ReplicaReconciler#isAwaited awaited} by another shard. A new
- * shard that cannot be made from them is treated like a damaged one, but has no files to reopen.
+ * files also stay while they are {@linkplain ReplicaReconciler#isAwaited awaited} by another shard.
+ * A new shard that cannot be made from them is treated like a damaged one, but has no files to
+ * reopen.
  */
 public final class ReplicaRepairs {
   private static final long RETRY_NANOS = 500_000_000L;
@@ -39,7 +41,10 @@ public final class ReplicaRepairs {
   /** The pause before damaged files are tried again. The operator may mend them meanwhile. */
   private static final long REOPEN_NANOS = 10_000_000_000L;
 
-  /** After a node has offered a damaged copy, its replica counts as no better than this one for this long. */
+  /**
+   * After a node has offered a damaged copy, its replica counts as no better than this one for this
+   * long.
+   */
   private static final long DISTRUST_NANOS = 3_600_000_000_000L;
 
   private enum Job {
@@ -97,8 +102,8 @@ public final class ReplicaRepairs {
   }
 
   /**
-   * Takes all steps that are possible now. Call it before each {@link ReplicaReconciler#advance}, and
-   * regularly.
+   * Takes all steps that are possible now. Call it before each {@link ReplicaReconciler#advance},
+   * and regularly.
    */
   public void advance(long nowNanos) {
     ClusterMetadata metadata = reconciler.newest();
@@ -132,7 +137,8 @@ public final class ReplicaRepairs {
   }
 
   /**
-   * Proposes that a healthy replica takes over. A damaged leader stops only once there is a newer epoch, because it could not resume its own after it is reopened.
+   * Proposes that a healthy replica takes over. A damaged leader stops only once there is a newer
+   * epoch, because it could not resume its own after it is reopened.
    */
   private void maybeHandOver(
       ClusterMetadata metadata, ShardMetadata agreed, List<Integer> healthy, long nowNanos) {
@@ -185,7 +191,8 @@ public final class ReplicaRepairs {
   }
 
   /** Returns the other in-sync replicas that run, and are not known to be damaged. */
-  private List<Integer> healthyReplicas(ClusterMetadata metadata, ShardMetadata agreed, long nowNanos) {
+  private List<Integer> healthyReplicas(
+      ClusterMetadata metadata, ShardMetadata agreed, long nowNanos) {
     Map<Integer, Long> found = alsoDamaged.getOrDefault(agreed.shard(), Map.of());
     return agreed.isr().stream()
         .filter(metadata::isElectable)
@@ -267,8 +274,10 @@ public final class ReplicaRepairs {
   }
 
   /**
-   * Proposes the change, but leaves the ISR only if the leader answers. The metadata may still name a leader that has just been lost with its disk. If the only follower that still has its disk then left the ISR, no replica could ever be elected, not even after
-   * the operator has mended its files.
+   * Proposes the change, but leaves the ISR only if the leader answers. The metadata may still name
+   * a leader that has just been lost with its disk. If the only follower that still has its disk
+   * then left the ISR, no replica could ever be elected, not even after the operator has mended its
+   * files.
    */
   private void propose(IsrChange change, ClusterMetadata metadata) {
     if (change instanceof IsrChange.AlterIsr leaving) {

@@ -4,12 +4,17 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * The delay and packet loss that a link is allowed because the cluster's own traffic has congested the network. Congestion does not hit all links evenly: probes are lost at random, and one queue drains last. So
- * for a while, each link is allowed twice what the better links have suffered. Not thread-safe.
+ * The delay and packet loss that a link is allowed because the cluster's own traffic has congested
+ * the network. Congestion does not hit all links evenly: probes are lost at random, and one queue
+ * drains last. So for a while, each link is allowed twice what the better links have suffered. Not
+ * thread-safe.
  */
 final class CongestionAllowance {
 
-  /** How long congestion is remembered: the period in which losses are counted, plus five seconds for the last queue to drain. */
+  /**
+   * How long congestion is remembered: the period in which losses are counted, plus five seconds
+   * for the last queue to drain.
+   */
   private static final int MEMORY_TICKS = LinkMeter.LOSS_TICKS + 100;
 
   /** Chance can give one link this many losses, and another none. */

@@ -5,10 +5,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when the link to another node connects, gives up and reconnects. A link has two connections, one for records and one for heartbeats. Their handshakes (<i>greetings</i>) run one after the other, and they close together. Thread-safe.
+ * Decides when the link to another node connects, gives up and reconnects. A link has two
+ * connections, one for records and one for heartbeats. Their handshakes (<i>greetings</i>) run one
+ * after the other, and they close together. Thread-safe.
  */
 public final class Dialer {
-  /** The connect timeout. It is needed because connecting to an unused address hangs instead of being refused. */
+  /**
+   * The connect timeout. It is needed because connecting to an unused address hangs instead of
+   * being refused.
+   */
   public static final int CONNECT_MILLIS = 2_000;
 
   /** The time between pings. It is short, because a node that hangs keeps its connections open. */
@@ -20,7 +25,10 @@ public final class Dialer {
    */
   public static final int ANSWER_MILLIS = 8_000;
 
-  /** The number of consecutive TCP timeouts after which a connection is dead. TCP doubles its timeout each time, so this takes 3 s in a data centre, and longer on a WAN. */
+  /**
+   * The number of consecutive TCP timeouts after which a connection is dead. TCP doubles its
+   * timeout each time, so this takes 3 s in a data centre, and longer on a WAN.
+   */
   public static final int DEAD_AFTER_TIMEOUTS = 4;
 
   /** The wait for the answer to a greeting. Another program may accept the connection silently. */

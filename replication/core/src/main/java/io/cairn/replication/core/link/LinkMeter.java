@@ -30,7 +30,10 @@ public final class LinkMeter {
   /** A backlog is remembered for this long, because the replicas need time to recover from it. */
   private static final int BACKLOG_TICKS = 40;
 
-  /** The silence, in timeouts, after which the peer's probes count as missing. It is longer because the peer sends them from a thread that has other work. */
+  /**
+   * The silence, in timeouts, after which the peer's probes count as missing. It is longer because
+   * the peer sends them from a thread that has other work.
+   */
   private static final int UNHEARD_TIMEOUTS = 3;
 
   private static final long NONE = Long.MAX_VALUE;

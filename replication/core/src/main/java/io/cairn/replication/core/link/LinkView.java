@@ -51,7 +51,10 @@ public final class LinkView {
   /** The nodes to which a connection has broken since their last report. */
   private final Set<Integer> doubted = new TreeSet<>();
 
-  /** Kept longer than the reports, but not for ever, because the node may return with a release that sends none. */
+  /**
+   * Kept longer than the reports, but not for ever, because the node may return with a release that
+   * sends none.
+   */
   private final Map<Integer, Entry> lastEntries = new TreeMap<>();
 
   /** The nodes at either end of a link on which records queued at the last tick. */
@@ -127,7 +130,10 @@ public final class LinkView {
     return congestionAllowance.allowedLosses() > 0;
   }
 
-  /** Returns the lower quartile over all links. A median would not do, because most links may touch a faulty minority of the nodes. */
+  /**
+   * Returns the lower quartile over all links. A median would not do, because most links may touch
+   * a faulty minority of the nodes.
+   */
   private long ofBetterLinks(ToLongBiFunction<Integer, Integer> figure) {
     List<Long> figures = new ArrayList<>();
     for (int a : entries.keySet()) {
@@ -262,7 +268,8 @@ public final class LinkView {
   }
 
   private long ownRoundTripMicros(int a, int b) {
-    long allowed = queueing.contains(a) || queueing.contains(b) ? congestionAllowance.allowedMicros() : 0;
+    long allowed =
+        queueing.contains(a) || queueing.contains(b) ? congestionAllowance.allowedMicros() : 0;
     return Math.max(0, leastRoundTripMicros(a, b) - allowed);
   }
 

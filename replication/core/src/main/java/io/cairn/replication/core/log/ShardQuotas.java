@@ -4,7 +4,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Divides a budget among the shards of a node, as shards come and go. One half is divided equally, and the other half in proportion to recent work, so one busy shard among many idle ones gets about half. Thread-safe.
+ * Divides a budget among the shards of a node, as shards come and go. One half is divided equally,
+ * and the other half in proportion to recent work, so one busy shard among many idle ones gets
+ * about half. Thread-safe.
  */
 public final class ShardQuotas {
   /** Work counts for about this many ticks. */
@@ -14,7 +16,10 @@ public final class ShardQuotas {
   private final AtomicLong totalWeight = new AtomicLong();
   private volatile int expected;
 
-  /** Assumes at least this number of members, so that the first ones to join leave enough for the rest. */
+  /**
+   * Assumes at least this number of members, so that the first ones to join leave enough for the
+   * rest.
+   */
   public void expect(int count) {
     expected = count;
   }

@@ -20,8 +20,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the nodes whose network links are bad, as {@link SlowDiskDetector} does for disks. A node is at fault
- * once it has been outside the {@link HealthySet} for a while. It is cleared after a quiet period, which grows each time that its process relapses. A node is not blamed for trouble that its own startup or a process pause explains. Not thread-safe.
+ * Finds the nodes whose network links are bad, as {@link SlowDiskDetector} does for disks. A node
+ * is at fault once it has been outside the {@link HealthySet} for a while. It is cleared after a
+ * quiet period, which grows each time that its process relapses. A node is not blamed for trouble
+ * that its own startup or a process pause explains. Not thread-safe.
  */
 final class BadLinkDetector {
 

@@ -18,7 +18,9 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cluster metadata: everything that the nodes have agreed on through Raft. Immutable; only {@link #apply} makes the next version. It checks that an epoch has one leader (I3), that epochs and versions grow, and that leaders are alive.
+ * The cluster metadata: everything that the nodes have agreed on through Raft. Immutable; only
+ * {@link #apply} makes the next version. It checks that an epoch has one leader (I3), that epochs
+ * and versions grow, and that leaders are alive.
  *
  * @param version counts the changes of the metadata
  * @param level the {@linkplain FeatureLevel feature level}; {@link FeatureLevel#NONE} without nodes
@@ -121,8 +123,8 @@ public record ClusterMetadata(
   }
 
   /**
-   * Returns a counter that starts at the initial number of shards, and grows by one with each
-   * split or merge.
+   * Returns a counter that starts at the initial number of shards, and grows by one with each split
+   * or merge.
    */
   public int keyChanges() {
     return 2 * nextNumber() - shards.size();
@@ -272,9 +274,9 @@ public record ClusterMetadata(
   }
 
   /**
-   * Changes a shard's planned split or merge. If that cancels a merge, the neighbour starts a
-   * new epoch, whose first record drops the copied keys. So the neighbour receives at most one copy
-   * of a shard in each epoch.
+   * Changes a shard's planned split or merge. If that cancels a merge, the neighbour starts a new
+   * epoch, whose first record drops the copied keys. So the neighbour receives at most one copy of
+   * a shard in each epoch.
    */
   ClusterMetadata withPlans(ShardMetadata shard, ShardKeys keys) {
     ClusterMetadata changed = withShard(shard.withKeys(keys));

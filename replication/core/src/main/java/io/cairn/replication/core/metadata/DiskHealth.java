@@ -5,7 +5,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Assesses a node's own disk by how long the node waits for it. The disk is <b>sick</b> once it has been slow for seconds, or repeatedly. It counts as healthy again after a probation period, which grows with each relapse. {@link SlowDiskDetector} decides on the consequences.
+ * Assesses a node's own disk by how long the node waits for it. The disk is <b>sick</b> once it has
+ * been slow for seconds, or repeatedly. It counts as healthy again after a probation period, which
+ * grows with each relapse. {@link SlowDiskDetector} decides on the consequences.
  *
  * <p>Time passes only with ticks. A process that is paused or starved ticks less, and so does not
  * blame its disk. One thread ticks; any thread may ask.
@@ -54,8 +56,8 @@ public final class DiskHealth {
   }
 
   /**
-   * @param measuredMillis the age of the oldest fsync or read under way, or the duration of the last
-   *     one if that is more
+   * @param measuredMillis the age of the oldest fsync or read under way, or the duration of the
+   *     last one if that is more
    */
   public void tick(long measuredMillis) {
     long wait = Math.min(measuredMillis, waitMillis + tickMillis);

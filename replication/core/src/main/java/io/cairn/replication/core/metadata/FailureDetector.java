@@ -14,9 +14,9 @@ import java.util.stream.Stream;
 
 /**
  * Decides for the controller which nodes have failed and which are back. It also takes the
- * leadership from nodes that have a full disk or a closed client port, or {@linkplain StandAsidePolicy
- * stand aside}, if another replica can lead. A decision is a guess; a wrong one costs an election,
- * but never data. Reports about processes that are not registered are ignored.
+ * leadership from nodes that have a full disk or a closed client port, or {@linkplain
+ * StandAsidePolicy stand aside}, if another replica can lead. A decision is a guess; a wrong one
+ * costs an election, but never data. Reports about processes that are not registered are ignored.
  *
  * <p>Every node that may become the controller has a detector, and passes it the heartbeats and
  * hints (reports of a suspected failure) that it receives. Time is in ticks, and passes only while
@@ -223,7 +223,10 @@ public final class FailureDetector {
     return changes;
   }
 
-  /** True if the controller hears a majority. If most members fall silent at once, its own link is the likely cause. */
+  /**
+   * True if the controller hears a majority. If most members fall silent at once, its own link is
+   * the likely cause.
+   */
   private boolean hearsMajority() {
     List<Integer> members = standAside.members();
     long recently = Math.max(hintTicks, patience * timeoutTicks / 2);

@@ -25,8 +25,8 @@ public sealed interface IsrChange extends ShardChange {
    *
    * <p>A learner that enters the ISR becomes a replica, and the replica that it replaces is
    * removed. The change is refused if the replaced replica is in sync, and too few in-sync replicas
-   * for a STRONG write would remain. Any removal needs a {@linkplain ShardElection#mayShrink checked
-   * member that remains}.
+   * for a STRONG write would remain. Any removal needs a {@linkplain ShardElection#mayShrink
+   * checked member that remains}.
    *
    * <p>Setting the same ISR again counts as a change. After it no earlier proposal can be accepted,
    * so the leader need not count their members any longer. It also records that the leader has seen
@@ -180,9 +180,9 @@ public sealed interface IsrChange extends ShardChange {
    * The leader's log lacks something that was committed, because its disk was reverted to an older
    * state, or the leader is too damaged to run. It leaves the ISR, and another replica leads.
    *
-   * <p>If {@linkplain ShardElection#mayShrink no checked member would remain}, the leader stays in the
-   * ISR and only passes the lead to the next member that runs. That member removes it once it has
-   * opened its own log.
+   * <p>If {@linkplain ShardElection#mayShrink no checked member would remain}, the leader stays in
+   * the ISR and only passes the lead to the next member that runs. That member removes it once it
+   * has opened its own log.
    */
   record Resign(int shard, int leader, long epoch) implements IsrChange {
 

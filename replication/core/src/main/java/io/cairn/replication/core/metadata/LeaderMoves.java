@@ -3,7 +3,9 @@ package io.cairn.replication.core.metadata;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Finds the leaders that a metadata change replaces deliberately, as opposed to after a failure. */
+/**
+ * Finds the leaders that a metadata change replaces deliberately, as opposed to after a failure.
+ */
 public final class LeaderMoves {
   private LeaderMoves() {}
 

@@ -28,8 +28,8 @@ public interface QuorumView {
   default void campaign() {}
 
   /**
-   * Makes a member that {@linkplain StandAsidePolicy stands aside} leave the controller's role to the
-   * others, or ends that. It remains or becomes the controller only if no other member can.
+   * Makes a member that {@linkplain StandAsidePolicy stands aside} leave the controller's role to
+   * the others, or ends that. It remains or becomes the controller only if no other member can.
    * Repeating a call has no effect.
    */
   default void standAside(boolean aside) {}

@@ -94,7 +94,9 @@ record ShardElection(ClusterMetadata metadata) {
   }
 
   /**
-   * Breaks ties between replicas, so that the shards of a failed node do not all move to the same node. It uses multiples of the golden ratio, which are evenly spread between 0 and 1 even if only every third one is taken.
+   * Breaks ties between replicas, so that the shards of a failed node do not all move to the same
+   * node. It uses multiples of the golden ratio, which are evenly spread between 0 and 1 even if
+   * only every third one is taken.
    */
   private int turnOf(int shard, int candidates) {
     long fraction = Integer.toUnsignedLong(shard * 0x9E3779B9);

@@ -9,8 +9,9 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * Finds the nodes whose {@linkplain DiskHealth disks} are much slower than the others'. A node {@linkplain StandAsidePolicy stands
- * aside} if its disk is sick, and most nodes have a much faster one. If most disks are slow, moving leaders would gain nothing.
+ * Finds the nodes whose {@linkplain DiskHealth disks} are much slower than the others'. A node
+ * {@linkplain StandAsidePolicy stands aside} if its disk is sick, and most nodes have a much faster
+ * one. If most disks are slow, moving leaders would gain nothing.
  *
  * <p>The comparison needs no metadata, because a controller with a sick disk cannot change that.
  * Not thread-safe.

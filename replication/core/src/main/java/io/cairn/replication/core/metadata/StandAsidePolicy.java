@@ -32,7 +32,8 @@ public final class StandAsidePolicy {
   public record Quorum(int controller, List<Integer> members) {}
 
   /**
-   * For this many failure timeouts after a failure, a replica outside the ISR is expected to step in.
+   * For this many failure timeouts after a failure, a replica outside the ISR is expected to step
+   * in.
    */
   private static final int STEP_IN_TIMEOUTS = 7;
 

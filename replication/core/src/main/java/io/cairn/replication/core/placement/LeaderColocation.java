@@ -8,9 +8,12 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Decides whether one node should lead all shards. Several leaders split every batch of a client, and each node fsyncs and acknowledges each part, so a single leader is faster until it runs out of CPU. The reasons for the rules are in docs/internals/decisions/0015-placement.md.
+ * Decides whether one node should lead all shards. Several leaders split every batch of a client,
+ * and each node fsyncs and acknowledges each part, so a single leader is faster until it runs out
+ * of CPU. The reasons for the rules are in docs/internals/decisions/0015-placement.md.
  *
- * <p>Keeps the history of the load, because {@link Placement} is stateless. It reads no clock. Only one thread may use it.
+ * <p>Keeps the history of the load, because {@link Placement} is stateless. It reads no clock. Only
+ * one thread may use it.
  */
 public final class LeaderColocation {
   /** Whether placement balances the leaders, leaves them, or moves them to one node. */
@@ -24,7 +27,9 @@ public final class LeaderColocation {
   private static final long MIN_LOAD = 1_000;
 
   /**
-   * Leaders stay spread while their gets wait for the disks this many milliseconds per second in total. Each node's disk and cache then serve their own keys, and a single leader would lose that.
+   * Leaders stay spread while their gets wait for the disks this many milliseconds per second in
+   * total. Each node's disk and cache then serve their own keys, and a single leader would lose
+   * that.
    */
   private static final long MAX_READ_MILLIS = 1_000;
 
@@ -47,8 +52,7 @@ public final class LeaderColocation {
   }
 
   /**
-   * @param saturated the nodes that use nearly all the CPU time or disk time that they can
-   *     get
+   * @param saturated the nodes that use nearly all the CPU time or disk time that they can get
    * @param busy the nodes whose machines have no CPU time to spare, whoever uses it
    */
   public Aim next(

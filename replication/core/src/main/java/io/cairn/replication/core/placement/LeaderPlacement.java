@@ -51,7 +51,11 @@ record LeaderPlacement(
   private static final long MIN_LOAD = 1_000;
 
   /**
-   * A difference of up to a node's measured load divided by this number may be noise. Without that margin, the fluctuations of busy shards would send a quieter shard back and forth. A move that also evens out the number of leaders needs no margin, because the reverse move needs one. That is enough only if the shard has at least half the load of the busiest shard on either node, or is quiet: moving a quiet shard back needs both margins.
+   * A difference of up to a node's measured load divided by this number may be noise. Without that
+   * margin, the fluctuations of busy shards would send a quieter shard back and forth. A move that
+   * also evens out the number of leaders needs no margin, because the reverse move needs one. That
+   * is enough only if the shard has at least half the load of the busiest shard on either node, or
+   * is quiet: moving a quiet shard back needs both margins.
    */
   private static final int NOISE_DIVISOR = 8;
 
@@ -104,7 +108,9 @@ record LeaderPlacement(
   }
 
   /**
-   * Moves one more shard to the node that already leads the most. Each move only increases that node's share, so the moves come to an end. They are slow, so that the node can report when it is saturated.
+   * Moves one more shard to the node that already leads the most. Each move only increases that
+   * node's share, so the moves come to an end. They are slow, so that the node can report when it
+   * is saturated.
    */
   private void gather() {
     Map<Integer, Integer> counts = new TreeMap<>();
@@ -172,7 +178,10 @@ record LeaderPlacement(
           led);
     }
 
-    /** Returns the margin for measurement noise. The errors of many shards cancel out, but those of the two busiest shards may add up. */
+    /**
+     * Returns the margin for measurement noise. The errors of many shards cancel out, but those of
+     * the two busiest shards may add up.
+     */
     private long margin(int leader, int target) {
       long two =
           noiseOf(busiest.getOrDefault(leader, MIN_LOAD))
@@ -223,8 +232,8 @@ record LeaderPlacement(
 
   /**
    * Returns the node, among the shard's in-sync replicas, with the least load from the shards it
-   * leads. A shard that is not quiet prefers machines with CPU time to spare. Null if no node
-   * has so much less load than the leader's.
+   * leads. A shard that is not quiet prefers machines with CPU time to spare. Null if no node has
+   * so much less load than the leader's.
    */
   private @Nullable Integer relieverOrNull(
       ShardMetadata shard, IntToDoubleFunction leastDifference, Map<Integer, Long> led) {

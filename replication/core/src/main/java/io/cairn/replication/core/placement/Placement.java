@@ -66,8 +66,8 @@ public final class Placement {
     private static final long MAX_SHARD_BYTES = 8L << 30;
 
     /**
-     * By default, a shard is split before it exceeds the disk's size divided by this number. A
-     * full disk then has several shards, and some of them can move elsewhere.
+     * By default, a shard is split before it exceeds the disk's size divided by this number. A full
+     * disk then has several shards, and some of them can move elsewhere.
      */
     private static final int MIN_SHARDS = 16;
 
@@ -77,8 +77,8 @@ public final class Placement {
     }
 
     /**
-     * Returns the size at which a shard on this disk is divided, in bytes. {@link SplitPlanner} lets
-     * it grow further while all nodes hold it.
+     * Returns the size at which a shard on this disk is divided, in bytes. {@link SplitPlanner}
+     * lets it grow further while all nodes hold it.
      *
      * @param setBytes {@link ClusterSetting#SPLIT_SIZE} in bytes; 0 to choose it by the size of the
      *     disk
@@ -87,9 +87,7 @@ public final class Placement {
       if (setBytes > 0) {
         return setBytes;
       }
-      return totalBytes == 0
-          ? MAX_SHARD_BYTES
-          : Math.min(MAX_SHARD_BYTES, totalBytes / MIN_SHARDS);
+      return totalBytes == 0 ? MAX_SHARD_BYTES : Math.min(MAX_SHARD_BYTES, totalBytes / MIN_SHARDS);
     }
   }
 

@@ -1,7 +1,8 @@
 package io.cairn.replication.core.position;
 
 /**
- * A read position in a range of keys: every change of them with a version below {@code offset} has been seen.
+ * A read position in a range of keys: every change of them with a version below {@code offset} has
+ * been seen.
  *
  * <p>The versions of a key only grow through splits and merges. So the offset keeps its meaning in
  * whichever shard has the keys later. Epochs do not: they compare only within one shard.

@@ -6,7 +6,9 @@ import io.cairn.replication.core.record.KeySelection;
 import java.util.List;
 
 /**
- * A consistent point in time across all shards, for a restore point or a snapshot read: the ends of all logs at a time when no transaction was in doubt. The versions of a key only grow, so a cut keeps its meaning through splits and merges.
+ * A consistent point in time across all shards, for a restore point or a snapshot read: the ends of
+ * all logs at a time when no transaction was in doubt. The versions of a key only grow, so a cut
+ * keeps its meaning through splits and merges.
  *
  * @param bounds has a bound for every key
  */

@@ -15,7 +15,10 @@ public final class CutTracker {
   public enum State {
     AWAITED,
     REACHED,
-    /** The feed has moved past the epoch of a bound without being seen in it. The cut must not be used. */
+    /**
+     * The feed has moved past the epoch of a bound without being seen in it. The cut must not be
+     * used.
+     */
     MISSED
   }
 

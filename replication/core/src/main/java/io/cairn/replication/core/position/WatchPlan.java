@@ -328,7 +328,9 @@ public final class WatchPlan<N> {
    * @return false if the watch cannot continue
    */
   public boolean onInvalidCursor(Stream<N> stream, Shards map) {
-    if (begun || isNew || stream.shards.stream().map(places::get).anyMatch(FeedPosition::namesKeys)) {
+    if (begun
+        || isNew
+        || stream.shards.stream().map(places::get).anyMatch(FeedPosition::namesKeys)) {
       return false;
     }
     streams.remove(stream);

@@ -1,6 +1,6 @@
 /**
- * Internal: positions that say how far a reader has seen each range of keys. Sessions, write ids, scanned ranges
- * and cursors all use them. Clients run this code too.
+ * Internal: positions that say how far a reader has seen each range of keys. Sessions, write ids,
+ * scanned ranges and cursors all use them. Clients run this code too.
  */
 @NullMarked
 package io.cairn.replication.core.position;

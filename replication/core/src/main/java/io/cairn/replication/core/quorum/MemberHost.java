@@ -3,8 +3,8 @@ package io.cairn.replication.core.quorum;
 import java.util.Collection;
 
 /**
- * The I/O that {@link MemberLifecycle} needs from its node. No method may call back
- * before it returns.
+ * The I/O that {@link MemberLifecycle} needs from its node. No method may call back before it
+ * returns.
  *
  * <p>An effect on the disk returns false if the disk is full, and is then repeated. After any other
  * failure the host stops the node.

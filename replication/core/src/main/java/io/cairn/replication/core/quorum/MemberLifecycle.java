@@ -15,10 +15,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides when a member of the metadata quorum may run Raft, and with which files.
  *
- * <p>Raft is safe only if no member forgets a vote or an entry. So a disk that may have forgotten one, because it is empty, damaged or was replaced, must lose its <i>seat</i>, its entry in Raft's configuration, before it starts. It then
- * joins as a new member. The only exception is a new cluster: an empty disk founds the quorum if
- * every other member either has not begun, or has begun with this very disk. (In Kafka, the
- * operator distinguishes these cases when formatting the disk; in etcd, with a setting.)
+ * <p>Raft is safe only if no member forgets a vote or an entry. So a disk that may have forgotten
+ * one, because it is empty, damaged or was replaced, must lose its <i>seat</i>, its entry in Raft's
+ * configuration, before it starts. It then joins as a new member. The only exception is a new
+ * cluster: an empty disk founds the quorum if every other member either has not begun, or has begun
+ * with this very disk. (In Kafka, the operator distinguishes these cases when formatting the disk;
+ * in etcd, with a setting.)
  *
  * <p>Time is counted in ticks, so a pause of the process does not count. One thread gives the
  * inputs; any thread may call the methods that say so.
@@ -44,7 +46,8 @@ public final class MemberLifecycle {
   private static final int TICKS_PER_COMPLAINT = 30;
 
   /**
-   * How many failure timeouts to wait for another process with this node id. After a lost disk, the node's previous process looks like such a rival until it counts as failed.
+   * How many failure timeouts to wait for another process with this node id. After a lost disk, the
+   * node's previous process looks like such a rival until it counts as failed.
    */
   private static final int RIVAL_TIMEOUTS = 10;
 
@@ -106,7 +109,8 @@ public final class MemberLifecycle {
   /**
    * @param others the node ids of the other configured members
    */
-  public MemberLifecycle(List<Integer> others, Disk disk, long failureTimeoutMillis, MemberHost host) {
+  public MemberLifecycle(
+      List<Integer> others, Disk disk, long failureTimeoutMillis, MemberHost host) {
     this.others = List.copyOf(others);
     this.host = host;
     starts = disk.starts();
@@ -129,12 +133,18 @@ public final class MemberLifecycle {
     return state;
   }
 
-  /** Returns how this disk became part of the quorum; null if it has not. May be called from any thread. */
+  /**
+   * Returns how this disk became part of the quorum; null if it has not. May be called from any
+   * thread.
+   */
   public @Nullable FoundingRecord recordOrNull() {
     return record;
   }
 
-  /** True if this process began on an empty disk, in a cluster that existed before. May be called from any thread. */
+  /**
+   * True if this process began on an empty disk, in a cluster that existed before. May be called
+   * from any thread.
+   */
   public boolean isLate() {
     return isLate;
   }

@@ -1,6 +1,8 @@
 package io.cairn.replication.core.quorum;
 
-/** The states of {@link MemberLifecycle}. A <i>seat</i> is a member's place in Raft's configuration. */
+/**
+ * The states of {@link MemberLifecycle}. A <i>seat</i> is a member's place in Raft's configuration.
+ */
 public enum MemberState {
   /** The disk is empty. The member asks the others whether the cluster is new. */
   DISCOVERING,

@@ -13,7 +13,10 @@ import java.util.regex.Pattern;
  */
 final class KeyMask {
 
-  /** Matches a prefix that is safe to show: a short word and a separator. An id has digits or capitals, or is longer. */
+  /**
+   * Matches a prefix that is safe to show: a short word and a separator. An id has digits or
+   * capitals, or is longer.
+   */
   private static final Pattern FIRST_PART = Pattern.compile("[A-Za-z][a-z_-]{0,15}[/:]");
 
   /** A remainder this short is not hashed, because its hash could be reversed by brute force. */

@@ -7,7 +7,8 @@ import java.util.List;
 import java.util.NavigableMap;
 
 /**
- * Encodes an operation, the effect of one request. Its conditions have already been evaluated: a conditional put, for example, becomes a put or nothing.
+ * Encodes an operation, the effect of one request. Its conditions have already been evaluated: a
+ * conditional put, for example, becomes a put or nothing.
  *
  * <p>The node that gets the request encodes the operation once. From there on its bytes are copied,
  * into the log record too.

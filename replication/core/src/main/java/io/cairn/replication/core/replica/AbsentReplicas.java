@@ -16,10 +16,16 @@ import java.util.List;
  * <p>This is a matter of availability only. Every choice is safe.
  */
 final class AbsentReplicas {
-  /** The long wait, in lag timeouts. By then, a node that is shutting down has left the metadata quorum. */
+  /**
+   * The long wait, in lag timeouts. By then, a node that is shutting down has left the metadata
+   * quorum.
+   */
   private static final int PATIENCE_LAGS = 30;
 
-  /** The number of lag timeouts after which it is known whether a silent replica is slow or has failed. */
+  /**
+   * The number of lag timeouts after which it is known whether a silent replica is slow or has
+   * failed.
+   */
   private static final int DOUBT_LAGS = 4;
 
   private final Followers followers;

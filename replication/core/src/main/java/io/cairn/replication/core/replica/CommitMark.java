@@ -5,7 +5,8 @@ import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.record.LogRecord;
 
 /**
- * States that the record of this epoch which ends at this offset is committed. That never becomes false, so a mark may outlive the log that it was taken from.
+ * States that the record of this epoch which ends at this offset is committed. That never becomes
+ * false, so a mark may outlive the log that it was taken from.
  */
 public record CommitMark(long epoch, long endOffset) {
   public static final CommitMark NONE = new CommitMark(0, 0);

@@ -10,7 +10,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leader's part in taking a {@link Cut}, a consistent point across shards. Each leader pauses its writes, lets the prepared transactions finish, and reports the end of its log, called the <i>bound</i>. When all leaders have done so, they resume. If no log has grown in between, the bounds were the ends of all logs at one point in time.
+ * The leader's part in taking a {@link Cut}, a consistent point across shards. Each leader pauses
+ * its writes, lets the prepared transactions finish, and reports the end of its log, called the
+ * <i>bound</i>. When all leaders have done so, they resume. If no log has grown in between, the
+ * bounds were the ends of all logs at one point in time.
  *
  * <p>One cut at a time holds the writes, and never for longer than {@link #PAUSE_TICKS}.
  */

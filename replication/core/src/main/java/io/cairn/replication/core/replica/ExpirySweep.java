@@ -179,8 +179,7 @@ public final class ExpirySweep {
       long keyBytes = 0;
       do {
         List<Deadline> next =
-            node.deadlines(
-                batch.isEmpty() ? place : batch.getLast(), end.millis(), batchKeys);
+            node.deadlines(batch.isEmpty() ? place : batch.getLast(), end.millis(), batchKeys);
         more = next.size() == batchKeys;
         batch.addAll(next);
         reachedMillis = batch.isEmpty() ? 0 : batch.getFirst().millis();

@@ -279,7 +279,9 @@ final class Follower {
       }
       answer |= !maybeAppend(records.get(i), effects);
     }
-    if (freshNanos == 0) { // otherwise keep the older report, because under load the newest one might never be reached
+    if (freshNanos
+        == 0) { // otherwise keep the older report, because under load the newest one might never be
+      // reached
       freshNanos = append.freshNanos();
       freshOffset = append.highWatermark();
     }

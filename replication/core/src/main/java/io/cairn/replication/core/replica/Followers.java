@@ -23,7 +23,8 @@ import java.util.function.Consumer;
  */
 final class Followers {
   /**
-   * How many windows of in-flight records a follower may fall further behind before the log stops keeping records for it.
+   * How many windows of in-flight records a follower may fall further behind before the log stops
+   * keeping records for it.
    */
   private static final int LOST_WINDOWS = 16;
 

@@ -12,7 +12,8 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * Writes that were truncated from a log although they may have been acknowledged. That happens when a later leader was forced by an operator, or may have run on an old copy of its disk.
+ * Writes that were truncated from a log although they may have been acknowledged. That happens when
+ * a later leader was forced by an operator, or may have run on an old copy of its disk.
  *
  * <p>Nobody can tell whether the writes were committed. If they were not, their clients were told
  * that the outcome is unknown. So a transaction is offered to the leader only if it would also be
@@ -27,7 +28,9 @@ final class InDoubtWrites {
   private final Deque<List<OfferedWrite>> waiting = new ArrayDeque<>();
 
   /**
-   * The keys of earlier offers that the leader has written again. The leader mistakes such a write for a newer one if its epoch differs from that of the next offered write, so these keys must not count as overwritten.
+   * The keys of earlier offers that the leader has written again. The leader mistakes such a write
+   * for a newer one if its epoch differs from that of the next offered write, so these keys must
+   * not count as overwritten.
    */
   private final Set<Key> placedKeys = new TreeSet<>();
 
@@ -65,7 +68,10 @@ final class InDoubtWrites {
         Set.of());
   }
 
-  /** True if the transaction can safely be written again. A clear cannot, because it would now delete other keys, and neither can a step of a two-phase commit. */
+  /**
+   * True if the transaction can safely be written again. A clear cannot, because it would now
+   * delete other keys, and neither can a step of a two-phase commit.
+   */
   private static boolean isRepeatable(byte[] operation) {
     return Operation.changesOneKey(operation)
         && !Operation.isOfExpiry(operation)

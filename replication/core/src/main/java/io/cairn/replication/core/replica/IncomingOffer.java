@@ -19,7 +19,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles an <i>offer</i> on the leader: writes that were truncated from another replica's log after a failover. The leader writes them again, or <i>places</i> them, unless something newer has changed their keys.
+ * Handles an <i>offer</i> on the leader: writes that were truncated from another replica's log
+ * after a failover. The leader writes them again, or <i>places</i> them, unless something newer has
+ * changed their keys.
  *
  * <p>An operation counts as newer if it lies in this log at or after the offset where the other log
  * was cut, unless it is an EVENTUAL write with an earlier {@link WriteOrigin}. The leader reads its

@@ -12,7 +12,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leader's part in handing keys to another shard: some of them in a split, all of them in a merge. A merge begins with an {@link OutgoingCopy}. In both cases the leader pauses new writes
+ * The leader's part in handing keys to another shard: some of them in a split, all of them in a
+ * merge. A merge begins with an {@link OutgoingCopy}. In both cases the leader pauses new writes
  * until all earlier writes are committed and answered. At that point every in-sync replica has the
  * whole log, so both parts of a split can start from it. Only then does the leader propose the
  * {@link SplitChange.Split} or the {@link MergeChange.Merge}.
@@ -23,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 final class KeyHandoff {
 
   /**
-   * How many ticks pass between planning a split and pausing writes. The nodes flush their
-   * stores meanwhile, so that less is left to flush while calls wait.
+   * How many ticks pass between planning a split and pausing writes. The nodes flush their stores
+   * meanwhile, so that less is left to flush while calls wait.
    */
   private static final int NOTICE_TICKS = 20;
 
@@ -58,8 +59,8 @@ final class KeyHandoff {
   }
 
   /**
-   * True once the split or merge has been proposed. It may be agreed at any time, so nothing
-   * more may be appended to the log.
+   * True once the split or merge has been proposed. It may be agreed at any time, so nothing more
+   * may be appended to the log.
    */
   boolean isSealed() {
     return pausing && proposedVersion > 0;

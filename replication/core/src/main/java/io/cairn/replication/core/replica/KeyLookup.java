@@ -18,7 +18,9 @@ import org.jspecify.annotations.Nullable;
  * The newest state of some keys, read before proposing a write that depends on them. It lets the
  * replica decide on the write without reading the store.
  *
- * <p>It covers every operation below its end offset. The replica finds those at or above it in the pending tail, and brings the lookup up to date with them. If some of them have left the tail meanwhile, the write must {@linkplain WriteResult.LookAgain repeat its lookup}.
+ * <p>It covers every operation below its end offset. The replica finds those at or above it in the
+ * pending tail, and brings the lookup up to date with them. If some of them have left the tail
+ * meanwhile, the write must {@linkplain WriteResult.LookAgain repeat its lookup}.
  *
  * <p>Not thread-safe. After the proposal it belongs to the replica, until the proposal has its
  * result.
@@ -27,7 +29,10 @@ public final class KeyLookup {
   /** A range counts as changed if more operations than this were logged since it was read. */
   private static final long MAX_COMPARED = 1_000_000;
 
-  /** A range also counts as changed if it was read in more pieces than this, because each piece takes time to compare. */
+  /**
+   * A range also counts as changed if it was read in more pieces than this, because each piece
+   * takes time to compare.
+   */
   private static final int MAX_SPANS = 1_000;
 
   private final long epoch;
@@ -38,7 +43,8 @@ public final class KeyLookup {
   private boolean rangeChanged;
 
   /**
-   * @param epoch {@link ReplicaStatus#epoch} from before the lookup @param endOffset {@link ReplicaStatus#logEndOffset} from before the lookup
+   * @param epoch {@link ReplicaStatus#epoch} from before the lookup @param endOffset {@link
+   *     ReplicaStatus#logEndOffset} from before the lookup
    * @param found the newest state of each key; null if the key has no pending operation, so that it
    *     is in the store or does not exist
    */
@@ -55,7 +61,8 @@ public final class KeyLookup {
    */
   public static KeyLookup at(ReplicaStatus status, PendingTail tail, Key... keys) {
     KeyLookup lookup =
-        new KeyLookup(status.epoch(), status.logEndOffset(), keys, new @Nullable Entry[keys.length]);
+        new KeyLookup(
+            status.epoch(), status.logEndOffset(), keys, new @Nullable Entry[keys.length]);
     for (int i = 0; i < keys.length; i++) {
       lookup.found[i] = tail.newestOrNull(keys[i]);
     }
@@ -84,8 +91,8 @@ public final class KeyLookup {
   }
 
   /**
-   * Returns the newest state of a key, which may be a deletion. For a {@link WriteGuard.Evaluator} it is
-   * null if the key does not exist.
+   * Returns the newest state of a key, which may be a deletion. For a {@link WriteGuard.Evaluator}
+   * it is null if the key does not exist.
    */
   public @Nullable Entry found(int index) {
     return found[index];

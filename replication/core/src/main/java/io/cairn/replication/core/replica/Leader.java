@@ -41,7 +41,10 @@ final class Leader {
   /** The log end when the epoch began. */
   private final long epochStartOffset;
 
-  /** Holds no shards once it is applied, to save memory: each leader of a node may keep a different version. */
+  /**
+   * Holds no shards once it is applied, to save memory: each leader of a node may keep a different
+   * version.
+   */
   private ClusterMetadata metadata;
 
   Leader(ReplicaContext context, ClusterMetadata metadata, ShardMetadata agreed) {
@@ -100,8 +103,8 @@ final class Leader {
   }
 
   /**
-   * Pauses writes while the shard is about to be split or merged. Proposes the split or merge
-   * once nothing is in flight.
+   * Pauses writes while the shard is about to be split or merged. Proposes the split or merge once
+   * nothing is in flight.
    */
   private void maybeReshape(boolean isTick, Consumer<Effect> effects) {
     ShardMetadata agreed = isr.agreed();

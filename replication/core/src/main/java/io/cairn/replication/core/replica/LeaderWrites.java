@@ -303,12 +303,13 @@ final class LeaderWrites {
   }
 
   /**
-   * Lets the {@link WriteGuard} decide what to write. If there is nothing to write, the proposal gets
-   * its result here.
+   * Lets the {@link WriteGuard} decide what to write. If there is nothing to write, the proposal
+   * gets its result here.
    */
   private void judge(Proposal proposal, WriteGuard guard, Consumer<Effect> effects) {
     KeyLookup lookup = guard.look();
-    if (lookup.epoch() != status.epoch() || log.pendingTail.storedEndOffset() > lookup.endOffset()) {
+    if (lookup.epoch() != status.epoch()
+        || log.pendingTail.storedEndOffset() > lookup.endOffset()) {
       effects.accept(new Effect.CompleteWrite(proposal, new WriteResult.LookAgain()));
       return;
     }
@@ -338,7 +339,8 @@ final class LeaderWrites {
   }
 
   /**
-   * Updates the {@link KeyLookup} with the newest state of each key. The gathered operations take precedence, then the pending tail, then the state that the lookup found. An expired key is
+   * Updates the {@link KeyLookup} with the newest state of each key. The gathered operations take
+   * precedence, then the pending tail, then the state that the lookup found. An expired key is
    * deleted first.
    *
    * @return the offset of the newest operation that the state depends on

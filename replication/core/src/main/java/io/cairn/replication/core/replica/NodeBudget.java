@@ -5,8 +5,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
- * The memory budget that all replicas of a node share, in addition to the limits in each replica's {@link ReplicaOptions}. The
- * rules are in docs/internals/replica-protocol.md. Thread-safe.
+ * The memory budget that all replicas of a node share, in addition to the limits in each replica's
+ * {@link ReplicaOptions}. The rules are in docs/internals/replica-protocol.md. Thread-safe.
  */
 public final class NodeBudget {
   /** The most heap for a write in a retry window, with its entry in the kept records. */
@@ -17,7 +17,10 @@ public final class NodeBudget {
 
   private static final long MIN_IN_FLIGHT_BYTES = 1 << 20;
 
-  /** Within a step, a replica updates the shared counter once its usage has grown by this many bytes. */
+  /**
+   * Within a step, a replica updates the shared counter once its usage has grown by this many
+   * bytes.
+   */
   private static final long UNTOLD_BYTES = 64 << 10;
 
   /**

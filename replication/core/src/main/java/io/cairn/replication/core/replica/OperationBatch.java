@@ -17,7 +17,8 @@ final class OperationBatch {
   private final List<byte[]> operations = new ArrayList<>();
 
   /**
-   * The index of the last operation on each key. Null until a write with a {@link WriteGuard} needs it.
+   * The index of the last operation on each key. Null until a write with a {@link WriteGuard} needs
+   * it.
    *
    * <p>A hash table with open addressing, at most half full. A write with a guard looks up each of
    * its keys here; with a tree, those lookups took a tenth of the write's time. The upper half of a

@@ -100,8 +100,8 @@ public sealed interface PeerMessage {
    * @param round the newest {@link Append#round} that the sender has seen
    * @param tickNanos the time of the sender's last tick, on its own clock; 0 if the sender does not
    *     report it
-   * @param reopened {@link RecoveredState#reopened} of the sender. The promise ends when the node deletes
-   *     its replica.
+   * @param reopened {@link RecoveredState#reopened} of the sender. The promise ends when the node
+   *     deletes its replica.
    */
   record Ack(
       long epoch,

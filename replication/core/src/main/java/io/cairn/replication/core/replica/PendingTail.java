@@ -241,7 +241,8 @@ public final class PendingTail {
 
   /**
    * Returns a sorted copy of the entries in a range, for a scan. Call {@link #deletedRanges} next,
-   * and take the store's snapshot last. Then ignore what is below the snapshot's applied offset. May be called from any thread.
+   * and take the store's snapshot last. Then ignore what is below the snapshot's applied offset.
+   * May be called from any thread.
    */
   public NavigableMap<Key, Entry> entries(KeySelection.Range range) {
     wasCopied.set(true);

@@ -68,7 +68,11 @@ public final class Replica {
    * @param shard the number of its shard
    */
   public Replica(
-      ProcessId self, int shard, ReplicaOptions options, RecoveredState start, NodeBudget.Account account) {
+      ProcessId self,
+      int shard,
+      ReplicaOptions options,
+      RecoveredState start,
+      NodeBudget.Account account) {
     this.account = account;
     this.self = self;
     this.shard = shard;

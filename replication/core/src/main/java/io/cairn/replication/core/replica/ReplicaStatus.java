@@ -327,7 +327,8 @@ public final class ReplicaStatus {
 
   /**
    * Notes the epoch of the shard's latest merge. The node calls this before it passes on a request
-   * for these keys, which may be before the replica gets the metadata. May be called from any thread.
+   * for these keys, which may be before the replica gets the metadata. May be called from any
+   * thread.
    */
   public void onKeys(ShardKeys keys) {
     mergedEpoch.accumulateAndGet(keys.mergedEpoch(), Math::max);

@@ -52,7 +52,10 @@ public final class ShardClock {
   /** When {@link #heardMillis} arrived; or UNTIMED. */
   private long heardNanos = UNTIMED;
 
-  /** The time of the newest input since the last tick that carried a time; UNTIMED if there was none. */
+  /**
+   * The time of the newest input since the last tick that carried a time; UNTIMED if there was
+   * none.
+   */
   private long inputNanos = UNTIMED;
 
   ShardClock(Mark mark) {
@@ -82,7 +85,8 @@ public final class ShardClock {
   }
 
   /**
-   * Returns a time that has certainly passed: that of the last tick, or of the last mark while the clock is a guess. The leader uses it to decide whether a key has expired.
+   * Returns a time that has certainly passed: that of the last tick, or of the last mark while the
+   * clock is a guess. The leader uses it to decide whether a key has expired.
    */
   public long atTick() {
     return isGuess ? mark.millis : tickMillis;

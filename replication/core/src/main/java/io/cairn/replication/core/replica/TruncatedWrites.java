@@ -16,8 +16,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The writes that were truncated from this replica's log after a failover, and that it will offer to the new leader to be written again. Only the newest write of each key is kept. They survive a change of role, but not a restart. {@link
- * InDoubtWrites} are offered first.
+ * The writes that were truncated from this replica's log after a failover, and that it will offer
+ * to the new leader to be written again. Only the newest write of each key is kept. They survive a
+ * change of role, but not a restart. {@link InDoubtWrites} are offered first.
  *
  * <p>They take at most {@link ReplicaOptions#maxUnappliedBytes}. Writes beyond that are not
  * offered.
@@ -244,10 +245,7 @@ final class TruncatedWrites {
   }
 
   private void reportSettled(Consumer<Effect> effects) {
-    doubtful.stream()
-        .filter(InDoubtWrites::isSettled)
-        .map(InDoubtWrites::report)
-        .forEach(effects);
+    doubtful.stream().filter(InDoubtWrites::isSettled).map(InDoubtWrites::report).forEach(effects);
     doubtful.removeIf(InDoubtWrites::isSettled);
   }
 }

@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param largest the largest operations that the {@link Evaluator} may return; empty if it never
  *     returns any. The first one has the write id. If there are several, they are a transaction.
  */
-public record WriteGuard(KeyLookup look, List<byte[]> largest, boolean holdsLocks, Evaluator judge) {
+public record WriteGuard(
+    KeyLookup look, List<byte[]> largest, boolean holdsLocks, Evaluator judge) {
 
   public WriteGuard(KeyLookup look, List<byte[]> largest, Evaluator judge) {
     this(look, largest, false, judge);
@@ -32,7 +33,10 @@ public record WriteGuard(KeyLookup look, List<byte[]> largest, boolean holdsLock
      */
     @Nullable List<byte[]> operationsOrNull(KeyLookup newest);
 
-    /** False if the operations would now be larger than proposed, so the write must repeat its lookup. */
+    /**
+     * False if the operations would now be larger than proposed, so the write must repeat its
+     * lookup.
+     */
     default boolean hasRoomFor(KeyLookup newest) {
       return true;
     }

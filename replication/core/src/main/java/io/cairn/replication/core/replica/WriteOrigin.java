@@ -7,7 +7,9 @@ import java.nio.ByteOrder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The position in the log at which a write was first appended. It determines which of two truncated writes is newer, even after one of them was written again: a note before the write then records its origin.
+ * The position in the log at which a write was first appended. It determines which of two truncated
+ * writes is newer, even after one of them was written again: a note before the write then records
+ * its origin.
  */
 record WriteOrigin(long epoch, long offset) {
   private static final int BYTES = 2 * Long.BYTES;

@@ -29,9 +29,10 @@ public sealed interface WriteResult {
   record Unknown(UnknownReason reason) implements WriteResult {}
 
   /**
-   * The write's {@link WriteGuard} has decided to write nothing. The caller must not report that before
-   * it has waited for a {@link ReadBarrier#committed} with this epoch and offset, as for a STRONG
-   * read: the state that the guard saw may not be committed, or another node may lead by now.
+   * The write's {@link WriteGuard} has decided to write nothing. The caller must not report that
+   * before it has waited for a {@link ReadBarrier#committed} with this epoch and offset, as for a
+   * STRONG read: the state that the guard saw may not be committed, or another node may lead by
+   * now.
    *
    * @param offset the offset of the newest operation that the decision depends on, or {@link
    *     ReadBarrier#NOTHING_PENDING}
@@ -39,7 +40,8 @@ public sealed interface WriteResult {
   record NotMet(long epoch, long offset) implements WriteResult {}
 
   /**
-   * Nothing was decided, because the key may have changed since the {@link KeyLookup} without a trace in the pending tail: repeat the lookup, and propose again.
+   * Nothing was decided, because the key may have changed since the {@link KeyLookup} without a
+   * trace in the pending tail: repeat the lookup, and propose again.
    */
   record LookAgain() implements WriteResult {}
 

@@ -6,8 +6,8 @@
  * <p>A node uses the public classes. The others are the parts of a replica:
  *
  * <ul>
- *   <li>Always: {@code LogState}, {@code TruncatedWrites}, {@code LeasePromises}, and {@code Recovery}
- *       at the start.
+ *   <li>Always: {@code LogState}, {@code TruncatedWrites}, {@code LeasePromises}, and {@code
+ *       Recovery} at the start.
  *   <li>While it follows: {@code Follower}.
  *   <li>While it leads: {@code Leader} with {@code LeaderWrites}, {@code LeaderReads}, {@code
  *       Followers}, {@code InSyncReplicas}, {@code IncomingOffer}, {@code KeyHandoff} and {@code

@@ -25,17 +25,17 @@ import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.record.OperationCursor;
 import io.cairn.replication.core.replica.Effect;
-import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.core.replica.Input;
 import io.cairn.replication.core.replica.PendingTail;
 import io.cairn.replication.core.replica.PendingTail.Entry;
+import io.cairn.replication.core.replica.RecoveredState;
 import io.cairn.replication.core.replica.Replica;
 import io.cairn.replication.core.replica.ReplicaOptions;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.ShardClock;
-import io.cairn.replication.core.replica.RecoveredState;
 import io.cairn.replication.core.replica.TestMetadata;
 import io.cairn.replication.core.replica.TestOptions;
+import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.core.replica.WriteResult;
 import io.cairn.replication.core.transaction.OpenTransactions;
 import io.cairn.replication.core.transaction.TransactionId;
@@ -357,7 +357,8 @@ final class MemoryNode {
     }
 
     @Override
-    public void end(int other, TransactionId id, boolean commit, Consumer<CommittedOperations> done) {
+    public void end(
+        int other, TransactionId id, boolean commit, Consumer<CommittedOperations> done) {
       Shard host = MemoryNode.this.shard(other);
       if (!host.isDeaf) {
         host.participant.end(id, commit, done);

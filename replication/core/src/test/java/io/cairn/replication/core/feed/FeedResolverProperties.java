@@ -291,7 +291,9 @@ class FeedResolverProperties {
     return new Cursor(
         cursor.keyChanges(),
         cursor.places().stream()
-            .map(p -> new FeedPosition(FeedPosition.UNNAMED, p.bound(), 0, p.copyFrom(), p.isBehindSplit()))
+            .map(p ->
+                new FeedPosition(
+                    FeedPosition.UNNAMED, p.bound(), 0, p.copyFrom(), p.isBehindSplit()))
             .toList());
   }
 

@@ -32,7 +32,8 @@ class FeedResolverTest {
     ClusterMetadata known =
         ((ChangeResult.Applied) world.metadata.apply(new IsrChange.Transfer(0, 1, 2))).metadata();
     KeySelection.Range all = new KeySelection.Range(Key.EMPTY, Key.EMPTY);
-    FeedPosition place = new FeedPosition(all, new Bound(0, epoch, world.end(0).offset() + 2), 7, null, false);
+    FeedPosition place =
+        new FeedPosition(all, new Bound(0, epoch, world.end(0).offset() + 2), 7, null, false);
     FeedOpenResult opening =
         new FeedResolver(
                 known,

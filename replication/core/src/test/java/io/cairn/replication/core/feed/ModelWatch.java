@@ -117,7 +117,8 @@ final class ModelWatch {
     FeedResolver feedResolver =
         new FeedResolver(node.known, node.id, node::replicaOrNull, watched, stream.namedShards());
     Cursor from = stream.fromOrNull();
-    FeedOpenResult opening = from == null ? feedResolver.begin(withSnapshot) : feedResolver.resume(from);
+    FeedOpenResult opening =
+        from == null ? feedResolver.begin(withSnapshot) : feedResolver.resume(from);
     if (opening instanceof FeedOpenResult.Accepted accepted) {
       open.put(stream, accepted);
       tell(stream, accepted, null);
@@ -172,7 +173,9 @@ final class ModelWatch {
   }
 
   private void tell(
-      WatchPlan.Stream<Node> stream, FeedOpenResult.Accepted accepted, @Nullable ShardFeed advanced) {
+      WatchPlan.Stream<Node> stream,
+      FeedOpenResult.Accepted accepted,
+      @Nullable ShardFeed advanced) {
     ClusterMetadata known = stream.node().known;
     List<FeedPosition> places = new ArrayList<>(accepted.waiting());
     for (ShardFeed feed : accepted.feeds()) {

@@ -13,11 +13,11 @@ import io.cairn.replication.core.metadata.ShardKeys.Origin;
 import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.replica.Input;
+import io.cairn.replication.core.replica.RecoveredState;
 import io.cairn.replication.core.replica.Replica;
 import io.cairn.replication.core.replica.ReplicaOptions;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.ShardClock;
-import io.cairn.replication.core.replica.RecoveredState;
 import io.cairn.replication.core.replica.TestMetadata;
 import java.util.ArrayList;
 import java.util.List;
@@ -341,7 +341,8 @@ class ReplicaReconcilerTest {
     private final List<Runnable> inputs = new ArrayList<>();
 
     void hold(int shard) {
-      replicas.put(shard, new Replica(SELF, shard, ReplicaOptions.defaults(), RecoveredState.empty()));
+      replicas.put(
+          shard, new Replica(SELF, shard, ReplicaOptions.defaults(), RecoveredState.empty()));
     }
 
     void step(int shard, Input input) {

@@ -52,8 +52,7 @@ public abstract class LogContractFixture {
       EpochStart start = new EpochStart(record.epoch(), Math.max(startOffset, record.baseOffset()));
       if (record.endOffset() == startOffset
           || (record.baseOffset() >= startOffset
-              && (history.isEmpty()
-                  || history.getLast().epoch() != record.epoch()))) {
+              && (history.isEmpty() || history.getLast().epoch() != record.epoch()))) {
         history.add(start);
       }
     }

@@ -53,7 +53,8 @@ class MergeChangeTest {
     assertThat(cluster.metadata.shards()).doesNotContainKey(1);
     assertThat(ownerOf("k")).isZero();
     assertThat(cluster.shard(0).epoch()).isEqualTo(epoch + 1);
-    assertThat(new ShardLineage(cluster.metadata).keysAt(0, epoch, false).contains(key("k"))).isFalse();
+    assertThat(new ShardLineage(cluster.metadata).keysAt(0, epoch, false).contains(key("k")))
+        .isFalse();
   }
 
   @Test

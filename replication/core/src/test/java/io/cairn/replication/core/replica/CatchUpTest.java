@@ -158,7 +158,10 @@ class CatchUpTest {
         new ReplicaOptions.Replication(20, 4, 10, 5, 20, 1_000, 1_000, 100);
     Replica leader =
         new Replica(
-            ONE, 0, new ReplicaOptions(1_000, 1 << 20, 8, 100, 100, 1, 1, window), RecoveredState.empty());
+            ONE,
+            0,
+            new ReplicaOptions(1_000, 1 << 20, 8, 100, 100, 1, 1, window),
+            RecoveredState.empty());
     step(leader, new Input.MetadataChanged(TestMetadata.of(1, 1, 1, BOTH, List.of(ONE)), 0, 0, 0));
     step(leader, fromTwo(new PeerMessage.Join(1, 1, List.of(), 0, 0, 1, 0)));
     byte[] write =
@@ -266,7 +269,8 @@ class CatchUpTest {
         TWO,
         0,
         OPTIONS,
-        new RecoveredState(60, 60, 7, history, 60, 60, 60, before, ShardClock.Mark.NONE, List.of()));
+        new RecoveredState(
+            60, 60, 7, history, 60, 60, 60, before, ShardClock.Mark.NONE, List.of()));
   }
 
   private PeerMessage.Join join(Replica follower) {

@@ -12,7 +12,8 @@ import org.junit.jupiter.api.Test;
 class CutPauseTest {
   private static final ProcessId ONE = TestMetadata.process(1);
 
-  private final Replica replica = new Replica(ONE, 0, ReplicaOptions.defaults(), RecoveredState.empty());
+  private final Replica replica =
+      new Replica(ONE, 0, ReplicaOptions.defaults(), RecoveredState.empty());
   private final List<Long> recordEnds = new ArrayList<>();
   private final List<Long> bounds = new ArrayList<>();
 

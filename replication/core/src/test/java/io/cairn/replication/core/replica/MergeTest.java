@@ -236,7 +236,8 @@ class MergeTest {
     LogRecord last = log.getLast();
     List<EpochStart> history = List.of(new EpochStart(last.epoch(), 0));
     RecoveredState start =
-        new RecoveredState(0, end, last.crc(), history, end, end, end, 0, ShardClock.Mark.NONE, List.of());
+        new RecoveredState(
+            0, end, last.crc(), history, end, end, end, 0, ShardClock.Mark.NONE, List.of());
     replica = new Replica(ONE, metadata.nextNumber() - 1, ReplicaOptions.defaults(), start);
     List.copyOf(log).forEach(record -> step(new Input.Recovered(record)));
     agree();

@@ -147,7 +147,8 @@ class NodeBudgetTest {
     for (int i = 0; i < count; i++) {
       NodeBudget.Account account = budget.open();
       accounts.add(account);
-      replicas.add(new Replica(self, 0, ReplicaOptions.defaults(), RecoveredState.empty(), account));
+      replicas.add(
+          new Replica(self, 0, ReplicaOptions.defaults(), RecoveredState.empty(), account));
       step(
           replicas.get(i),
           new Input.MetadataChanged(TestMetadata.of(1, 1, 1, both, both), 0, 0, 0));

@@ -22,7 +22,8 @@ class ReadRoundTest {
   private static final ProcessId THREE = TestMetadata.process(3);
   private static final List<ProcessId> ALL = List.of(ONE, TWO, THREE);
 
-  private final Replica leader = new Replica(ONE, 0, ReplicaOptions.defaults(), RecoveredState.empty());
+  private final Replica leader =
+      new Replica(ONE, 0, ReplicaOptions.defaults(), RecoveredState.empty());
   private final List<Effect> effects = new ArrayList<>();
   private long round;
   private long tick;

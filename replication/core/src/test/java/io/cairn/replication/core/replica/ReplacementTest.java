@@ -23,7 +23,8 @@ class ReplacementTest {
   private static final ProcessId FOUR = TestMetadata.process(4);
   private static final int SOME_TICKS = 10;
 
-  private final Replica leader = new Replica(ONE, 0, ReplicaOptions.defaults(), RecoveredState.empty());
+  private final Replica leader =
+      new Replica(ONE, 0, ReplicaOptions.defaults(), RecoveredState.empty());
   private final List<List<Integer>> proposed = new ArrayList<>();
   private LogRecord first =
       LogRecord.of(LogRecord.Type.EPOCH_START, 1, 0, 0, 0, List.of(Operation.noOp()));

@@ -113,7 +113,8 @@ class ReplicaTest {
             SELF,
             0,
             ReplicaOptions.defaults(),
-            new RecoveredState(0, 1, first.crc(), HISTORY, 0, 0, 1, 0, ShardClock.Mark.NONE, List.of()));
+            new RecoveredState(
+                0, 1, first.crc(), HISTORY, 0, 0, 1, 0, ShardClock.Mark.NONE, List.of()));
     List<Effect> effects = new ArrayList<>();
     for (Input input : inputs) {
       replica.step(input, effects::add);
@@ -210,7 +211,8 @@ class ReplicaTest {
               SELF,
               0,
               ReplicaOptions.defaults(),
-              new RecoveredState(0, 3, second.crc(), HISTORY, 0, 0, 3, 0, ShardClock.Mark.NONE, List.of()));
+              new RecoveredState(
+                  0, 3, second.crc(), HISTORY, 0, 0, 3, 0, ShardClock.Mark.NONE, List.of()));
       replica.step(new Input.Recovered(first), effect -> {});
       assertThatThrownBy(() -> replica.step(new Input.Recovered(second), effect -> {}))
           .isInstanceOf(Invariant.Violation.class);

@@ -22,7 +22,8 @@ class WriteDelayTest {
   @Test
   void strongWritesCountAsDelayedOnlyWhileTheStoreLags() {
     NodeBudget budget = new NodeBudget(new NodeBudget.Limits(LIMIT, 2 * LIMIT, LIMIT, LIMIT));
-    Replica leader = new Replica(ONE, 0, ReplicaOptions.defaults(), RecoveredState.empty(), budget.open());
+    Replica leader =
+        new Replica(ONE, 0, ReplicaOptions.defaults(), RecoveredState.empty(), budget.open());
     List<WriteDelay> delays = new ArrayList<>();
     leader.status().observeDelays((write, delay) -> delays.add(delay));
     List<ProcessId> both = List.of(ONE, TWO);

@@ -18,7 +18,8 @@ class WriteGuardTest {
   private static final ProcessId SELF = TestMetadata.process(1);
 
   private final Replica replica =
-      new Replica(SELF, 0, TestOptions.of(1000, 100_000, 1, 100, 1000, 100_000), RecoveredState.empty());
+      new Replica(
+          SELF, 0, TestOptions.of(1000, 100_000, 1, 100, 1000, 100_000), RecoveredState.empty());
   private final List<Effect> effects = new ArrayList<>();
 
   /** The state of the key that the last guard was asked about. */

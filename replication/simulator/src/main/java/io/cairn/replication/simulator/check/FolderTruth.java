@@ -108,7 +108,8 @@ public final class FolderTruth {
   // The log and the store
 
   /**
-   * Fails if the log after a restart is not a prefix of the log before it, or lacks fsynced records.
+   * Fails if the log after a restart is not a prefix of the log before it, or lacks fsynced
+   * records.
    */
   public void onOpened(ReplicaLog log) {
     long end = log.endOffset();
@@ -240,10 +241,7 @@ public final class FolderTruth {
     shard.onInstalled(this);
   }
 
-  /**
-   * True if all records below this offset are fsynced, and the last of them has this
-   * CRC.
-   */
+  /** True if all records below this offset are fsynced, and the last of them has this CRC. */
   boolean holds(long endOffset, int crc) {
     Integer here = told.crcBeforeOrNull(endOffset);
     return fsyncedEndOffset >= endOffset && here != null && here == crc;

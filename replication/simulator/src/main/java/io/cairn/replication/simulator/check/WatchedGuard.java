@@ -1,8 +1,8 @@
 package io.cairn.replication.simulator.check;
 
 import io.cairn.replication.core.record.Key;
-import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.core.replica.KeyLookup;
+import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.simulator.world.Keys;
 import io.cairn.replication.simulator.world.SimulatedStore.Versioned;
 import java.util.List;
@@ -10,7 +10,9 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Watches how a {@link WriteGuard} is judged, so that the decision can be compared with the log. */
+/**
+ * Watches how a {@link WriteGuard} is judged, so that the decision can be compared with the log.
+ */
 public final class WatchedGuard implements WriteGuard.Evaluator {
   private final WriteGuard guard;
   private final Map<String, @Nullable Versioned> scanned;

@@ -2,8 +2,8 @@ package io.cairn.replication.simulator.node;
 
 import io.cairn.replication.core.cluster.ControllerHost;
 import io.cairn.replication.core.cluster.ControllerRole;
-import io.cairn.replication.core.cluster.MetadataGossip;
 import io.cairn.replication.core.cluster.Heartbeat;
+import io.cairn.replication.core.cluster.MetadataGossip;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.IsrBatch;

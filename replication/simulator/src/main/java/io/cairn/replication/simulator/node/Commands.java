@@ -1,12 +1,12 @@
 package io.cairn.replication.simulator.node;
 
 import io.cairn.replication.core.command.Command;
-import io.cairn.replication.core.command.CommandRun;
-import io.cairn.replication.core.command.ShardLayout;
-import io.cairn.replication.core.command.Reply;
 import io.cairn.replication.core.command.CommandPhase;
-import io.cairn.replication.core.command.WriteId;
+import io.cairn.replication.core.command.CommandRun;
 import io.cairn.replication.core.command.CommittedOperations;
+import io.cairn.replication.core.command.Reply;
+import io.cairn.replication.core.command.ShardLayout;
+import io.cairn.replication.core.command.WriteId;
 import io.cairn.replication.core.commit.CommitNode;
 import io.cairn.replication.core.commit.Coordinator;
 import io.cairn.replication.core.commit.DistributedCommand;
@@ -18,11 +18,11 @@ import io.cairn.replication.core.metadata.ShardMetadata;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.LogRecord;
-import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.core.replica.PendingTail;
 import io.cairn.replication.core.replica.ReadBarrier;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.ShardClock;
+import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.core.replica.WriteResult;
 import io.cairn.replication.core.transaction.OpenTransactions;
 import io.cairn.replication.core.transaction.TransactionId;
@@ -261,7 +261,9 @@ final class Commands implements CommitNode {
     @Override
     public void prepare(int shard, TransactionId id, Command part, Consumer<Reply> reply) {
       call(
-          shard, (other, answer) -> other.run(part, new CommandPhase.Prepare(id), scanned, answer), reply);
+          shard,
+          (other, answer) -> other.run(part, new CommandPhase.Prepare(id), scanned, answer),
+          reply);
     }
 
     @Override

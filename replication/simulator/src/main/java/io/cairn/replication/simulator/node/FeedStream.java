@@ -1,11 +1,11 @@
 package io.cairn.replication.simulator.node;
 
 import io.cairn.replication.core.Invariant;
-import io.cairn.replication.core.feed.FeedResolver;
+import io.cairn.replication.core.feed.FeedOpenResult;
 import io.cairn.replication.core.feed.FeedRefusal;
+import io.cairn.replication.core.feed.FeedResolver;
 import io.cairn.replication.core.feed.FeedSource;
 import io.cairn.replication.core.feed.FeedStopReason;
-import io.cairn.replication.core.feed.FeedOpenResult;
 import io.cairn.replication.core.feed.ShardFeed;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.position.Cursor;

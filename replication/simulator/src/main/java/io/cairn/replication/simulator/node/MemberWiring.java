@@ -1,15 +1,15 @@
 package io.cairn.replication.simulator.node;
 
 import io.cairn.replication.core.Timeouts;
+import io.cairn.replication.core.cluster.ClusterConnectivity;
 import io.cairn.replication.core.cluster.ClusterHost;
 import io.cairn.replication.core.cluster.ClusterMember;
-import io.cairn.replication.core.cluster.ClusterConnectivity;
-import io.cairn.replication.core.cluster.MetadataGossip;
 import io.cairn.replication.core.cluster.Heartbeat;
 import io.cairn.replication.core.cluster.IdleDetector;
 import io.cairn.replication.core.cluster.LinkStatus;
-import io.cairn.replication.core.cluster.Readiness;
+import io.cairn.replication.core.cluster.MetadataGossip;
 import io.cairn.replication.core.cluster.NodeUsage;
+import io.cairn.replication.core.cluster.Readiness;
 import io.cairn.replication.core.link.LinkReport;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;

@@ -182,7 +182,8 @@ final class MetadataAgent implements QuorumView {
       }
     }
     usage =
-        cluster.environment.usage(process.nodeId(), new NodeUsage(DISK, false, false, led, Set.of()));
+        cluster.environment.usage(
+            process.nodeId(), new NodeUsage(DISK, false, false, led, Set.of()));
   }
 
   NodeUsage usage() {

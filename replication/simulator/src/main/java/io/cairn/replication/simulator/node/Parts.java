@@ -5,16 +5,16 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.cairn.replication.core.cluster.BackupNoteReplicator;
 import io.cairn.replication.core.cluster.LeaderDrain;
 import io.cairn.replication.core.command.Command;
-import io.cairn.replication.core.command.Reply;
 import io.cairn.replication.core.command.CommandPhase;
+import io.cairn.replication.core.command.Reply;
 import io.cairn.replication.core.commit.CommitNode;
-import io.cairn.replication.core.feed.FeedSource;
 import io.cairn.replication.core.feed.FeedOpenResult;
+import io.cairn.replication.core.feed.FeedSource;
 import io.cairn.replication.core.feed.ShardFeed;
-import io.cairn.replication.core.host.ReplicaReconciler;
-import io.cairn.replication.core.host.ReplicaHistory;
-import io.cairn.replication.core.host.ReconcilerHost;
 import io.cairn.replication.core.host.DamagedReplicaState;
+import io.cairn.replication.core.host.ReconcilerHost;
+import io.cairn.replication.core.host.ReplicaHistory;
+import io.cairn.replication.core.host.ReplicaReconciler;
 import io.cairn.replication.core.link.LinkReport;
 import io.cairn.replication.core.metadata.ChangeResult;
 import io.cairn.replication.core.metadata.ClusterMetadata;
@@ -22,8 +22,8 @@ import io.cairn.replication.core.metadata.DiskHealth;
 import io.cairn.replication.core.metadata.MetadataChange;
 import io.cairn.replication.core.metadata.StandAsidePolicy;
 import io.cairn.replication.core.position.Cursor;
-import io.cairn.replication.core.position.Frontier;
 import io.cairn.replication.core.position.FeedPosition;
+import io.cairn.replication.core.position.Frontier;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.Operation;
@@ -87,7 +87,9 @@ public class Parts {
     return true;
   }
 
-  /** False if a leader's ISR is proposed without asking {@link StandAsidePolicy#keepMajorityOrNull}. */
+  /**
+   * False if a leader's ISR is proposed without asking {@link StandAsidePolicy#keepMajorityOrNull}.
+   */
   public boolean keepsMajority() {
     return true;
   }

@@ -1,9 +1,9 @@
 package io.cairn.replication.simulator.node;
 
 import io.cairn.replication.core.Invariant;
-import io.cairn.replication.core.host.ReplicaReconciler;
-import io.cairn.replication.core.host.ReplicaHistory;
 import io.cairn.replication.core.host.ReconcilerHost;
+import io.cairn.replication.core.host.ReplicaHistory;
+import io.cairn.replication.core.host.ReplicaReconciler;
 import io.cairn.replication.core.log.LogSpace;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.metadata.ShardKeys;

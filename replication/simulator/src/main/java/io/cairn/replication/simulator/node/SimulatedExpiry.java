@@ -3,10 +3,10 @@ package io.cairn.replication.simulator.node;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.replica.ExpirySweep;
-import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.core.replica.KeyLookup;
 import io.cairn.replication.core.replica.Proposal;
 import io.cairn.replication.core.replica.ReplicaStatus;
+import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.core.replica.WriteResult;
 import io.cairn.replication.simulator.check.Waiter;
 import io.cairn.replication.simulator.check.WatchedGuard;
@@ -70,7 +70,9 @@ final class SimulatedExpiry implements ExpirySweep.Node {
   public KeyLookup look(Key key) {
     KeyLookup lookup = KeyLookup.at(status(), replica.machine().replica.pendingTail(), key);
     Versioned stored = replica.held.folder.store.get(Keys.text(key));
-    return lookup.found(0) == null ? lookup.inStore(0, stored == null ? null : stored.entry()) : lookup;
+    return lookup.found(0) == null
+        ? lookup.inStore(0, stored == null ? null : stored.entry())
+        : lookup;
   }
 
   @Override

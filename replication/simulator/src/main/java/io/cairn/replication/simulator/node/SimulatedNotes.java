@@ -6,8 +6,9 @@ import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
 /**
- * Does the I/O for the product's {@link BackupNoteReplicator} in one process. All simulated restores have the
- * same keys, and get growing leases. So the notes are one number: the newest lease.
+ * Does the I/O for the product's {@link BackupNoteReplicator} in one process. All simulated
+ * restores have the same keys, and get growing leases. So the notes are one number: the newest
+ * lease.
  */
 public final class SimulatedNotes implements BackupNoteReplicator.Host {
   private static final int TIMEOUT_MILLIS = 10_000;
@@ -20,12 +21,14 @@ public final class SimulatedNotes implements BackupNoteReplicator.Host {
     this.process = process;
     newestLease = process.disk().newestLease;
     rounds =
-        new BackupNoteReplicator(process.nodeId(), process.agent(), process::nanos, process::after, this);
+        new BackupNoteReplicator(
+            process.nodeId(), process.agent(), process::nanos, process::after, this);
   }
 
   void start() {
     if (process.world.shape.has(Trait.OVERLAPPING_RESTORES)) {
-      process.every(BackupNoteReplicator.EXCHANGE_EVERY_MILLIS, () -> rounds.exchangeWithNext(this::save));
+      process.every(
+          BackupNoteReplicator.EXCHANGE_EVERY_MILLIS, () -> rounds.exchangeWithNext(this::save));
     }
   }
 

@@ -2,10 +2,10 @@ package io.cairn.replication.simulator.node;
 
 import io.cairn.replication.core.Invariant;
 import io.cairn.replication.core.commit.Outcome;
-import io.cairn.replication.core.host.ReplicaReconciler;
-import io.cairn.replication.core.host.ReplicaHistory;
 import io.cairn.replication.core.host.DamagedReplicaState;
 import io.cairn.replication.core.host.RepairHost;
+import io.cairn.replication.core.host.ReplicaHistory;
+import io.cairn.replication.core.host.ReplicaReconciler;
 import io.cairn.replication.core.host.ReplicaRepairs;
 import io.cairn.replication.core.log.EpochHistory;
 import io.cairn.replication.core.log.ReplicaLog;
@@ -302,7 +302,8 @@ final class SimulatedRepairs implements RepairHost {
   }
 
   /** Asks the product's rule. A replica that ran may have saved its last records itself. */
-  private @Nullable List<LogRecord> leftoversOrNull(int shard, Folder folder, ReplicaHistory successor) {
+  private @Nullable List<LogRecord> leftoversOrNull(
+      int shard, Folder folder, ReplicaHistory successor) {
     SimulatedLog log = new SimulatedLog(folder.log.copy());
     long committed =
         Math.max(log.startOffset(), folder.hasStore ? folder.store.appliedOffset() : 0);

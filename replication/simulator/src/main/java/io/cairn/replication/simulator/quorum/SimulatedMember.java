@@ -17,7 +17,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A machine that runs the product's {@link MemberLifecycle}, and may crash after each of its effects.
+ * A machine that runs the product's {@link MemberLifecycle}, and may crash after each of its
+ * effects.
  */
 class SimulatedMember implements MemberHost {
 

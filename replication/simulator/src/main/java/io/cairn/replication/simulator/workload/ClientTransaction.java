@@ -1,8 +1,8 @@
 package io.cairn.replication.simulator.workload;
 
 import io.cairn.replication.core.command.Command;
-import io.cairn.replication.core.command.Reply;
 import io.cairn.replication.core.command.CommittedOperations;
+import io.cairn.replication.core.command.Reply;
 import io.cairn.replication.core.position.Frontier;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;

@@ -10,12 +10,12 @@ import io.cairn.replication.core.replica.NodeBudget;
 import io.cairn.replication.core.replica.PendingTail;
 import io.cairn.replication.core.replica.ReadBarrier;
 import io.cairn.replication.core.replica.ReadRule;
+import io.cairn.replication.core.replica.RecoveredState;
 import io.cairn.replication.core.replica.Replica;
 import io.cairn.replication.core.replica.ReplicaOptions;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.ReplicaStatus.Role;
 import io.cairn.replication.core.replica.SessionRead;
-import io.cairn.replication.core.replica.RecoveredState;
 import io.cairn.replication.core.replica.WriteResult;
 import java.util.List;
 import java.util.function.Consumer;
@@ -29,7 +29,11 @@ import org.jspecify.annotations.Nullable;
 public class Machine {
   /** The arguments with which a node opens a replica. */
   public record Setup(
-      ProcessId self, int shard, ReplicaOptions options, RecoveredState start, NodeBudget.Account account) {
+      ProcessId self,
+      int shard,
+      ReplicaOptions options,
+      RecoveredState start,
+      NodeBudget.Account account) {
     /** For a replica that shares no memory with others. */
     public Setup(ProcessId self, int shard, ReplicaOptions options, RecoveredState start) {
       this(self, shard, options, start, new NodeBudget(NodeBudget.Limits.of(options)).open());

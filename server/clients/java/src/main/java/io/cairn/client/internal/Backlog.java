@@ -5,7 +5,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Sheds load in the client, by applying the rule of {@link StandingQueue} to operations from their start to their answer. A node can shed only what waits in its own queues. This class also covers the client's queue, the network's buffers, and both event loops. Thread-safe.
+ * Sheds load in the client, by applying the rule of {@link StandingQueue} to operations from their
+ * start to their answer. A node can shed only what waits in its own queues. This class also covers
+ * the client's queue, the network's buffers, and both event loops. Thread-safe.
  */
 final class Backlog {
   /** The ticket of an operation that is not observed. */
@@ -17,7 +19,8 @@ final class Backlog {
   private static final long BRIEF_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   /**
-   * The share of a call's time that it may spend queued once calls are failing. A long queue then saves no call, and a brief stall of the node, as for a flush, would make all calls in it late.
+   * The share of a call's time that it may spend queued once calls are failing. A long queue then
+   * saves no call, and a brief stall of the node, as for a flush, would make all calls in it late.
    */
   private static final double FAILING_SHARE = 1.0 / 3;
 

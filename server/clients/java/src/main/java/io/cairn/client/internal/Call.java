@@ -34,7 +34,10 @@ public final class Call<Q, A, R extends @Nullable Object> extends CompletableFut
 
   private static final String BY_CALLER = "The caller cancelled the call.";
 
-  /** A call that waits out an election or an overload makes its last attempt this long before its deadline. */
+  /**
+   * A call that waits out an election or an overload makes its last attempt this long before its
+   * deadline.
+   */
   private static final long LAST_ATTEMPT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final CallState client;
@@ -54,7 +57,10 @@ public final class Call<Q, A, R extends @Nullable Object> extends CompletableFut
   /** True while the request is at a leader that did not answer an earlier attempt in time. */
   private boolean atSilentLeader;
 
-  /** True if a retry could not recover the answer, so that the attempt does not time out even if the node is silent. */
+  /**
+   * True if a retry could not recover the answer, so that the attempt does not time out even if the
+   * node is silent.
+   */
   private boolean isPatient;
 
   /** True if the call must not wait behind others in this client, such as a lock's renewal. */
@@ -294,7 +300,8 @@ public final class Call<Q, A, R extends @Nullable Object> extends CompletableFut
   }
 
   /** Returns how long an unanswered attempt waits before it asks again; not positive to end it. */
-  long patienceNanos(Exchange slow, Node node, ConnectionLiveness liveness, long sentNanos, long timeoutNanos) {
+  long patienceNanos(
+      Exchange slow, Node node, ConnectionLiveness liveness, long sentNanos, long timeoutNanos) {
     if (route.isToLeader()) {
       client.waiting().patient().add(slow, this, node, liveness, sentNanos);
     }

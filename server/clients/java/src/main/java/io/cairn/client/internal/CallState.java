@@ -22,7 +22,10 @@ public abstract class CallState {
 
     private static final long serialVersionUID = 1L;
 
-    /** The slots for outstanding calls. The semaphore is fair, because a thread that has waited long is near its deadline. */
+    /**
+     * The slots for outstanding calls. The semaphore is fair, because a thread that has waited long
+     * is near its deadline.
+     */
     Places(int count) {
       super(count, true);
     }
@@ -45,7 +48,10 @@ public abstract class CallState {
   private final AtomicLong lastSequence;
   private final Places usualPlaces;
 
-  /** The slots for reads that any replica answers. They are separate, because calls that wait for a leader can take all the others. */
+  /**
+   * The slots for reads that any replica answers. They are separate, because calls that wait for a
+   * leader can take all the others.
+   */
   private final Places replicaPlaces;
 
   private final Cluster cluster;

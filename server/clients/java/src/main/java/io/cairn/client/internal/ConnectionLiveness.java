@@ -6,7 +6,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Tracks whether a connection is alive, to tell a slow node from a broken network path. If the connection is quiet while calls wait, it gets a {@link Probe}. If it stays silent, a firewall may have dropped it, so later calls get a new one. gRPC's keepalive would need 15 s to notice that. Thread-safe.
+ * Tracks whether a connection is alive, to tell a slow node from a broken network path. If the
+ * connection is quiet while calls wait, it gets a {@link Probe}. If it stays silent, a firewall may
+ * have dropped it, so later calls get a new one. gRPC's keepalive would need 15 s to notice that.
+ * Thread-safe.
  */
 public final class ConnectionLiveness {
   /** A connection that was heard within this time needs no probe. */

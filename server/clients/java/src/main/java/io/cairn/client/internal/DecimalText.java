@@ -19,7 +19,10 @@ public final class DecimalText {
   /** Any decimal of this many digits survives the trip through a normal double. */
   private static final int EXACT_DOUBLE_DIGITS = 15;
 
-  /** The rounding modes to try. Below a power of two the gap is half as wide, so the closest decimal may fall outside it. */
+  /**
+   * The rounding modes to try. Below a power of two the gap is half as wide, so the closest decimal
+   * may fall outside it.
+   */
   private static final List<RoundingMode> ROUNDINGS =
       List.of(RoundingMode.HALF_EVEN, RoundingMode.UP);
 

@@ -11,8 +11,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Routes calls around nodes that the cluster can reach but this client cannot. After a call has failed
- * at a node, the node is probed until it answers. If it stays silent for a second, its calls take a <i>detour</i> meanwhile: other nodes forward them. Thread-safe.
+ * Routes calls around nodes that the cluster can reach but this client cannot. After a call has
+ * failed at a node, the node is probed until it answers. If it stays silent for a second, its calls
+ * take a <i>detour</i> meanwhile: other nodes forward them. Thread-safe.
  *
  * <p>This holds only for a node that a controller counts as alive. A write that is forwarded to a
  * dead node would end with an unknown outcome, whereas a refused connection proves that it was not

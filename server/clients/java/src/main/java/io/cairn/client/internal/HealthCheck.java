@@ -16,9 +16,10 @@ import java.util.function.Consumer;
  * Moves a connection away from a node that cannot serve, if its address may be a load balancer's.
  * Such a node keeps answering, and a balancer chooses a node only once for each connection.
  *
- * <p>While the connection is in use, the client polls its node's health each second, as the balancer does. After each negative answer, a trial connection is opened. That replaces the old one only if it has reached a
- * node that serves, so EVENTUAL reads go on when the whole cluster has lost its quorum.
- * Thread-safe.
+ * <p>While the connection is in use, the client polls its node's health each second, as the
+ * balancer does. After each negative answer, a trial connection is opened. That replaces the old
+ * one only if it has reached a node that serves, so EVENTUAL reads go on when the whole cluster has
+ * lost its quorum. Thread-safe.
  */
 final class HealthCheck {
   private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -93,7 +94,9 @@ final class HealthCheck {
   private static void ask(ManagedChannel channel, Consumer<Health> then) {
     ClientCall<StringValue, Int32Value> call =
         channel.newCall(
-            CHECK, Node.ON_EVENT_LOOP.withDeadlineAfter(ConnectionLiveness.CONNECT_NANOS, TimeUnit.NANOSECONDS));
+            CHECK,
+            Node.ON_EVENT_LOOP.withDeadlineAfter(
+                ConnectionLiveness.CONNECT_NANOS, TimeUnit.NANOSECONDS));
     call.start(
         new ClientCall.Listener<>() {
           private Health health = Health.UNKNOWN;

@@ -7,7 +7,8 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Ranks nodes by their round-trip time. A node overtakes another only if it was clearly faster in the last two measurements of both, so neither jitter nor a single pause changes the order.
+ * Ranks nodes by their round-trip time. A node overtakes another only if it was clearly faster in
+ * the last two measurements of both, so neither jitter nor a single pause changes the order.
  * Thread-safe.
  */
 final class LatencyRanking<N> {

@@ -7,7 +7,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the replica that answers fastest. Reads trigger the measurements, so a client that is idle, calls only leaders, or ends within a second sends no probes. Thread-safe.
+ * Chooses the replica that answers fastest. Reads trigger the measurements, so a client that is
+ * idle, calls only leaders, or ends within a second sends no probes. Thread-safe.
  */
 final class NearestReplica {
   private static final long FIRST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);

@@ -406,7 +406,10 @@ public final class Node {
     }
   }
 
-  /** Called when calls wait long. A first lookup always replaces the channel, so a node that still answers is not looked up. */
+  /**
+   * Called when calls wait long. A first lookup always replaces the channel, so a node that still
+   * answers is not looked up.
+   */
   void onSlow() {
     if (!liveness.isBeating() || (address != null && address.wasLookedUp())) {
       onLost();
@@ -441,7 +444,9 @@ public final class Node {
       replaced.add(old);
       channel = null;
       if (endsCalls || !liveness.isBeating()) {
-        liveness = new ConnectionLiveness(this); // answers on the new channel must not keep the old calls waiting
+        liveness =
+            new ConnectionLiveness(
+                this); // answers on the new channel must not keep the old calls waiting
       }
     }
     shutDown(old);

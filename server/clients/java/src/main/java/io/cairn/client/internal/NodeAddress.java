@@ -17,7 +17,9 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  *
  * <p>gRPC and the JVM each remember a lookup for 30 s, twice the default deadline. A library must
- * not change that for the whole program. But a new channel has an empty cache, and the JVM's cache is case-sensitive, whereas DNS and TLS are not. So after a failure the name is looked up with different capitalisation, and new channels use that one.
+ * not change that for the whole program. But a new channel has an empty cache, and the JVM's cache
+ * is case-sensitive, whereas DNS and TLS are not. So after a failure the name is looked up with
+ * different capitalisation, and new channels use that one.
  */
 public final class NodeAddress {
   private static final long LOOKUP_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);

@@ -34,7 +34,10 @@ import org.jspecify.annotations.Nullable;
  * are being delivered.
  *
  * <p>The node and the client limit how many bytes may be unanswered. Operations beyond the limit
- * wait here. Their number is limited by the client's limit of outstanding calls. An operation does not time out while the node keeps answering those ahead of it, and neither does a write while {@link ConnectionLiveness} finds the connection alive. A standing queue refuses operations ({@link Backlog}).
+ * wait here. Their number is limited by the client's limit of outstanding calls. An operation does
+ * not time out while the node keeps answering those ahead of it, and neither does a write while
+ * {@link ConnectionLiveness} finds the connection alive. A standing queue refuses operations
+ * ({@link Backlog}).
  */
 public final class NodeStream extends ClientCall.Listener<PipelineResponse> {
 

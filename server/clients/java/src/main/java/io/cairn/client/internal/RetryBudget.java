@@ -16,7 +16,10 @@ public final class RetryBudget {
   /** An overload is over after this time without a refusal. Longer than any {@link Backoff}. */
   private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-  /** The same period while the budget is spent. It is shorter, because otherwise a part of each later burst would keep the budget spent. */
+  /**
+   * The same period while the budget is spent. It is shorter, because otherwise a part of each
+   * later burst would keep the budget spent.
+   */
   private static final long QUIET_IF_SPENT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   private static final long SLOW_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);

@@ -8,8 +8,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Tracks the attempts that keep waiting for a slow leader instead of timing out, because a retry would only add to its load, or could not recover the answer. That leader may be partitioned from the cluster, so after a second the client keeps fetching the shard map from the nodes in turn. It ends such an attempt if another node
- * leads, or if its connection is silent and there is another path. Thread-safe.
+ * Tracks the attempts that keep waiting for a slow leader instead of timing out, because a retry
+ * would only add to its load, or could not recover the answer. That leader may be partitioned from
+ * the cluster, so after a second the client keeps fetching the shard map from the nodes in turn. It
+ * ends such an attempt if another node leads, or if its connection is silent and there is another
+ * path. Thread-safe.
  */
 final class SlowLeaderCalls {
   private static final long SLOW_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -20,7 +23,10 @@ final class SlowLeaderCalls {
     final ConnectionLiveness pulse;
     final long sentNanos;
 
-    /** True if the previous check found another path. The attempt ends only at the next check, by which time a node that was only paused has answered. */
+    /**
+     * True if the previous check found another path. The attempt ends only at the next check, by
+     * which time a node that was only paused has answered.
+     */
     volatile boolean hadOtherPath;
 
     Attempt(Call<?, ?, ?> call, Node node, ConnectionLiveness pulse, long sentNanos) {
@@ -52,7 +58,8 @@ final class SlowLeaderCalls {
   }
 
   /** Watches an attempt until it is over. */
-  void add(Exchange exchange, Call<?, ?, ?> call, Node node, ConnectionLiveness pulse, long sentNanos) {
+  void add(
+      Exchange exchange, Call<?, ?, ?> call, Node node, ConnectionLiveness pulse, long sentNanos) {
     if (!attempts.containsKey(exchange)) {
       attempts.put(exchange, new Attempt(call, node, pulse, sentNanos));
       maybePlanCheck();

@@ -22,7 +22,9 @@ public final class SnapshotReadLeaders {
             .toList();
   }
 
-  /** If any leader needs a detour, the node that forwards takes the snapshot and reads all parts. */
+  /**
+   * If any leader needs a detour, the node that forwards takes the snapshot and reads all parts.
+   */
   public Node way(Node first) {
     return client.isLastHop()
         ? client.nodes().embeddedOr(first)

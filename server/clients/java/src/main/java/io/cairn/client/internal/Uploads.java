@@ -7,7 +7,8 @@ import java.util.concurrent.TimeUnit;
 /**
  * The queue of large requests that go to one node as separate gRPC calls. HTTP/2 shares a link
  * evenly among its calls, so thousands that start together would all end late, and hold up the
- * renewals of locks. Only a window of them is under way, which follows the speed of the answers. A standing queue refuses requests ({@link StandingQueue}). Thread-safe.
+ * renewals of locks. Only a window of them is under way, which follows the speed of the answers. A
+ * standing queue refuses requests ({@link StandingQueue}). Thread-safe.
  */
 public final class Uploads {
   /** Requests up to this size do not queue. */

@@ -122,7 +122,10 @@ final class WaitingCalls {
     atSilentLeaders.remove(call);
   }
 
-  /** Moves the calls that wait for silent leaders to detours. A detour needs both a known outage and a current map. */
+  /**
+   * Moves the calls that wait for silent leaders to detours. A detour needs both a known outage and
+   * a current map.
+   */
   void takeDetours() {
     List.copyOf(atSilentLeaders).forEach(Call::leaveSilentPath);
   }

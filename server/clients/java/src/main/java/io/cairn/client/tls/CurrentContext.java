@@ -8,7 +8,8 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSessionContext;
 
 /**
- * Gives each connection the newest TLS context. Unlike a single context with changing keys, this announces the current CAs, and never resumes a session from before a certificate renewal.
+ * Gives each connection the newest TLS context. Unlike a single context with changing keys, this
+ * announces the current CAs, and never resumes a session from before a certificate renewal.
  */
 public final class CurrentContext extends SslContext {
   private final Supplier<SslContext> current;

@@ -1,4 +1,6 @@
-/** Internal: reads certificates, keys and tokens for clients and nodes, and explains TLS failures. */
+/**
+ * Internal: reads certificates, keys and tokens for clients and nodes, and explains TLS failures.
+ */
 @NullMarked
 package io.cairn.client.tls;
 

@@ -9,9 +9,9 @@ import io.cairn.api.FailureStatus;
 import io.cairn.node.config.NodeConfig;
 import io.cairn.node.kv.read.DiskReads;
 import io.cairn.node.kv.read.ReadPool;
+import io.cairn.node.request.CallContext;
 import io.cairn.node.request.Caller;
 import io.cairn.node.request.RequestValidator;
-import io.cairn.node.request.CallContext;
 import io.cairn.node.shard.ReplyLane;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.ShardTable;
@@ -27,15 +27,15 @@ import io.cairn.peer.v1.Commit;
 import io.cairn.peer.v1.CommitAnswer;
 import io.cairn.peer.v1.CommitRequest;
 import io.cairn.replication.core.command.Command;
+import io.cairn.replication.core.command.CommandParts;
+import io.cairn.replication.core.command.CommandPhase;
 import io.cairn.replication.core.command.CommandRun;
 import io.cairn.replication.core.command.CommandRun.Limits;
-import io.cairn.replication.core.command.ShardLayout;
-import io.cairn.replication.core.command.CommandParts;
+import io.cairn.replication.core.command.CommittedOperations;
 import io.cairn.replication.core.command.Reply;
 import io.cairn.replication.core.command.Reply.Problem;
-import io.cairn.replication.core.command.CommandPhase;
+import io.cairn.replication.core.command.ShardLayout;
 import io.cairn.replication.core.command.WriteId;
-import io.cairn.replication.core.command.CommittedOperations;
 import io.cairn.replication.core.commit.DistributedCommand;
 import io.cairn.replication.core.commit.Outcome;
 import io.cairn.replication.core.metadata.NodeMetadata;
@@ -444,7 +444,8 @@ public final class Commits implements AutoCloseable {
         calls.answer(
             to, answerTo(request).setPrepared(CommandCodec.toWire(answer, header, 0)).build());
       }
-      case Reply.Broken broken -> refuse(to, request, callContext.answers().ofUnread(broken.cause()));
+      case Reply.Broken broken ->
+          refuse(to, request, callContext.answers().ofUnread(broken.cause()));
       case Problem known -> refuse(to, request, CommandCodec.toWire(known));
       case Reply.Answer _, Reply.Unconfirmed _ -> {
         Problem silent = Problem.ofPart(request.getShard(), Refusal.NOT_SERVING);

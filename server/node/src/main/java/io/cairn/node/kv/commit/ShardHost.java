@@ -15,10 +15,10 @@ import io.cairn.replication.core.command.WriteId;
 import io.cairn.replication.core.log.ReplicaLog;
 import io.cairn.replication.core.metadata.ClusterMetadata;
 import io.cairn.replication.core.record.Key;
-import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.core.replica.PendingTail;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.ShardClock;
+import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.core.replica.WriteResult;
 import io.cairn.storage.StoredRecord;
 import java.util.List;
@@ -26,7 +26,10 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Implements the host of a command for a shard of this node. Results arrive on one {@link ReplyLane}. */
+/**
+ * Implements the host of a command for a shard of this node. Results arrive on one {@link
+ * ReplyLane}.
+ */
 class ShardHost implements CommandHost {
   final Shard shard;
   private final Shards shards;

@@ -8,7 +8,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 
 /**
- * Puts that wait for the deletion of their key, at most one for each key. This lets a waiter get a lock from a client that asks again as soon as it has released it. Waiting only delays a put, so nothing here decides what is written. Thread-safe.
+ * Puts that wait for the deletion of their key, at most one for each key. This lets a waiter get a
+ * lock from a client that asks again as soon as it has released it. Waiting only delays a put, so
+ * nothing here decides what is written. Thread-safe.
  */
 final class WaitingPuts {
   private static final long MAX_WAIT_MILLIS = 1000;

@@ -1,8 +1,8 @@
 package io.cairn.node.kv.expiry;
 
 import io.cairn.node.metrics.NodeMetrics;
-import io.cairn.node.shard.ReplyLane;
 import io.cairn.node.shard.IdleTimers;
+import io.cairn.node.shard.ReplyLane;
 import io.cairn.node.shard.Shards;
 import io.cairn.node.thread.NodeThread;
 import io.cairn.storage.StoreClosedException;

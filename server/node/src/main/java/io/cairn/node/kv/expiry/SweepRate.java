@@ -3,7 +3,9 @@ package io.cairn.node.kv.expiry;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Limits the rate at which a shard acknowledges puts with a time to live while its expiry sweep is behind: to half the rate at which the sweep handles keys. The backlog then shrinks however fast the writers are, and slower writers notice nothing. Not thread-safe.
+ * Limits the rate at which a shard acknowledges puts with a time to live while its expiry sweep is
+ * behind: to half the rate at which the sweep handles keys. The backlog then shrinks however fast
+ * the writers are, and slower writers notice nothing. Not thread-safe.
  */
 final class SweepRate {
   static final long LATE_MILLIS = 500;

@@ -14,8 +14,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Deletes the {@link OverdueKeys} of a snapshot read at their current leaders. The snapshot outlasts splits and leader changes, so its own replica may no longer be able to delete them. A STRONG read
- * finds the keys' leaders, and deletes the overdue keys that it meets.
+ * Deletes the {@link OverdueKeys} of a snapshot read at their current leaders. The snapshot
+ * outlasts splits and leader changes, so its own replica may no longer be able to delete them. A
+ * STRONG read finds the keys' leaders, and deletes the overdue keys that it meets.
  */
 record CurrentLeaders(Forwarder forwarder) {
   /** Lasts through a failover, and ends before a client with the default deadline gives up. */

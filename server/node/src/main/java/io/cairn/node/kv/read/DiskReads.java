@@ -68,7 +68,9 @@ public final class DiskReads implements Executor {
   /** The most answers that leave together. */
   private static final int GROUP = 64;
 
-  /** A finished read waits for its group for at most its time in the queue divided by this number. */
+  /**
+   * A finished read waits for its group for at most its time in the queue divided by this number.
+   */
   private static final int HELD_PARTS = 2;
 
   /** The waiting reads that one thread keeps up with, if they do not sleep. */
@@ -323,7 +325,9 @@ public final class DiskReads implements Executor {
     return next;
   }
 
-  /** Ends the work of a reader thread, unless it is needed for the reads that have arrived since. */
+  /**
+   * Ends the work of a reader thread, unless it is needed for the reads that have arrived since.
+   */
   private synchronized boolean mayRest() {
     if (waiting.size() > 0 && !hasSpareReader()) {
       return false;

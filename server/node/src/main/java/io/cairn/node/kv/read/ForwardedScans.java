@@ -8,9 +8,9 @@ import io.cairn.node.flow.Share;
 import io.cairn.node.forward.Forwarder;
 import io.cairn.node.forward.Forwards;
 import io.cairn.node.forward.Routing;
+import io.cairn.node.request.CallContext;
 import io.cairn.node.request.CallDefinition;
 import io.cairn.node.request.ScanQuery;
-import io.cairn.node.request.CallContext;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
 
@@ -34,7 +34,8 @@ public final class ForwardedScans {
   }
 
   /** Returns a call whose scans begin on this node, and are passed on if they fail here. */
-  public CallDefinition<ScanQuery, ScanSink<?>> addTo(CallDefinition<ScanQuery, ScanSink<?>> own, Forwards via) {
+  public CallDefinition<ScanQuery, ScanSink<?>> addTo(
+      CallDefinition<ScanQuery, ScanSink<?>> own, Forwards via) {
     return own.withAction((query, bytes, sink) -> {
       if (query.snapshotId() == 0 && via.routing().forwards(query.partial())) {
         String principal = Principals.current();
@@ -67,7 +68,8 @@ public final class ForwardedScans {
     try {
       forwarder
           .threads()
-          .execute(new ForwardedScan(relay, query, sink, callContext.answers(), share, place, starts));
+          .execute(
+              new ForwardedScan(relay, query, sink, callContext.answers(), share, place, starts));
       return true;
     } catch (RejectedExecutionException stopped) {
       share.end();

@@ -20,7 +20,9 @@ final class HeldCursors {
    */
   record Held(ShardCursor cursor, Seen read) {}
 
-  /** Permissions are checked for the range that a scan names. So it gets a cursor of no other range. */
+  /**
+   * Permissions are checked for the range that a scan names. So it gets a cursor of no other range.
+   */
   private record Name(long snapshotId, KeySelection.Range keys, boolean reverse, boolean keysOnly) {
     Name(long snapshotId, ScanRange range) {
       this(snapshotId, Ranges.keys(range), range.reverse(), range.keysOnly());

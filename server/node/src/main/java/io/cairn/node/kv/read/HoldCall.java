@@ -4,8 +4,8 @@ import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.api.Positions;
 import io.cairn.node.request.Answers;
-import io.cairn.node.request.RequestValidator;
 import io.cairn.node.request.CallContext;
+import io.cairn.node.request.RequestValidator;
 import io.cairn.node.shard.LeaderPause;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.ShardTable;
@@ -28,13 +28,19 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A leader's part of a snapshot read: one call of {@code Moments/Hold}. It briefly pauses the writes of the range's shards that this node leads, and opens a cursor at the end of each log (its <i>bound</i>). However the call ends, the writes resume and unread cursors are closed.
+ * A leader's part of a snapshot read: one call of {@code Moments/Hold}. It briefly pauses the
+ * writes of the range's shards that this node leads, and opens a cursor at the end of each log (its
+ * <i>bound</i>). However the call ends, the writes resume and unread cursors are closed.
  */
 final class HoldCall implements StreamObserver<HoldRequest>, WritePauseLimiter.Waiter {
 
   /** The state that all these calls of a node share. */
   record Shared(
-      CallContext callContext, RequestValidator checks, WritePauseLimiter turns, HeldCursors cursors, Timer pauses) {}
+      CallContext callContext,
+      RequestValidator checks,
+      WritePauseLimiter turns,
+      HeldCursors cursors,
+      Timer pauses) {}
 
   /** The step that was asked for last. */
   private enum Step {
@@ -74,7 +80,8 @@ final class HoldCall implements StreamObserver<HoldRequest>, WritePauseLimiter.W
     this.node = node;
     this.caller = caller;
     events = new SynchronizationContext((thread, failed) -> fail(Answers.of(failed)));
-    leaders = new LeaderPause(cut, node.callContext.lanes().current(), node.pauses, events, this::drop);
+    leaders =
+        new LeaderPause(cut, node.callContext.lanes().current(), node.pauses, events, this::drop);
     caller.setOnCancelHandler(() -> events.execute(this::end));
   }
 
@@ -117,7 +124,9 @@ final class HoldCall implements StreamObserver<HoldRequest>, WritePauseLimiter.W
   private void pauseAll() {
     ScanRange range = Ranges.of(request.getScan());
     leaders.pause(
-        node.callContext.shards().table().parts(range).stream().map(ShardTable.Part::shard).toList(),
+        node.callContext.shards().table().parts(range).stream()
+            .map(ShardTable.Part::shard)
+            .toList(),
         (shard, end) -> onBound(shard, range, end));
     begin(Step.PAUSE, leaders.size());
   }

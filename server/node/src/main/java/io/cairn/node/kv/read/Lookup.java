@@ -79,7 +79,8 @@ public final class Lookup {
   public static KeyLookup withoutValues(Shard shard, Key... keys) {
     KeyLookup lookup = KeyLookup.at(shard.status(), shard.pendingTail(), keys);
     for (int i = 0; i < keys.length; i++) {
-      StoredRecord stored = lookup.found(i) == null ? shard.store().get(keys[i].toByteArray()) : null;
+      StoredRecord stored =
+          lookup.found(i) == null ? shard.store().get(keys[i].toByteArray()) : null;
       if (stored != null) {
         lookup.inStore(
             i,

@@ -8,10 +8,10 @@ import io.cairn.node.shard.ReplyLane;
 import io.cairn.node.shard.Shard;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.Operation;
-import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.core.replica.KeyLookup;
 import io.cairn.replication.core.replica.PendingTail;
 import io.cairn.replication.core.replica.ReplicaStatus;
+import io.cairn.replication.core.replica.WriteGuard;
 import io.cairn.replication.core.replica.WriteResult;
 import java.util.List;
 import java.util.Objects;
@@ -89,7 +89,8 @@ record OverdueKeys(Shard shard, ReplyLane lane, Executor readers, Answers answer
       return;
     }
     // The replica deletes each key that was due at its last tick before it lets a guard decide.
-    WriteGuard guard = new WriteGuard(lookup, List.of(Operation.expire(keys.get(0))), newest -> null);
+    WriteGuard guard =
+        new WriteGuard(lookup, List.of(Operation.expire(keys.get(0))), newest -> null);
     OwnWrite.propose(
         shard,
         lane,

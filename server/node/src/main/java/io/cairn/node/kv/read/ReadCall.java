@@ -5,9 +5,9 @@ import io.cairn.api.FailureStatus;
 import io.cairn.node.flow.Limit;
 import io.cairn.node.flow.Share;
 import io.cairn.node.request.Answers;
+import io.cairn.node.request.CallContext;
 import io.cairn.node.request.Caller;
 import io.cairn.node.request.RequestValidator;
-import io.cairn.node.request.CallContext;
 import io.cairn.node.shard.PendingRead;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
@@ -244,7 +244,10 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
       super(ReadCall.this.lane(), caller.arrivedNanos());
     }
 
-    /** Notes the end of the disk read. Returns true if the round has ended before. May be called from any thread. */
+    /**
+     * Notes the end of the disk read. Returns true if the round has ended before. May be called
+     * from any thread.
+     */
     boolean onRead() {
       return hasOneEnded.getAndSet(true);
     }

@@ -357,8 +357,8 @@ final class ScanCall {
   }
 
   /**
-   * Opens the current shard. Returns false if the scan has ended, or if the shard was split and
-   * the scan must try again in its next run.
+   * Opens the current shard. Returns false if the scan has ended, or if the shard was split and the
+   * scan must try again in its next run.
    */
   private boolean open() {
     ShardTable.Part next = part;

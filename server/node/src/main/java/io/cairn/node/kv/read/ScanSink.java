@@ -111,7 +111,8 @@ public abstract class ScanSink<R> implements Refusable {
   }
 
   /**
-   * Sets the handler that is offered the scan if this node cannot continue it. The handler returns true if it takes over.
+   * Sets the handler that is offered the scan if this node cannot continue it. The handler returns
+   * true if it takes over.
    */
   final void setSuccessor(Predicate<FailureStatus> newSuccessor) {
     successor = newSuccessor;
@@ -122,7 +123,9 @@ public abstract class ScanSink<R> implements Refusable {
     return !hasSnapshot() && successor.test(failure);
   }
 
-  /** Makes this a snapshot read, which must not continue on another node once it has begun to read. */
+  /**
+   * Makes this a snapshot read, which must not continue on another node once it has begun to read.
+   */
   final void makeSnapshotRead() {
     isSnapshotRead = true;
   }

@@ -8,8 +8,8 @@ import io.cairn.client.RelayedHold;
 import io.cairn.node.access.Principals;
 import io.cairn.node.flow.OpenScans;
 import io.cairn.node.forward.Forwarder;
-import io.cairn.node.request.RequestValidator;
 import io.cairn.node.request.CallContext;
+import io.cairn.node.request.RequestValidator;
 import io.cairn.node.shard.ShardTable;
 import io.cairn.replication.core.metadata.NodeMetadata;
 import io.cairn.replication.core.metadata.ShardMetadata;
@@ -41,7 +41,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Coordinates a snapshot read: one call of {@code Moments/Open}. It makes one attempt to take a consistent snapshot of the range's shards, with a {@link HoldCall} at each leader, and keeps those calls open while its client reads. It has its own thread, so the length of the write pause never depends on the client.
+ * Coordinates a snapshot read: one call of {@code Moments/Open}. It makes one attempt to take a
+ * consistent snapshot of the range's shards, with a {@link HoldCall} at each leader, and keeps
+ * those calls open while its client reads. It has its own thread, so the length of the write pause
+ * never depends on the client.
  */
 final class SnapshotReadCall implements StreamObserver<OpenMomentRequest> {
   private static final long HEARTBEAT_MILLIS = 200;
@@ -63,7 +66,10 @@ final class SnapshotReadCall implements StreamObserver<OpenMomentRequest> {
   private final CountDownLatch ended = new CountDownLatch(1);
   private boolean hasBegun; // used by gRPC's callbacks
 
-  /** The scan's slot, which is set once the snapshot is taken. Until then no other scan can take the slot over. */
+  /**
+   * The scan's slot, which is set once the snapshot is taken. Until then no other scan can take the
+   * slot over.
+   */
   private volatile OpenScans.@Nullable Place reading;
 
   // Used by the call's thread

@@ -8,7 +8,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Buffers the entries of a scan from its first overdue (expired but not yet deleted) key on. They wait until the {@link OverdueKeys} among them are deleted, because sending them would tell the client that those keys are gone.
+ * Buffers the entries of a scan from its first overdue (expired but not yet deleted) key on. They
+ * wait until the {@link OverdueKeys} among them are deleted, because sending them would tell the
+ * client that those keys are gone.
  */
 final class WithheldEntries {
   private static final int MAX_BYTES = 64 << 10;

@@ -8,7 +8,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits how much snapshot reads pause the writers of this node. One read at a time may pause them, in the order of arrival, and all reads together for a tenth of the time. Thread-safe; callbacks run without the lock.
+ * Limits how much snapshot reads pause the writers of this node. One read at a time may pause them,
+ * in the order of arrival, and all reads together for a tenth of the time. Thread-safe; callbacks
+ * run without the lock.
  */
 final class WritePauseLimiter {
   /** A scan that wants to pause writes. */

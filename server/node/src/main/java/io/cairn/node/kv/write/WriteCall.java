@@ -5,14 +5,14 @@ import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.node.kv.read.DiskReads;
 import io.cairn.node.request.Answers;
+import io.cairn.node.request.CallContext;
 import io.cairn.node.request.Caller;
 import io.cairn.node.request.RequestValidator;
-import io.cairn.node.request.CallContext;
 import io.cairn.node.shard.PendingWrite;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.Shards;
-import io.cairn.replication.core.command.Reply;
 import io.cairn.replication.core.command.CommittedOperations;
+import io.cairn.replication.core.command.Reply;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.replica.Consistency;
 import io.cairn.replication.core.replica.Proposal;
@@ -182,7 +182,8 @@ public abstract class WriteCall<R> extends PendingWrite {
       CommittedOperations earlier;
       try {
         earlier =
-            CommittedOperations.recall(shards.table().metadata(), shard.number(), shards::logOrNull, offset);
+            CommittedOperations.recall(
+                shards.table().metadata(), shard.number(), shards::logOrNull, offset);
       } catch (RuntimeException failed) {
         fail(callContext.answers().ofUnread(failed));
         return;
