@@ -43,8 +43,8 @@ public final class KeyLookup {
   private boolean rangeChanged;
 
   /**
-   * @param epoch {@link ReplicaStatus#epoch} from before the lookup @param endOffset {@link
-   *     ReplicaStatus#logEndOffset} from before the lookup
+   * @param epoch {@link ReplicaStatus#epoch} from before the lookup
+   * @param endOffset {@link ReplicaStatus#logEndOffset} from before the lookup
    * @param found the newest state of each key; null if the key has no pending operation, so that it
    *     is in the store or does not exist
    */

@@ -264,9 +264,9 @@ public final class RunningReplica {
       case Effect.ProposeIsr propose -> onProposeIsr(propose);
       case Effect.ProposeKeys propose -> process.wiring().propose(propose.change());
       case Effect.Resign resign -> process.wiring().propose(resign.change());
-      case Effect.Rebuild rebuild -> onRebuild(rebuild);
+      case Effect.Rebuild _ -> onRebuild();
       case Effect.Withdrawn withdrawn -> onWithdrawn(withdrawn);
-      case Effect.Halt halt -> onHalt(halt);
+      case Effect.Halt _ -> onHalt();
     }
   }
 
@@ -295,7 +295,7 @@ public final class RunningReplica {
   }
 
   /** The replica has stopped working for its shard. From now on it only refuses requests. */
-  private void onRebuild(Effect.Rebuild rebuild) {
+  private void onRebuild() {
     stop("to be rebuilt:");
     world.count(Event.REBUILDS);
     process.schedule(1, new SnapshotTransfer(process, held)::ask);
@@ -326,7 +326,7 @@ public final class RunningReplica {
     ((PendingRead) fail.barrier().context()).onRefused().accept(fail.reason());
   }
 
-  private void onHalt(Effect.Halt halt) {
+  private void onHalt() {
     checks.onOver("halted:");
     process.schedule(chance.between(500, 100_000), process::crash);
   }
