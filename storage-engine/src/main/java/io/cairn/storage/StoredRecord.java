@@ -6,8 +6,8 @@ package io.cairn.storage;
  * @param value must not be modified
  * @param version offset of the operation that wrote it
  * @param modifiedMillis milliseconds since 1970 on the clock of the leader that ordered it
- * @param expiryMillis when the key expires, on a clock that the store does not know; 0 for never.
- *     The store deletes nothing by itself.
+ * @param expiryMillis when the key expires; 0 for never. The store only keeps this time: it never
+ *     compares it with a clock, and never deletes an expired key by itself.
  */
 public record StoredRecord(byte[] value, long version, long modifiedMillis, long expiryMillis) {
 

@@ -58,7 +58,7 @@ final class RestoreWriter implements AutoCloseable {
       return stored.kind() == StoredChange.Kind.DELETE ? null : stored.value();
     }
 
-    /** A key may have expired while its batch waited. It then gets the shortest time. */
+    /** Returns the remaining TTL, or 1 ms if the key has expired while its batch waited. */
     @Override
     public long ttlMillis() {
       return stored.expiresMillis() == 0
@@ -75,11 +75,13 @@ final class RestoreWriter implements AutoCloseable {
 
   private @Nullable KeyRanges shards;
   private int lastShard;
-  private volatile long checkedNanos = System.nanoTime();
+  private volatile long leaseCheckedNanos = System.nanoTime();
   private final AtomicReference<@Nullable RuntimeException> failure = new AtomicReference<>();
 
   /**
-   * @param lanes the number of replays that write at once, and share one window
+   * @param note the cluster's record of this restore, which is also its lease
+   * @param lanes the number of writers that run in parallel. Each gets an equal share of {@link
+   *     BulkWriter#MAX_BYTES} for its writes in flight.
    * @param clockMillis the time at which a key's time to live is judged
    * @param onWait receives the first refusal of each write that is then repeated
    */
@@ -127,7 +129,10 @@ final class RestoreWriter implements AutoCloseable {
     return clockMillis.getAsLong();
   }
 
-  /** Adds a put or a delete. Keys come in order, so the next shard ends the batch of the last. */
+  /**
+   * Adds a put or a delete. Keys arrive in order, so the first key of another shard flushes the
+   * previous shard's batch.
+   */
   void add(StoredChange change) throws InterruptedException {
     if (shards == null) {
       shards = shards();
@@ -168,7 +173,8 @@ final class RestoreWriter implements AutoCloseable {
       return true;
     }
     if (refusal.reason() == Failure.INVALID_TRANSACTION && !refusal.outcomeUnknown()) {
-      // Only a node that does not support leases refuses a transaction of one write for its size.
+      // The batch is down to a single write, so this refusal means that the node does not support
+      // leases. The writer will retry without the fence, so check the lease here instead.
       read(note::checkLease);
       return true;
     }
@@ -184,8 +190,8 @@ final class RestoreWriter implements AutoCloseable {
   }
 
   /**
-   * Must be called before the first put. Each shard gets its own transaction, because one over
-   * several shards would need space on a full disk.
+   * Deletes all keys in the range. Must be called before the first put. Each shard gets its own
+   * transaction, because a cross-shard transaction needs free space, and the disk may be full.
    */
   void clear(Range keys) throws InterruptedException {
     KeyRanges all = shards();
@@ -217,19 +223,19 @@ final class RestoreWriter implements AutoCloseable {
   }
 
   /**
-   * Stops the restore if it has lost its lease. Otherwise the node was not sure of the lease, and
-   * is asking the others by now, so the write can be repeated. Batches that were sent together are
-   * refused together, and need only one check.
+   * Handles a write that was fenced off, and throws if the restore has lost its lease. If the lease
+   * is still held, the node could not confirm it and is now asking the other nodes, so the write
+   * can be retried. One check covers all writes that were sent before it.
    */
   private void onFenced(long sentNanos) throws InterruptedException {
-    if (sentNanos - checkedNanos >= 0) {
+    if (sentNanos - leaseCheckedNanos >= 0) {
       read(note::checkLease);
       TimeUnit.MILLISECONDS.sleep(FENCED_PAUSE_MILLIS);
-      checkedNanos = System.nanoTime();
+      leaseCheckedNanos = System.nanoTime();
     }
   }
 
-  /** Runs a blocking read, with the same patience as a write. */
+  /** Runs a blocking read, and retries it after the same failures and for as long as a write. */
   void read(Runnable read) throws InterruptedException {
     Supplier<CompletableFuture<?>> call = () -> CompletableFuture.runAsync(read, Runnable::run);
     await(call.get(), call);
@@ -243,7 +249,7 @@ final class RestoreWriter implements AutoCloseable {
             .toList());
   }
 
-  /** Returns the answer of a call, which it repeats while the cluster refuses it for now. */
+  /** Waits for the answer of a call, and retries the call after temporary failures. */
   @SuppressWarnings("ReferenceEquality") // identity is meant
   private <T> T await(
       CompletableFuture<? extends T> first,
@@ -272,13 +278,15 @@ final class RestoreWriter implements AutoCloseable {
   }
 
   /**
-   * Writing the same twice is harmless. But an attempt that may still be on its way could overwrite
-   * a later change of its keys.
+   * True if the call may be sent again. A restore's writes are idempotent, so it does not matter
+   * whether the failed attempt was applied. But that attempt must no longer be in flight, or it
+   * could overwrite a later change of the same keys.
    */
   private static boolean mayRepeat(CairnException failure) {
     return failure.isRetryable()
         || failure instanceof BelowLevelException
-        // After a lost first attempt, the writer divides a batch only when it is refused again.
+        // The writer never splits a batch whose outcome is unknown. A retry gets a definite
+        // refusal, after which the writer sends the entries one by one.
         || (failure.outcomeUnknown() && failure.reason().code() == Status.Code.INVALID_ARGUMENT)
         || failure.reason() == Failure.DISK_FULL
         || failure.reason() == Failure.METADATA_UNAVAILABLE

@@ -26,7 +26,8 @@ public interface Program {
   static Program cairn(Path launcher) {
     return () -> {
       ProcessBuilder command = new ProcessBuilder(launcher.toString(), "start");
-      command.environment().putIfAbsent("CAIRN_CDS", "use"); // a training would disturb the run
+      // Use an existing AOT cache, but build none: the training run would compete with the nodes.
+      command.environment().putIfAbsent("CAIRN_CDS", "use");
       return command;
     };
   }
@@ -79,7 +80,10 @@ public interface Program {
     return command;
   }
 
-  /** A class path may be longer than a command line: 32 K characters on Windows. */
+  /**
+   * Writes the class path to a Java argument file, because it may exceed the limit of a command
+   * line (32 K characters on Windows).
+   */
   private static Path writeArgumentFile(String classPath, Path folder) {
     String escaped = classPath.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n");
     Charset ofFileNames = Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8"));

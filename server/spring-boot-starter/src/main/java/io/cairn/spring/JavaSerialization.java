@@ -28,7 +28,7 @@ import org.springframework.util.ClassUtils;
  */
 final class JavaSerialization implements Codec<Object> {
 
-  /** Without their subpackages, which have reflection and lambdas. */
+  /** The trusted JDK packages. Subpackages are excluded: they contain reflection and lambdas. */
   private static final Set<String> VALUE_PACKAGES =
       Set.of("java.lang", "java.math", "java.time", "java.util", "java.util.concurrent");
 
@@ -102,7 +102,10 @@ final class JavaSerialization implements Codec<Object> {
         || trustedPackages.stream().anyMatch(each -> (home + ".").startsWith(each + "."));
   }
 
-  /** A stream names the length of an array before it has shown any element. */
+  /**
+   * Returns a filter that limits the total length of all arrays in proportion to the stream's size.
+   * An array is allocated from its declared length, so a few bytes could otherwise fill the heap.
+   */
   private static ObjectInputFilter arraysWithin(long streamBytes) {
     AtomicLong elementsLeft = new AtomicLong(MAX_ELEMENTS_PER_BYTE * streamBytes);
     return info ->

@@ -23,6 +23,7 @@ import org.rocksdb.Slice;
 public record MetaReader(RocksHandles handles) {
 
   public List<Deadline> deadlines(@Nullable Deadline after, long untilMillis, int limit) {
+    // Appending one zero byte gives the smallest stored key after the previous deadline.
     byte[] first =
         after == null
             ? StoreFormat.deadline(0)

@@ -16,8 +16,9 @@ import org.apache.ratis.util.MD5FileUtil;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The snapshots of a member. Each has a checksum of its own. Ratis also wants a file with its MD5,
- * and ignores all snapshots if one such file is damaged.
+ * The Raft snapshot files of a member of the metadata quorum, which are checked and repaired before
+ * Ratis starts. Each snapshot contains its own checksum. Ratis also needs a separate digest file
+ * with each snapshot's MD5, and ignores all snapshots if one digest file is damaged.
  */
 final class SnapshotFiles {
   private static final String FOLDER = "sm";

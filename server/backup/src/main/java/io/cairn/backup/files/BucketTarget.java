@@ -60,7 +60,10 @@ final class BucketTarget implements Target {
     }
   }
 
-  /** Some vendors silently ignore the condition of a put, so the name is looked up there first. */
+  /**
+   * Creates the object with a conditional put. Vendors other than Amazon may silently ignore {@code
+   * If-None-Match}, so for them this first checks whether the object exists.
+   */
   @Override
   public void create(String name, byte[] content) throws IOException {
     try {
@@ -77,7 +80,8 @@ final class BucketTarget implements Target {
   }
 
   /**
-   * Uses a list, because a get of a missing object is denied if the right to list names a prefix.
+   * Checks for the object by listing it. If the permission to list is restricted to a prefix, S3
+   * answers a get of a missing object with "access denied" instead of "not found".
    */
   private boolean exists(String name) {
     String folder = name.substring(0, name.lastIndexOf('/') + 1);

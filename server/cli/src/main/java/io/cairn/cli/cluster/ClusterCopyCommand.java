@@ -81,7 +81,10 @@ abstract class ClusterCopyCommand extends ClusterChangeCommand {
     return ExitCode.OK;
   }
 
-  /** Fails if the old node keeps shards, because the new one has a replica of them already. */
+  /**
+   * Fails if both nodes already had a replica of the same shard. A node cannot hold two replicas of
+   * a shard, so the new node cannot take over the old node's replica.
+   */
   private void refuseShared(DescribeResponse before, int nodeId, int replacing) {
     List<Integer> shared =
         shards.where(
@@ -115,7 +118,7 @@ abstract class ClusterCopyCommand extends ClusterChangeCommand {
     DescribeResponse now = client.describe();
     try {
       while (!copiedShards(now, nodeId).isEmpty()) {
-        tell(ClusterView.ask(now, this::connectOnce), nodeId, copying.size());
+        showProgress(ClusterView.ask(now, this::connectOnce), nodeId, copying.size());
         TimeUnit.MILLISECONDS.sleep(COPY_POLL_MILLIS);
         now = client.describe();
       }
@@ -135,7 +138,7 @@ abstract class ClusterCopyCommand extends ClusterChangeCommand {
     return now;
   }
 
-  private void tell(ClusterView view, int nodeId, int all) {
+  private void showProgress(ClusterView view, int nodeId, int total) {
     List<Integer> left = copiedShards(view.agreed(), nodeId);
     String behind =
         view.followers().stream()
@@ -154,8 +157,8 @@ abstract class ClusterCopyCommand extends ClusterChangeCommand {
             Locale.ROOT,
             "Node %d has copied %d of %d shards%s",
             nodeId,
-            all - left.size(),
-            all,
+            total - left.size(),
+            total,
             behind);
     if (shell().errorsAreTerminal()) {
       shell().redraw(line);

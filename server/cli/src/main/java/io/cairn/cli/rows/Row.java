@@ -7,8 +7,8 @@ import com.google.common.math.LongMath;
  *
  * @param expiresMillis when the key expires, since 1970 on the cluster's clock; 0 if that is not
  *     given
- * @param ttlMillis the time that the key had left; 0 if that is not given. It counts only without
- *     {@code expiresMillis}, because a file ages.
+ * @param ttlMillis the key's remaining TTL when the file was written; 0 if that is not given. It is
+ *     ignored if {@code expiresMillis} is set, which stays correct however old the file is.
  */
 public record Row(byte[] key, byte[] value, long expiresMillis, long ttlMillis) {
 

@@ -8,30 +8,35 @@ import io.cairn.replication.core.record.KeySelection.Range;
 import io.cairn.v1.TxnRequest;
 import java.util.List;
 
-/** The ranges that a transaction has scanned, and how far it has seen each of their keys. */
+/**
+ * The key ranges that a transaction has scanned, and the position in their history at which it read
+ * them. The transaction commits only if no key in these ranges has changed since that position.
+ */
 final class ScannedRanges {
   private KeySelection keys = KeySelection.of(List.of());
-  private Frontier read = Frontier.EMPTY;
+  private Frontier readAt = Frontier.EMPTY;
 
   /**
    * Adds a scan that has read all of this range.
    *
-   * @param seen see {@link ResumingScan#read}
+   * @param seen the position at which the scan read each part of the range, from {@link
+   *     ResumingScan#read}
    */
   void add(KeyRange range, Frontier seen) {
     KeySelection scanned =
         KeySelection.of(List.of(new Range(Key.of(range.start()), Key.of(range.end()))));
     keys = keys.or(scanned);
-    read = seen.within(scanned).with(read); // a key must be unchanged since its first scan
+    // Where scans overlap, the earlier position wins: a key must be unchanged since its first scan.
+    readAt = seen.within(scanned).with(readAt);
   }
 
   boolean isEmpty() {
     return keys.isEmpty();
   }
 
-  /** Makes the request depend on the ranges. */
+  /** Adds the check that the scanned ranges are unchanged to the request. */
   void addTo(TxnRequest.Builder request) {
     keys.ranges().forEach(range -> request.addUnchanged(Positions.toWire(range)));
-    read.spans().forEach(span -> request.addRead(Positions.toWire(span)));
+    readAt.spans().forEach(span -> request.addRead(Positions.toWire(span)));
   }
 }

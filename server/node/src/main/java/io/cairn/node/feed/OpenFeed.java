@@ -30,11 +30,17 @@ abstract class OpenFeed implements Holder {
   /** The approximate memory of a watched range in one shard, without its keys. */
   static final long RANGE_BYTES = 400;
 
-  /** The request itself, the selection of keys, and the request that is forwarded. */
+  /**
+   * The copies of a request that a feed keeps on the heap: the request itself, its selection of
+   * keys, and the forwarded request.
+   */
   private static final long REQUEST_COPIES = 3;
 
   final WatchCaller caller;
+
+  /** All feeds of this node, with the threads and the memory budget that they share. */
   final Feeds all;
+
   final Answers answers;
   private final long heartbeatNanos;
   private final long requestBytes;
@@ -46,15 +52,22 @@ abstract class OpenFeed implements Holder {
   /** True if the next tick must run this feed, because no other event will. */
   volatile boolean wantsTick;
 
+  /** True while gRPC's flow control blocks the stream, because the client is not reading. */
   private volatile boolean stalled;
+
   private volatile boolean evicted;
   private volatile long lastSentNanos = System.nanoTime();
   private volatile long stalledSinceNanos;
   private final AtomicLong heldBytes = new AtomicLong();
 
   // Used only in turns
+
+  /** True if the last message told the client that the initial snapshot is not complete yet. */
   boolean toldCopying;
-  private long unsentBytes;
+
+  /** The bytes that were passed to gRPC, and that the client may not have read yet. */
+  private long unreadBytes;
+
   private boolean ended;
 
   OpenFeed(WatchRequest request, WatchCaller caller, Feeds all, Answers answers) {
@@ -73,7 +86,7 @@ abstract class OpenFeed implements Holder {
   /** Does the work of a turn. Returns true if there is more to do at once. */
   abstract boolean step();
 
-  /** Frees what the feed may not keep between two turns. */
+  /** Frees what the feed must not keep between turns, such as a stalled client's log readers. */
   abstract void afterTurn();
 
   /**
@@ -91,7 +104,7 @@ abstract class OpenFeed implements Holder {
    */
   abstract long lag();
 
-  /** Must have returned true before {@link #begin}. */
+  /** Reserves memory for the request. The feed may {@link #begin} only if this returns true. */
   final boolean tryHoldRequest() {
     return tryHold(requestBytes);
   }
@@ -134,8 +147,8 @@ abstract class OpenFeed implements Holder {
 
   /** Called regularly, by one thread. */
   final void tick(long nowNanos) {
-    boolean mustShowLife = !stalled && nowNanos - lastSentNanos >= heartbeatNanos;
-    if (wantsTick || mustShowLife || (holdsMuch() && idleNanos(nowNanos) >= IDLE_NANOS)) {
+    boolean needsHeartbeat = !stalled && nowNanos - lastSentNanos >= heartbeatNanos;
+    if (wantsTick || needsHeartbeat || (holdsMuch() && idleNanos(nowNanos) >= IDLE_NANOS)) {
       askForTurn();
     }
   }
@@ -174,7 +187,10 @@ abstract class OpenFeed implements Holder {
     }
   }
 
-  /** True if the client has taken what was sent, so that more may be sent. */
+  /**
+   * True if the stream is ready for another message. If so, the earlier messages stop counting
+   * against the memory budget. If not, the feed is marked as stalled.
+   */
   final boolean isTaken() {
     if (!caller.observer().isReady()) {
       if (!stalled) {
@@ -184,8 +200,8 @@ abstract class OpenFeed implements Holder {
       return false;
     }
     stalled = false;
-    all.onTaken(unsentBytes);
-    unsentBytes = 0;
+    all.onTaken(unreadBytes);
+    unreadBytes = 0;
     return true;
   }
 
@@ -201,7 +217,7 @@ abstract class OpenFeed implements Holder {
   final void send(WatchResponse response) {
     toldCopying = response.getCopying();
     int bytes = response.getSerializedSize();
-    unsentBytes += bytes;
+    unreadBytes += bytes;
     all.onSent(response.getChangesCount(), bytes);
     lastSentNanos = System.nanoTime();
     caller.send(response);
@@ -221,7 +237,7 @@ abstract class OpenFeed implements Holder {
     if (!ended) {
       ended = true;
       release();
-      all.onTaken(unsentBytes);
+      all.onTaken(unreadBytes);
       all.onEnded(this, heldBytes.get());
     }
   }

@@ -15,14 +15,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The client of one subscription. */
+/**
+ * The response stream of one watch call. One {@link OpenFeed} at a time sends on it: first a {@link
+ * Subscription} to this node's shards and, if this node cannot continue, a {@link ForwardedFeed}
+ * that resumes at the last cursor.
+ */
 final class WatchCaller implements Refusable {
   private final ServerCallStreamObserver<WatchResponse> observer;
   private final Timer timer;
   private final boolean isPlain;
   private final String principal = Principals.current();
 
-  /** The heap of the request, which the feeds' own budget takes over. */
+  /** The heap that the request uses. From here on it counts against the budget of the feeds. */
   final long requestBytes = RequestMemory.handOver();
 
   private final long arrivedNanos = System.nanoTime();
@@ -30,7 +34,7 @@ final class WatchCaller implements Refusable {
 
   private volatile @Nullable Predicate<FailureStatus> successor;
 
-  // Used by one sender at a time
+  // Used only by the feed that currently sends
   private @Nullable ByteString lastCursor;
 
   /**
@@ -43,7 +47,7 @@ final class WatchCaller implements Refusable {
     wakeups = new StreamWakeups(this.observer);
   }
 
-  /** True for a generated stub, which leaves the choice of a node to its connection. */
+  /** True if the caller is a generated gRPC stub, which cannot pick another node by itself. */
   boolean isPlain() {
     return isPlain;
   }
@@ -85,7 +89,10 @@ final class WatchCaller implements Refusable {
     return observer;
   }
 
-  /** Called before a sender's first message. */
+  /**
+   * Records the call's latency, unless an earlier feed has already sent a message. Each feed calls
+   * this before its first message.
+   */
   void onAccepted() {
     if (lastCursor == null) {
       timer.record(System.nanoTime() - arrivedNanos, TimeUnit.NANOSECONDS);

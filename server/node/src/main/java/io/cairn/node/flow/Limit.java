@@ -41,7 +41,7 @@ public enum Limit {
     return label;
   }
 
-  /** Returns an OVERLOADED that is counted under this limit when the node answers with it. */
+  /** Returns an OVERLOADED status that names this limit, so that the metrics can attribute it. */
   public FailureStatus refusal(String message) {
     return FailureStatus.ofRead(Failure.OVERLOADED, message).withMetadata(Map.of(KEY, name()));
   }

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The stream of a {@link PeerLink} for small, urgent messages. It has a TCP connection of its own,
- * because the socket buffer of the records can hold seconds of a thin link's traffic. The link
- * sends under its lock.
+ * because on a slow network a heartbeat could wait for seconds behind the log records in a shared
+ * socket buffer. The {@code PeerLink} holds its lock while it sends on this stream.
  */
 final class ControlStream implements ClientResponseObserver<PeerMessage, Hello> {
 

@@ -35,11 +35,18 @@ public final class DamagedShards {
   private final Shards shards;
   private final boolean isAlone;
 
-  /** The first damage of each shard. Changed under this object's lock, together with its note. */
+  /**
+   * The description of the first damage found in each shard. Changed under this object's lock,
+   * together with the shard's note: a file in its folder that records the damage across restarts.
+   */
   private final Map<Integer, String> found = new ConcurrentSkipListMap<>();
 
   private final Map<Integer, Repair> repairs = new ConcurrentSkipListMap<>();
-  private volatile boolean isKept;
+
+  /** True if a damaged replica keeps running here, because no other replica could serve better. */
+  private volatile boolean keepsDamagedReplica;
+
+  /** The shards that a split has created, and that cannot start because their data is not here. */
   private volatile List<ReplicaReconciler.Wait> waits = List.of();
 
   DamagedShards(Shards shards, boolean isAlone) {
@@ -57,13 +64,14 @@ public final class DamagedShards {
                     || cause instanceof CorruptRecordException);
   }
 
-  /** True if the failure is damage that another node can make up for. It then stops no node. */
+  /** True if the failure is damage that another node can repair, so this node need not stop. */
   boolean isReparable(Throwable failed) {
     return !isAlone && isCauseOf(failed);
   }
 
   /**
-   * Opens a shard. If its log is damaged only where the store has everything, that part is dropped.
+   * Opens a shard. If the damage in its log affects only records that the store has already
+   * applied, drops that part of the log and tries again.
    */
   RunningReplica openPastDamage(int shard, Supplier<RunningReplica> open) {
     try {
@@ -79,7 +87,10 @@ public final class DamagedShards {
     }
   }
 
-  /** True if a shard cannot be opened because of damage, so that the node can run without it. */
+  /**
+   * True if new or previously noted damage explains why the shard failed to open. The node then
+   * runs without the shard. Always false on a standalone node, which has the only copy.
+   */
   boolean explains(int shard, NodeStartException refused) {
     if (isAlone || (!isCauseOf(refused) && shards.engines().isOutOfSpace(shard, refused))) {
       return false;
@@ -92,11 +103,11 @@ public final class DamagedShards {
    * True if a client that meets damage here should ask again, because another replica takes over.
    */
   public boolean othersServe() {
-    return !isAlone && !isKept;
+    return !isAlone && !keepsDamagedReplica;
   }
 
   void isKept(boolean value) {
-    isKept = value;
+    keepsDamagedReplica = value;
   }
 
   void onWaits(List<ReplicaReconciler.Wait> now) {
@@ -115,7 +126,10 @@ public final class DamagedShards {
             .formatted(wait.shard(), wait.parent());
   }
 
-  /** Called when a new shard is about to lead with a log that ends before its split. */
+  /**
+   * Reports lost writes: this node is about to lead a shard that a split has created, but its log
+   * ends before the offset of the split.
+   */
   void onLedWithout(int shard, long logEndOffset, ShardKeys.Origin origin) {
     String sentence =
         ("Shard %s continues without some confirmed writes: this node had its log up to offset %s,"
@@ -145,7 +159,7 @@ public final class DamagedShards {
     }
   }
 
-  /** Returns true if the note is on disk. */
+  /** Records the damage on disk, or clears the note if it is null. Returns false on failure. */
   boolean note(int shard, @Nullable String damage) {
     try {
       shards.engines().noteDamage(shard, damage);
@@ -156,7 +170,7 @@ public final class DamagedShards {
     }
   }
 
-  /** Takes over what an earlier process has noted. */
+  /** Loads the damage that was noted on disk before the node restarted. */
   synchronized void recall(int shard) {
     try {
       String noted = shards.engines().damageOrNull(shard);
@@ -172,7 +186,7 @@ public final class DamagedShards {
   /** Called when a copy has replaced the shard's log and store. */
   synchronized void onReplaced(int shard) {
     String damage = found.remove(shard);
-    if (damage != null && isOfDisk(damage)) {
+    if (damage != null && isFileDamage(damage)) {
       String sentence = "Shard " + shard + " was damaged, and was copied anew: " + damage;
       LOG.warn("{}. Check the disk.", sentence);
       repairs.put(shard, new Repair(sentence + ". Check the disk.", System.nanoTime()));
@@ -180,8 +194,8 @@ public final class DamagedShards {
   }
 
   /**
-   * Called when all files of a shard were read. A read error may have passed, or the operator may
-   * have put sound files back.
+   * Clears a shard's damage if all its files have now been read without error. The read error may
+   * have been transient, or the operator may have restored intact files.
    */
   public synchronized void onVerified(Shard shard) {
     if (found.containsKey(shard.number()) && shard.isHeld() && shard.damageOrNull() == null) {
@@ -214,13 +228,13 @@ public final class DamagedShards {
     return problems;
   }
 
-  /** False for the reasons why a replica with sound files needs a copy. */
-  private static boolean isOfDisk(String damage) {
+  /** False if the replica needs a copy only because it has diverged or its store was deleted. */
+  private static boolean isFileDamage(String damage) {
     return !Set.of(DamagedReplica.DIVERGED, DamagedReplica.STORE_DELETED).contains(damage);
   }
 
   private static String state(String damage) {
-    return isOfDisk(damage) ? "is damaged" : "needs a copy";
+    return isFileDamage(damage) ? "is damaged" : "needs a copy";
   }
 
   private String outlook(int shard) {

@@ -40,8 +40,8 @@ public sealed interface WriteResult {
   record NotMet(long epoch, long offset) implements WriteResult {}
 
   /**
-   * Nothing was decided, because the key may have changed since the {@link KeyLookup} without a
-   * trace in the pending tail: repeat the lookup, and propose again.
+   * Nothing was decided, because the {@link KeyLookup} may be stale: a later write of the key may
+   * already have left the pending tail. Repeat the lookup, and propose again.
    */
   record LookAgain() implements WriteResult {}
 

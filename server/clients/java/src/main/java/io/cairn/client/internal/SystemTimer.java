@@ -18,7 +18,10 @@ public final class SystemTimer implements Timer {
     executor.allowCoreThreadTimeOut(true);
   }
 
-  /** Any caller may be the one that starts it, and must not lend it its class loader. */
+  /**
+   * Creates the timer's thread with a fixed context class loader. The thread would otherwise
+   * inherit the class loader of whichever caller starts it, and keep that loader alive.
+   */
   private static Thread newThread(Runnable work) {
     Thread thread = new Thread(work, "cairn-client-retry");
     thread.setDaemon(true);

@@ -21,7 +21,7 @@ final class CredentialFile {
   private byte[] contents;
 
   /**
-   * @param name the subject of a sentence about the file
+   * @param name how error messages refer to the file, such as "The token file"
    * @throws UncheckedIOException if the file cannot be read
    */
   CredentialFile(Path path, String name) {
@@ -30,7 +30,10 @@ final class CredentialFile {
     contents = read();
   }
 
-  /** Returns true if the contents are new. A pipe, or a file that is gone, keeps its contents. */
+  /**
+   * Reads the file again, and returns true if it has changed. If the path is a pipe or no longer
+   * exists, the previous contents are kept.
+   */
   boolean readAgain() {
     byte[] before = contents;
     if (Files.isRegularFile(path)) {
@@ -47,7 +50,8 @@ final class CredentialFile {
       }
       return bytes;
     } catch (IOException unreadable) {
-      // Its message has the path, which may be a token that was given by mistake.
+      // Drop the cause's message. It contains the path, and a user may have passed the secret token
+      // itself as the path by mistake.
       throw new UncheckedIOException(
           name + " does not exist or cannot be read.",
           new IOException(unreadable.getClass().getSimpleName()));
