@@ -5,9 +5,10 @@ package io.cairn.replication.core;
  * relations between them are checked when the class is loaded.
  *
  * @param failureTicks the silence after which a process counts as failed
- * @param hintTicks the shorter timeout for a process that another node cannot reach
- * @param planTicks the time between two plans of placement. Its waits are multiples of this, so
- *     that the simulator can shorten them all together.
+ * @param hintTicks the shorter timeout for a process that another node has reported as unreachable.
+ *     Such a report is called a hint.
+ * @param planTicks the time between two placement plans. The waiting periods of placement are
+ *     multiples of this, so that the simulator can shorten them all together.
  */
 public record Timeouts(int failureTicks, int hintTicks, int planTicks) {
   public static final int TICK_MILLIS = 50;
@@ -32,8 +33,8 @@ public record Timeouts(int failureTicks, int hintTicks, int planTicks) {
   public static final int BEHIND_TICKS = 2 * SECOND;
 
   /**
-   * For this long after a controller has announced itself, a node believes that rather than its own
-   * Raft member.
+   * For this long after a controller has announced itself, a node believes the announcement rather
+   * than its own Raft member.
    */
   public static final int GOSSIP_TICKS = 2 * SECOND;
 
@@ -79,12 +80,15 @@ public record Timeouts(int failureTicks, int hintTicks, int planTicks) {
    */
   public static final int CONTACT_GRACE_TICKS = 2 * SECOND;
 
-  /** A replica that has had all committed writes within this time keeps up with its leader. */
+  /**
+   * A replica counts as keeping up with its leader if it has had all committed writes at some
+   * moment within this time.
+   */
   public static final int FRESH_TICKS = 20 * SECOND;
 
-  // Rest
+  // Idle shards and nodes, which are said to rest
 
-  /** An unused shard slows its rounds down to this period. */
+  /** An idle shard slows its heartbeat rounds down to this period. */
   public static final int SHARD_REST_TICKS = 5 * SECOND;
 
   /** A node without work or news for this long slows its timers down. */
@@ -98,7 +102,10 @@ public record Timeouts(int failureTicks, int hintTicks, int planTicks) {
 
   // Upgrades
 
-  /** The time in which an operator can still go back to the older version. */
+  /**
+   * The delay between an upgrade and the automatic rise of the feature level. Until then, an
+   * operator can still go back to the older version.
+   */
   public static final int LEVEL_RISE_TICKS = 24 * 3_600 * SECOND;
 
   /** A proposal to raise the feature level is repeated if it has had no effect by then. */
@@ -112,7 +119,10 @@ public record Timeouts(int failureTicks, int hintTicks, int planTicks) {
   /** The default of {@code merge-after}. */
   public static final int MERGE_AFTER_TICKS = 3_600 * SECOND;
 
-  /** A change feed's copy counts as advancing, and so prevents merges, this long after a report. */
+  /**
+   * For this long after a node has reported that a change feed is copying a shard, the copy counts
+   * as advancing, and so prevents merges.
+   */
   public static final int FEED_COPY_TICKS = 5 * SECOND;
 
   private static final int SETTLE_PLANS = 10;
@@ -156,7 +166,10 @@ public record Timeouts(int failureTicks, int hintTicks, int planTicks) {
     return ticks * TICK_MILLIS * 1_000_000;
   }
 
-  /** Returns how long a controller counts as heard, which outlasts its failover. */
+  /**
+   * Returns how long after the controller's last heartbeat a node still counts as in contact with
+   * it. This outlasts a failover of the controller.
+   */
   public static int controllerHeardTicks(int failureTicks) {
     return Math.max(3 * SECOND, 3 * failureTicks);
   }

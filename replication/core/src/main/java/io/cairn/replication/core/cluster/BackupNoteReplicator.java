@@ -12,14 +12,14 @@ import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /**
- * Replicates the cluster's backup notes (the last restore point, and unfinished restores) to all
- * nodes, and decides when a node may rely on them. A request first collects the notes of the other
- * nodes, and then sends its change to all. Both rounds need a majority of the members. A node that
- * was down catches up through a periodic exchange.
+ * Replicates the cluster's <i>backup notes</i> to all nodes, and decides when a node may rely on
+ * them. The notes record the last restore point and the unfinished restores. A request to change
+ * them first collects the notes of the other nodes, and then sends its change to all. Both rounds
+ * need a majority of the members. A node that was down catches up through a periodic exchange.
  *
- * <p>The note of a restore is also its lease. A node honours it only for a short time after it has
- * gathered the notes of a majority. So a revoked lease is dead once all nodes have the new note, or
- * that time has passed.
+ * <p>The note of a restore is also its lease. A node honours the lease only for a short time after
+ * it has gathered the notes of a majority. So a revoked lease is dead once all nodes have the new
+ * note, or that time has passed.
  *
  * <p>Used by the thread of its timer, except for {@link #isTrusted}.
  */
@@ -37,13 +37,14 @@ public final class BackupNoteReplicator {
   private static final int REVOCATION_MILLIS =
       (int) TimeUnit.NANOSECONDS.toMillis(TRUST_NANOS * 9 / 8);
 
-  /** The node's calls. */
+  /** The network call that the node provides. */
   @FunctionalInterface
   public interface Host {
     /**
      * Sends this node's notes to another node, and merges those of its answer.
      *
-     * @param needsDisk true if only a node that has saved the notes counts
+     * @param needsDisk true if the other node counts towards a majority only once it has saved the
+     *     notes
      * @param then gets true if the node counts
      */
     void exchange(int nodeId, boolean needsDisk, Consumer<Boolean> then);
@@ -54,9 +55,14 @@ public final class BackupNoteReplicator {
   private final LongSupplier clockNanos;
   private final Scheduler timer;
   private final Host host;
+
+  /** True while a background round that {@link #isTrusted} has started is under way. */
   private final AtomicBoolean isRefreshing = new AtomicBoolean();
+
+  /** This node honours the leases in its notes until this time. */
   private volatile long trustedUntilNanos;
-  private int turn;
+
+  private int nextPeerIndex;
 
   public BackupNoteReplicator(
       int self, QuorumView quorum, LongSupplier clockNanos, Scheduler timer, Host host) {
@@ -69,8 +75,8 @@ public final class BackupNoteReplicator {
   }
 
   /**
-   * True if a lease that the notes show from now on is surely held. Never waits: notes that are
-   * getting old are refreshed in the background.
+   * True if this node's notes are recent enough that any lease which they show from now on is
+   * certainly still held. Never waits: notes that are getting old are refreshed in the background.
    */
   public boolean isTrusted() {
     long leftNanos = trustedUntilNanos - clockNanos.getAsLong();
@@ -95,10 +101,11 @@ public final class BackupNoteReplicator {
     new Round(then, otherwise).begin(isSavedHere, true);
   }
 
+  /** Exchanges the notes with one other node, taking the nodes in turn. */
   public void exchangeWithNext(Runnable then) {
     List<Integer> others = others();
     if (!others.isEmpty()) {
-      host.exchange(others.get(Math.floorMod(turn++, others.size())), false, _ -> then.run());
+      host.exchange(others.get(Math.floorMod(nextPeerIndex++, others.size())), false, _ -> then.run());
     }
   }
 
@@ -115,7 +122,7 @@ public final class BackupNoteReplicator {
     private final IntConsumer then;
     private final Runnable otherwise;
     private boolean hasMajority;
-    private int silent;
+    private int unanswered;
     private boolean hasMissedAny;
     private boolean hasEnded;
 
@@ -126,7 +133,7 @@ public final class BackupNoteReplicator {
 
     void begin(boolean countsItself, boolean needsDisk) {
       List<Integer> others = others();
-      silent = others.size() + 1;
+      unanswered = others.size() + 1;
       MemberPoll poll = new MemberPoll(Set.copyOf(quorum.memberIds()), this::onMajority, this::end);
       others.forEach(
           nodeId -> host.exchange(nodeId, needsDisk, counts -> onAnswer(poll, nodeId, counts)));
@@ -136,7 +143,7 @@ public final class BackupNoteReplicator {
     private void onAnswer(MemberPoll poll, int nodeId, boolean counts) {
       hasMissedAny |= !counts;
       poll.onVote(nodeId, counts);
-      if (--silent == 0) {
+      if (--unanswered == 0) {
         end();
       }
     }
@@ -155,7 +162,7 @@ public final class BackupNoteReplicator {
       }
       hasEnded = true;
       if (hasMajority) {
-        then.accept(silent == 0 && !hasMissedAny ? 0 : REVOCATION_MILLIS);
+        then.accept(unanswered == 0 && !hasMissedAny ? 0 : REVOCATION_MILLIS);
       } else {
         otherwise.run();
       }

@@ -10,8 +10,9 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the other nodes' wall clocks for the {@link ClusterClock}. One thread calls it, but the
- * answers may arrive on any.
+ * Polls the other nodes' wall clocks and passes the readings to the {@link ClusterClock}. It also
+ * tells a starting node when it has enough readings to trust the cluster's time ({@link
+ * #isSettled}). One thread calls it, but the answers may arrive on any thread.
  */
 public final class ClockExchange {
   /** The period of {@link #askAll}. */
@@ -19,10 +20,10 @@ public final class ClockExchange {
 
   private static final long TIMEOUT_MILLIS = 5_000;
 
-  /** How long a start waits for more clocks, once the metadata quorum works. */
+  /** How long a starting node waits for more readings, once the metadata quorum works. */
   private static final long PATIENCE_MILLIS = 5_000;
 
-  /** The node's calls. */
+  /** The network call that the node provides. */
   @FunctionalInterface
   public interface Host {
     /** Asks a node for its wall clock in milliseconds, and calls one of the two callbacks. */
@@ -34,10 +35,15 @@ public final class ClockExchange {
   private final List<Integer> members;
   private final QuorumView quorum;
   private final Host host;
-  private final Set<Integer> asked = new ConcurrentSkipListSet<>();
+
+  /** The nodes with an outstanding request. Each gets one request at a time. */
+  private final Set<Integer> inFlight = new ConcurrentSkipListSet<>();
+
+  /** The nodes that have answered at least once, and this node. */
   private final Set<Integer> answered = new ConcurrentSkipListSet<>();
 
-  private @Nullable Long patientUntilMillis;
+  /** When {@link #isSettled} stops waiting for more answers; null while there is no controller. */
+  private @Nullable Long waitDeadlineMillis;
 
   /**
    * @param members the configured members of the metadata quorum
@@ -60,7 +66,8 @@ public final class ClockExchange {
 
   /**
    * True if the shards may start their clocks: a majority of the members has answered, and no
-   * further answer is needed to break a tie. Asks those that have not answered yet.
+   * further answer is needed to break a tie. Also true once it has waited for {@link
+   * #PATIENCE_MILLIS} with a working metadata quorum. Asks the nodes that have not answered yet.
    */
   public boolean isSettled() {
     askNewNodes();
@@ -69,13 +76,13 @@ public final class ClockExchange {
       return true;
     }
     if (quorum.controllerOrNone() == NodeMetadata.NONE) {
-      patientUntilMillis = null;
+      waitDeadlineMillis = null;
       return false;
     }
-    if (patientUntilMillis == null) {
-      patientUntilMillis = clock.monotonicMillis.getAsLong() + PATIENCE_MILLIS;
+    if (waitDeadlineMillis == null) {
+      waitDeadlineMillis = clock.monotonicMillis.getAsLong() + PATIENCE_MILLIS;
     }
-    return clock.monotonicMillis.getAsLong() - patientUntilMillis >= 0;
+    return clock.monotonicMillis.getAsLong() - waitDeadlineMillis >= 0;
   }
 
   /** Asks the nodes that have not answered yet, so that they vote before a shard gets a leader. */
@@ -91,7 +98,7 @@ public final class ClockExchange {
   }
 
   private void ask(int nodeId) {
-    if (!asked.add(nodeId)) {
+    if (!inFlight.add(nodeId)) {
       return;
     }
     long askedMillis = clock.monotonicMillis.getAsLong();
@@ -101,8 +108,8 @@ public final class ClockExchange {
         wallMillis -> {
           clock.onAnswer(nodeId, wallMillis, askedMillis);
           answered.add(nodeId);
-          asked.remove(nodeId);
+          inFlight.remove(nodeId);
         },
-        () -> asked.remove(nodeId));
+        () -> inFlight.remove(nodeId));
   }
 }

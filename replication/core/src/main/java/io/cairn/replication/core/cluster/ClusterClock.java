@@ -9,12 +9,14 @@ import java.util.TreeMap;
 import java.util.function.LongSupplier;
 
 /**
- * The time of day as most nodes have it: the median of their wall clocks. It dates the log's
- * records, and tells a restarted shard how long it was down, so one wrong clock expires no keys.
- * While the clocks agree, it is this node's own.
+ * The time of day as most nodes have it: the median of their wall clocks. It provides the
+ * timestamps of log records, and tells a restarted shard how long it was down. Because it is a
+ * median, one wrong clock expires no keys. While the clocks agree, it equals this node's own clock.
  *
- * <p>A reading of another clock was taken at some moment of a round trip, and counts as the value
- * closest to this node's clock. So delays and pauses can hide a small skew, but never invent one.
+ * <p>{@link ClockExchange} supplies readings of the other clocks, and each clock is one
+ * <i>vote</i>. A reading was taken at an unknown moment of a round trip, so it allows a range of
+ * values. Of those, the value closest to this node's clock counts. So delays and pauses can hide a
+ * small skew, but never invent one.
  *
  * <p>Thread-safe. Reading the time never waits.
  */
@@ -34,6 +36,8 @@ public final class ClusterClock {
   private record Reading(long wallMillis, long askedMillis, long answeredMillis) {}
 
   /**
+   * The median of the clocks, as a correction to this node's wall clock.
+   *
    * @param baseMillis this node's wall clock minus its monotonic clock
    * @param earliestShiftMillis the lower median minus this node's wall clock
    * @param latestShiftMillis likewise the upper median, which differs only if the vote is tied
@@ -80,20 +84,20 @@ public final class ClusterClock {
    */
   synchronized void onAnswer(int nodeId, long theirWallMillis, long askedMillis) {
     readings.put(nodeId, new Reading(theirWallMillis, askedMillis, monotonicMillis.getAsLong()));
-    count();
+    recomputeMedian();
   }
 
   /** Forgets the nodes that have left the cluster, and notices if this node's clock was set. */
   synchronized void onNodes(Collection<Integer> others) {
     readings.keySet().retainAll(others);
-    count();
+    recomputeMedian();
   }
 
-  private void count() {
+  private void recomputeMedian() {
     long before = monotonicMillis.getAsLong();
     long base = wallMillis.getAsLong() - before;
     if (monotonicMillis.getAsLong() - before > TOLERANCE_MILLIS / 10) {
-      count(); // the process was paused between the two clocks
+      recomputeMedian(); // the process was paused between the two clocks
       return;
     }
     List<Long> shifts = new ArrayList<>(List.of(0L));
@@ -102,16 +106,19 @@ public final class ClusterClock {
     vote =
         new Vote(
             base,
-            steady(vote.earliestShiftMillis, shifts.get((shifts.size() - 1) / 2)),
-            steady(vote.latestShiftMillis, shifts.get(shifts.size() / 2)));
+            withoutJitter(vote.earliestShiftMillis, shifts.get((shifts.size() - 1) / 2)),
+            withoutJitter(vote.latestShiftMillis, shifts.get(shifts.size() / 2)));
   }
 
   /** Suppresses jitter, because every step of the time costs a record in each shard's log. */
-  private static long steady(long before, long now) {
+  private static long withoutJitter(long before, long now) {
     return Math.abs(now - before) > TOLERANCE_MILLIS ? now : before;
   }
 
-  /** Returns how far the other clock is ahead at least; negative if it is behind. */
+  /**
+   * Returns the smallest skew that the reading proves: positive if the other clock is ahead,
+   * negative if it is behind.
+   */
   private long aheadMillis(Reading reading, long baseMillis) {
     long drift = ageMillis(reading) / DRIFT_PARTS;
     long least = reading.wallMillis - (baseMillis + reading.answeredMillis) - drift;

@@ -22,7 +22,8 @@ public final class ClusterMember {
    *
    * @param members the configured members of the metadata quorum; empty for a standalone node
    * @param firstStarts as in a {@link Heartbeat}
-   * @param gathersLeaders false to keep the leaders spread while this node is the controller
+   * @param gathersLeaders true to let placement move all leaders to one node under load; false to
+   *     keep the leaders spread while this node is the controller
    */
   public record Setup(
       ProcessId self,
@@ -143,7 +144,8 @@ public final class ClusterMember {
   }
 
   /**
-   * Proposes the ISR that a leader on this node asks for, unless the network may be the cause.
+   * Proposes the ISR that a leader on this node asks for. The proposal is first amended to keep the
+   * followers whose lag may be the fault of the leader's own network links.
    *
    * @param change null withdraws the shard's waiting proposal
    */

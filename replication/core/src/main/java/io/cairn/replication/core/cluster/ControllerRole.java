@@ -21,10 +21,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * This node in the role of the controller, which decides which nodes have failed, creates the first
- * shards, and raises the feature level after an upgrade. Every node tracks the heartbeats that it
- * receives, so that it can take over, but decides only while it is the controller.
+ * shards, places replicas and leaders ({@link PlacementRole}), and raises the feature level after
+ * an upgrade. Every node tracks the heartbeats that it receives, so that it can take over, but
+ * decides only while it is the controller.
  *
- * <p>Only one thread may use it.
+ * <p>{@link ClusterMember} drives it. Its decisions are metadata changes, which it proposes through
+ * the {@link ControllerHost}. Only one thread may use it.
  */
 public final class ControllerRole {
   private final int self;
@@ -33,17 +35,21 @@ public final class ControllerRole {
   private final MetadataGossip gossip;
   private final ControllerHost host;
   private final FailureDetector detector;
-  private final ControllerMonitor watch;
+  private final ControllerMonitor controllerMonitor;
   private final PlacementRole placement;
   private final FeatureLevelUpgrade levelRise =
       new FeatureLevelUpgrade(Timeouts.LEVEL_RISE_TICKS, Timeouts.LEVEL_AGAIN_TICKS);
   private volatile long ticksUntilLevelRises = FeatureLevelUpgrade.NEVER; // read by any thread
+
+  /** By node and shard, the log ends that were reported before the first shards were created. */
   private final Map<Integer, Map<Integer, LogEnd>> logEnds = new TreeMap<>();
+
+  /** By node, the start keys that it proposes for the first shards. */
   private final Map<Integer, List<Key>> firstStarts = new TreeMap<>();
 
   private ClusterMetadata metadata = ClusterMetadata.empty();
   private boolean wasController;
-  private boolean creating;
+  private boolean isCreatingShards;
 
   /** The ticks until this node may campaign again for the same reason. */
   private int campaignTicks;
@@ -65,14 +71,14 @@ public final class ControllerRole {
     this.gossip = gossip;
     this.host = host;
     detector = new FailureDetector(timeouts.failureTicks(), timeouts.hintTicks());
-    watch = new ControllerMonitor(self, timeouts.failureTicks());
+    controllerMonitor = new ControllerMonitor(self, timeouts.failureTicks());
     placement = new PlacementRole(timeouts, gathersLeaders, host::info);
   }
 
   public void onMetadata(ClusterMetadata newer) {
     metadata = newer;
     detector.onMetadata(newer);
-    watch.onPatience(newer.patience());
+    controllerMonitor.onPatience(newer.patience());
     levelRise.onMetadata(newer);
   }
 
@@ -101,7 +107,7 @@ public final class ControllerRole {
       return;
     }
     onReport(from, heartbeat);
-    watch.onHeartbeat(from.nodeId());
+    controllerMonitor.onHeartbeat(from.nodeId());
     for (ProcessId suspect : heartbeat.suspects()) {
       onHint(from.nodeId(), suspect);
     }
@@ -111,7 +117,7 @@ public final class ControllerRole {
   /** See {@link FailureDetector#onSignOfLife}. */
   void onSignOfLife(ProcessId from) {
     if (detector.onSignOfLife(from)) {
-      watch.onHeartbeat(from.nodeId());
+      controllerMonitor.onHeartbeat(from.nodeId());
     }
   }
 
@@ -158,7 +164,7 @@ public final class ControllerRole {
    */
   int lostControllerOrNone(int elapsedTicks) {
     int controller = gossip.controllerOrNone();
-    return watch.isLost(controller, elapsedTicks) ? controller : NodeMetadata.NONE;
+    return controllerMonitor.isLost(controller, elapsedTicks) ? controller : NodeMetadata.NONE;
   }
 
   /**
@@ -239,7 +245,7 @@ public final class ControllerRole {
   }
 
   private void maybeCreateShards() {
-    if (creating || !metadata.shards().isEmpty()) {
+    if (isCreatingShards || !metadata.shards().isEmpty()) {
       return;
     }
     for (int member : members) {
@@ -247,7 +253,7 @@ public final class ControllerRole {
         return;
       }
     }
-    creating = true;
+    isCreatingShards = true;
     ReplicaChange.CreateShards change;
     try {
       change = InitialShards.create(members, self, logEnds, firstStarts);
@@ -258,7 +264,7 @@ public final class ControllerRole {
     host.propose(
         change,
         result -> {
-          creating = false;
+          isCreatingShards = false;
           if (result instanceof ChangeResult.Refused refused) {
             host.warn("The cluster's shards cannot be created: " + refused.sentence());
           }

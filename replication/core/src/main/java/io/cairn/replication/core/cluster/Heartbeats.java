@@ -14,8 +14,13 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The heartbeats between this process and the others. A {@link Heartbeat} shows that its sender is
- * alive, and names the processes that the sender cannot reach.
+ * Builds and sends this process's heartbeats for {@link ClusterMember}, and passes those that
+ * arrive to the {@link ControllerRole}. A {@link Heartbeat} shows that its sender is alive, and
+ * names the processes that the sender cannot reach.
+ *
+ * <p>It also sends the metadata to nodes that may not get it through Raft. The controller attaches
+ * it to its heartbeats for <i>laggards</i>, the nodes that have a sick disk or stay behind. Any
+ * node relays it to a node that is cut off.
  */
 final class Heartbeats {
 
@@ -33,15 +38,21 @@ final class Heartbeats {
   private final List<ProcessId> suspects = new ArrayList<>();
 
   /** For each node that needs {@link MetadataGossip}, the version of the metadata that it knows. */
-  private final Map<Integer, Long> knownToLaggards = new TreeMap<>();
+  private final Map<Integer, Long> laggardVersions = new TreeMap<>();
 
+  /** By node, the number of consecutive heartbeats in which it has reported outdated metadata. */
   private final Map<Integer, Integer> heartbeatsBehind = new TreeMap<>();
 
-  /** The nodes to which the metadata was relayed in this period of the heartbeats to all. */
+  /**
+   * The nodes to which the metadata was relayed since the last heartbeat to all members. This
+   * limits the rate of relaying.
+   */
   private final Set<Integer> relayed = new TreeSet<>();
 
   private boolean diskFull;
   private int ticksUntilDue;
+
+  /** The ticks until a heartbeat goes to all members, and not only to the controller. */
   private int ticksUntilDueToAll;
 
   Heartbeats(
@@ -75,7 +86,7 @@ final class Heartbeats {
     if (!suspects.contains(process)) {
       suspects.add(process);
     }
-    knownToLaggards.remove(process.nodeId());
+    laggardVersions.remove(process.nodeId());
     controllerRole.onHint(self.nodeId(), process);
   }
 
@@ -128,7 +139,7 @@ final class Heartbeats {
     listeners.remove(self.nodeId());
     listeners.remove(NodeMetadata.NONE);
     for (int listener : listeners) {
-      Long known = knownToLaggards.get(listener);
+      Long known = laggardVersions.get(listener);
       if (known != null && gossip.isController()) {
         host.sendGossip(listener, heartbeat, metadata.version() > known ? metadata : null);
       } else {
@@ -143,9 +154,9 @@ final class Heartbeats {
       maybeRelay(from, heartbeat.knownVersion());
     }
     if (heartbeat.disk().sick() || staysBehind(from.nodeId(), heartbeat)) {
-      knownToLaggards.put(from.nodeId(), heartbeat.knownVersion());
+      laggardVersions.put(from.nodeId(), heartbeat.knownVersion());
     } else {
-      knownToLaggards.remove(from.nodeId());
+      laggardVersions.remove(from.nodeId());
     }
     controllerRole.onHeartbeat(from, heartbeat);
   }

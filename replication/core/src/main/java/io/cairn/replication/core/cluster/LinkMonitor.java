@@ -21,8 +21,12 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Probes this node's links, exchanges the reports with the other nodes, and passes all of them to
- * {@link StandAsidePolicy}.
+ * Monitors the network for {@link ClusterMember}. It probes the links from this node to its peers
+ * and their client ports, and exchanges {@link LinkReport}s with the other nodes. It passes all
+ * reports to {@link StandAsidePolicy}, which decides which nodes are at fault, and publishes the
+ * result as a {@link LinkStatus}.
+ *
+ * <p>Not thread-safe, except for {@link #status}.
  */
 final class LinkMonitor {
 
@@ -39,14 +43,20 @@ final class LinkMonitor {
   private final LinkHost network;
   private final StallMeter stallMeter = new StallMeter();
 
-  /** By node, the registered process, if the last report has come from another one. */
+  /**
+   * By node, the registered process that a restart has replaced: the node's last report came from a
+   * process that has not registered yet.
+   */
   private final Map<Integer, ProcessId> superseded = new TreeMap<>();
 
-  private LinkReport sent =
+  private LinkReport lastSentReport =
       new LinkReport(List.of(), true, LinkReport.Distant.UNSET, 0, Stalls.NONE);
   private long sentBytesPerSecond;
   private Stalls stalls = Stalls.NONE;
+
+  /** The time in ticks. The fields that end in "At" or "Until" are in the same unit. */
   private long now;
+
   private long tickedNanos;
 
   /** The longest delay of a tick since the last probe. */
@@ -134,13 +144,13 @@ final class LinkMonitor {
     sentBytesPerSecond += Math.floorDiv(1_000 * network.takeSentBytes() - expected, RATE_MILLIS);
 
     LinkReport own = measure();
-    boolean hasNews = own.hasNewsSince(sent);
+    boolean hasNews = own.hasNewsSince(lastSentReport);
     if (hasNews) {
       idleDetector.disturb();
     }
     if (hasNews || now - reportedAt >= Timeouts.REPORT_TICKS) {
       reportedAt = now;
-      sent = own;
+      lastSentReport = own;
       network.probe(own, !idleDetector.isResting());
     } else if (!idleDetector.isResting()) {
       network.probe(null, true);
@@ -170,7 +180,7 @@ final class LinkMonitor {
       return;
     }
     List<LinkReport.Link> reached =
-        sent.links().stream().filter(link -> link.state() != LinkReport.State.UNREACHABLE).toList();
+        lastSentReport.links().stream().filter(link -> link.state() != LinkReport.State.UNREACHABLE).toList();
     long roundTripMillis =
         reached.stream().mapToLong(link -> link.roundTripMicros() / 1_000).max().orElse(0);
     if (network.maybeCheckClientPorts(
@@ -185,6 +195,7 @@ final class LinkMonitor {
     return node == null || network.isReplaced(node.process()) ? "" : node.clientAddress();
   }
 
+  /** Builds this node's current report, and passes it to the policy's view of the links. */
   private LinkReport measure() {
     LinkView view = standAside.view();
     Set<Integer> unreached = view.isVoter(self) ? quorum.unreachedMembers() : Set.of();
@@ -209,6 +220,7 @@ final class LinkMonitor {
     return agreed.isEmpty() ? setup.members() : agreed;
   }
 
+  /** Updates {@link #status}, and logs the nodes that begin or cease to stand aside. */
   private void publish(LinkReport own, List<Integer> members, ClusterMetadata metadata) {
     LinkView view = standAside.view();
     Map<Integer, StandAsidePolicy.Reason> aside = new TreeMap<>();
@@ -223,7 +235,7 @@ final class LinkMonitor {
               "Node "
                   + nodeId
                   + " stands aside, because "
-                  + words(reason, view.reports().get(nodeId)));
+                  + describe(reason, view.reports().get(nodeId)));
         }
       } else if (reason == null && before != null) {
         host.info("Node " + nodeId + " may take part again");
@@ -268,7 +280,7 @@ final class LinkMonitor {
             && !node.process().equals(superseded.get(node.nodeId()));
   }
 
-  private static String figures(LinkReport report) {
+  private static String describeLinks(LinkReport report) {
     return report.links().stream()
         .map(link ->
             "node "
@@ -281,11 +293,11 @@ final class LinkMonitor {
         .collect(Collectors.joining("; ", " (", ")"));
   }
 
-  private static String words(StandAsidePolicy.Reason reason, @Nullable LinkReport report) {
+  private static String describe(StandAsidePolicy.Reason reason, @Nullable LinkReport report) {
     return switch (reason) {
       case BROKEN_LINK -> "one of its links is broken, or was a moment ago";
       case SLOW_LINK ->
-          "one of its links is slow or loses packets" + (report == null ? "" : figures(report));
+          "one of its links is slow or loses packets" + (report == null ? "" : describeLinks(report));
       case SICK_DISK -> "its disk is sick";
     };
   }

@@ -26,36 +26,62 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * The controller's part in {@link Placement}: collects what the nodes report, tracks how long nodes
- * have been down, and asks it for a plan once a second.
+ * Keeps the state for the stateless {@link Placement}, on behalf of the {@link ControllerRole}. It
+ * collects what the nodes report in their heartbeats, and tracks how long nodes have been down,
+ * shards have been unused, and leaders have led. Once a second it turns that into {@link
+ * Placement.Facts}, and returns the planned changes for the controller to propose.
+ *
+ * <p>Times are in ticks. Not thread-safe, except for {@link #plan}.
  */
 final class PlacementRole {
   /**
-   * @param isChosen true if it took over from a healthy leader, and not by a plan
+   * A shard's current leader and epoch, and the tick at which this role first saw that epoch.
+   *
+   * @param isChosen true if an operator has presumably chosen the leader: it took over from a
+   *     healthy leader, and not by a plan
    */
   private record Led(int leader, long epoch, long sinceTick, boolean isChosen) {}
 
   /**
+   * A leader transfer that placement has planned.
+   *
    * @param choices the nodes that could lead the shard when the transfer was planned
    */
   private record Transferred(int target, long atTick, List<Integer> choices) {}
 
+  /** Extends {@link Timeouts#balancedTicks} from two minutes to a day; see {@link #pinsLeader}. */
   private static final long CALM_FACTOR = 720;
 
   private final Timeouts timeouts;
   private final boolean gathersLeaders;
   private final Consumer<String> log;
+
+  // The newest reports, by node id or shard number. Placement.Facts explains them.
   private final Map<Integer, Placement.Disk> disks = new TreeMap<>();
   private final Map<Integer, Placement.ShardUsage> shards = new TreeMap<>();
   private final Set<Integer> busy = new TreeSet<>();
+
+  /** The nodes that use nearly all the CPU time or disk time that they can get. */
   private final Set<Integer> saturated = new TreeSet<>();
+
+  /** The nodes at another site. */
   private final Set<Integer> distant = new TreeSet<>();
-  private LeaderColocation gathering;
+
+  private LeaderColocation colocation;
+
+  /**
+   * The nodes that get no leaders: their disk is full, or {@link #avoidAsLeader} has named them.
+   */
   private final Set<Integer> full = new TreeSet<>();
+
+  /** By node, the tick since which it has counted as failed. */
   private final Map<Integer, Long> awaySince = new TreeMap<>();
 
-  /** For each node that stands aside, the commits that it has to reach next, by shard. */
-  private final Map<Integer, Map<Integer, Placement.ShardUsage>> targets = new TreeMap<>();
+  /**
+   * For each node that stands aside, the committed offsets that it has to reach next, by shard; see
+   * {@link #onFollowing}.
+   */
+  private final Map<Integer, Map<Integer, Placement.ShardUsage>> catchUpTargets = new TreeMap<>();
 
   private final Map<Integer, Led> leaders = new TreeMap<>();
 
@@ -82,6 +108,8 @@ final class PlacementRole {
 
   private long now;
   private long lastPlan;
+
+  /** The last tick at which a node failed or a new shard appeared. */
   private long disturbedAt;
 
   /** The number of unanswered proposals. No new plan is made until their outcome is known. */
@@ -93,7 +121,7 @@ final class PlacementRole {
     this.timeouts = timeouts;
     this.gathersLeaders = gathersLeaders;
     this.log = log;
-    gathering = new LeaderColocation(timeouts);
+    colocation = new LeaderColocation(timeouts);
   }
 
   /** Returns the last plan, for its obstacles; an empty one unless this node is the controller. */
@@ -107,12 +135,12 @@ final class PlacementRole {
     shards.clear();
     busy.clear();
     saturated.clear();
-    gathering = new LeaderColocation(timeouts);
+    colocation = new LeaderColocation(timeouts);
     planned.clear();
     lastPlan = now;
     full.clear();
     awaySince.clear();
-    targets.clear();
+    catchUpTargets.clear();
     leaders.clear();
     unusedSince.clear();
     repaired.clear();
@@ -126,9 +154,9 @@ final class PlacementRole {
     disks.put(nodeId, heartbeat.usage().disk());
     running.put(
         nodeId, heartbeat.logEnds().stream().map(LogEnd::shard).collect(Collectors.toSet()));
-    note(full, nodeId, heartbeat.diskFull());
-    note(busy, nodeId, heartbeat.usage().busy());
-    note(saturated, nodeId, heartbeat.usage().saturated());
+    setMembership(full, nodeId, heartbeat.diskFull());
+    setMembership(busy, nodeId, heartbeat.usage().busy());
+    setMembership(saturated, nodeId, heartbeat.usage().saturated());
     heartbeat.usage().copied().forEach(shard -> copiedAt.put(shard, now));
     heartbeat
         .usage()
@@ -147,11 +175,11 @@ final class PlacementRole {
   }
 
   /**
-   * Leaders do not gather in a cluster over several sites, because they might leave the clients'
-   * site.
+   * Records whether a node is at another site. Leaders are not moved to one node in a cluster that
+   * spans several sites, because they might leave the clients' site.
    */
   void onSite(int nodeId, boolean isDistant) {
-    note(distant, nodeId, isDistant);
+    setMembership(distant, nodeId, isDistant);
   }
 
   /** Gives the node no leaders and no replicas, until its next report. */
@@ -166,16 +194,16 @@ final class PlacementRole {
   }
 
   /**
-   * Notes the log ends of a node that stands aside because of its links. Its absence begins anew
-   * each time that it has caught up with an earlier moment, so a node that keeps up is not
-   * replaced. That does not hold for a learner: it cannot enter the ISR, and its move would block
-   * other moves for as long as it is not cancelled.
+   * Handles the log ends of a node that stands aside because of its links. Each time that its logs
+   * reach the offsets that were committed at an earlier moment, its entry in {@link #awaySince}
+   * restarts, so a node that keeps up is not replaced. That does not hold for a learner: it cannot
+   * enter the ISR, and its move would block other moves for as long as it is not cancelled.
    */
   void onFollowing(int nodeId, List<LogEnd> ends, ClusterMetadata metadata) {
     Map<Integer, Long> reached = new TreeMap<>();
     ends.forEach(end -> reached.put(end.shard(), end.durableEndOffset()));
     Map<Integer, Placement.ShardUsage> target =
-        targets.computeIfAbsent(nodeId, id -> Map.copyOf(shards));
+        catchUpTargets.computeIfAbsent(nodeId, id -> Map.copyOf(shards));
     for (ShardMetadata shard : metadata.shards().values()) {
       Placement.ShardUsage led = target.get(shard.shard());
       boolean isBehind = led != null && reached.getOrDefault(shard.shard(), 0L) < led.committed();
@@ -183,12 +211,12 @@ final class PlacementRole {
         return;
       }
     }
-    targets.remove(nodeId);
+    catchUpTargets.remove(nodeId);
     awaySince.replace(nodeId, now);
   }
 
-  private static void note(Set<Integer> nodes, int nodeId, boolean isOne) {
-    if (isOne) {
+  private static void setMembership(Set<Integer> nodes, int nodeId, boolean isMember) {
+    if (isMember) {
       nodes.add(nodeId);
     } else {
       nodes.remove(nodeId);
@@ -198,7 +226,7 @@ final class PlacementRole {
   /** Advances the time and returns the changes to propose. Called only on the controller. */
   List<MetadataChange> tick(int elapsedTicks, ClusterMetadata metadata) {
     now += elapsedTicks;
-    note(metadata);
+    trackNodesAndLeaders(metadata);
     List<Integer> living = metadata.nodes().keySet().stream().filter(metadata::isAlive).toList();
     if (now - lastPlan < timeouts.planTicks()
         || unanswered > 0
@@ -208,7 +236,7 @@ final class PlacementRole {
     LeaderColocation.Aim aim =
         !gathersLeaders || living.stream().anyMatch(distant::contains)
             ? LeaderColocation.Aim.SPREAD
-            : gathering.next(now - lastPlan, metadata, shards, saturated, busy);
+            : colocation.next(now - lastPlan, metadata, shards, saturated, busy);
     lastPlan = now;
     Placement.Plan plan =
         Placement.next(
@@ -228,7 +256,7 @@ final class PlacementRole {
                 ledSince(),
                 left,
                 running));
-    plan.changes().forEach(change -> tell(change, metadata));
+    plan.changes().forEach(change -> recordAndLog(change, metadata));
     if (aim == LeaderColocation.Aim.GATHER) {
       transferred.clear(); // they must be free to leave if the node turns out to be too small
     }
@@ -253,9 +281,9 @@ final class PlacementRole {
     unanswered = Math.max(0, unanswered - 1); // it may be from before a reset
   }
 
-  private void note(ClusterMetadata metadata) {
+  private void trackNodesAndLeaders(ClusterMetadata metadata) {
     awaySince.keySet().retainAll(metadata.nodes().keySet());
-    targets.keySet().retainAll(awaySince.keySet());
+    catchUpTargets.keySet().retainAll(awaySince.keySet());
     unusedSince.keySet().retainAll(metadata.shards().keySet());
     shards.keySet().retainAll(metadata.shards().keySet());
     leaders.keySet().retainAll(metadata.shards().keySet());
@@ -303,8 +331,9 @@ final class PlacementRole {
   }
 
   /**
-   * Returns the unused shards, except where a feed copies the shard or a neighbour. A place has one
-   * key from which the copy continues, so such a feed could not follow the merge.
+   * Returns the unused shards, except where a feed copies the shard or a neighbour. A feed's
+   * position has only one key from which the copy continues, so such a feed could not follow the
+   * merge.
    */
   private Set<Integer> mergeable(ClusterMetadata metadata) {
     Set<Integer> unused =
@@ -343,6 +372,7 @@ final class PlacementRole {
     return since;
   }
 
+  /** Returns the shards whose leader must not be moved for balance yet. */
   private Set<Integer> restless(ClusterMetadata metadata) {
     Set<Integer> restless = new TreeSet<>();
     leaders.forEach((shard, led) -> {
@@ -350,9 +380,9 @@ final class PlacementRole {
         restless.add(shard);
       }
     });
-    transferred.entrySet().removeIf(entry -> !stands(entry.getKey(), entry.getValue(), metadata));
+    transferred.entrySet().removeIf(entry -> !isStillRelevant(entry.getKey(), entry.getValue(), metadata));
     transferred.forEach((shard, transfer) -> {
-      if (holds(transfer)) {
+      if (pinsLeader(transfer)) {
         restless.add(shard);
       }
     });
@@ -360,10 +390,10 @@ final class PlacementRole {
   }
 
   /**
-   * A transfer is forgotten if it had no effect, or if another node can lead now. A node that
-   * starts late would otherwise have to wait for its share.
+   * False if the transfer can be forgotten: if it had no effect, or if another node can lead now. A
+   * node that starts late would otherwise have to wait for its share.
    */
-  private boolean stands(int shard, Transferred transfer, ClusterMetadata metadata) {
+  private boolean isStillRelevant(int shard, Transferred transfer, ClusterMetadata metadata) {
     return leaderOf(metadata, shard) == transfer.target
         && transfer.choices.containsAll(choices(shard, metadata));
   }
@@ -372,7 +402,7 @@ final class PlacementRole {
    * True while a transfer keeps its leader from being moved again. That lasts for a day if the node
    * copes and nothing else has changed, because following the daily load cycle would gain nothing.
    */
-  private boolean holds(Transferred transfer) {
+  private boolean pinsLeader(Transferred transfer) {
     boolean isCalm =
         transfer.atTick > disturbedAt
             && !busy.contains(transfer.target)
@@ -385,7 +415,8 @@ final class PlacementRole {
     return Placement.possibleLeaders(metadata, shard).filter(id -> !full.contains(id)).toList();
   }
 
-  private void tell(MetadataChange change, ClusterMetadata metadata) {
+  /** Logs a planned change, and records what later plans must know about it. */
+  private void recordAndLog(MetadataChange change, ClusterMetadata metadata) {
     switch (change) {
       case ReplicaChange.AddReplica add -> {
         if (awaySince.containsKey(add.removing())) {
@@ -424,6 +455,7 @@ final class PlacementRole {
     }
   }
 
+  /** True if the node could have kept its replica: it is neither being drained nor too full. */
   private boolean couldStay(int nodeId, ClusterMetadata metadata) {
     NodeMetadata node = metadata.nodes().get(nodeId);
     return node != null

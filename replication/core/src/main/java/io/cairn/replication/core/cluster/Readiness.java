@@ -38,7 +38,7 @@ public final class Readiness {
    *
    * @param isFounded false if this is a member of the metadata quorum whose disk is not part of it
    *     yet
-   * @param members of the metadata quorum
+   * @param members the node ids of the members of the metadata quorum
    * @param absent nodes that certainly do not run
    * @param outdated the reasons not to trust the metadata; see {@link ClusterConnectivity}
    * @param aside why this node should stand aside, or null

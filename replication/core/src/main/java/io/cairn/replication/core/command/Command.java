@@ -12,16 +12,19 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and writes that take effect at one point in the order of all writes. A conditional put, a
- * conditional delete and an increment are commands with one key.
+ * An atomic group of checks, reads and writes, which takes effect at one point in the order of all
+ * writes. It is the form in which a node runs a transaction. A conditional put, a conditional
+ * delete and an increment are commands with one key.
  *
  * @param checks all must hold, or nothing is written
  * @param gets keys whose values from before the writes are returned
- * @param writes clears come first, and no other key is written twice
+ * @param writes the changes. Clears (range deletes) come first, and no other key is written twice
  * @param scanned ranges that must not have changed. They count as one more check, the last.
- * @param read how far the scans have seen their ranges. A key without a bound counts as changed.
- * @param fence a condition that is not about keys, and is part of that last check. The deciding
- *     shard tests it at the moment at which it orders the writes. Null for none.
+ * @param read the position at which each part of the scanned ranges was read. A key without a bound
+ *     counts as changed.
+ * @param fence a condition that is not about keys, such as a restore's lease, and is part of that
+ *     last check. The deciding shard tests it at the moment at which it orders the writes. Null for
+ *     none.
  */
 public record Command(
     List<Check> checks,

@@ -19,12 +19,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command that is split into one part for each shard. Collects the evaluation of each part, and
- * combines them into one reply.
+ * A cross-shard command, split into one part for each shard. {@code DistributedCommand} takes each
+ * part from here, adds the result of its evaluation, and gets the combined reply at the end.
  */
 public final class CommandParts {
 
-  /** One shard's part, with the places of its checks and gets in the whole command. */
+  /** One shard's part, with the indexes of its checks and gets in the whole command. */
   private static final class Part {
     final List<Integer> checks = new ArrayList<>();
     final List<Integer> gets = new ArrayList<>();
@@ -33,12 +33,23 @@ public final class CommandParts {
   }
 
   private final Command whole;
+
+  /** The shard of the {@link Command#decidingKey}, which logs the commit decision. */
   private final int deciding;
+
   private final SortedMap<Integer, Part> parts = new TreeMap<>();
+
+  /** The value that each get has found, in the order of the whole command. */
   private final @Nullable Value[] found;
+
+  /** The positions at which the parts have read their keys. */
   private final List<Span> seen = new ArrayList<>();
+
   private long foundBytes;
+
+  /** The lowest number of a failed check in the whole command, from 1; 0 if none has failed. */
   private int failedCheck;
+
   private @Nullable Problem problem;
 
   public CommandParts(Command whole, ShardLayout layout) {
@@ -47,27 +58,28 @@ public final class CommandParts {
     found = new @Nullable Value[whole.gets().size()];
     parts.put(deciding, new Part());
     for (int i = 0; i < whole.checks().size(); i++) {
-      add(layout.shardOf(whole.checks().get(i).key())).checks.add(i);
+      getOrCreatePart(layout.shardOf(whole.checks().get(i).key())).checks.add(i);
     }
     for (int i = 0; i < found.length; i++) {
-      add(layout.shardOf(whole.gets().get(i))).gets.add(i);
+      getOrCreatePart(layout.shardOf(whole.gets().get(i))).gets.add(i);
     }
     for (Write write : whole.writes()) {
       if (write.kind() == Write.Kind.CLEAR) {
-        layout.cut(write.keys(), (piece, shard) -> add(shard).writes.add(Write.clear(piece)));
+        layout.cut(write.keys(), (piece, shard) -> getOrCreatePart(shard).writes.add(Write.clear(piece)));
       } else {
-        add(layout.shardOf(write.key())).writes.add(write);
+        getOrCreatePart(layout.shardOf(write.key())).writes.add(write);
       }
     }
     for (Range range : whole.scanned()) {
       if (range.isEmpty() && layout.shardOf(range.start()) == deciding) {
-        add(deciding).scanned.add(range); // it may be the deciding key, and the part needs one
+        // The empty range may supply the deciding key, and the part needs one.
+        getOrCreatePart(deciding).scanned.add(range);
       }
-      layout.cut(range, (piece, shard) -> add(shard).scanned.add(piece));
+      layout.cut(range, (piece, shard) -> getOrCreatePart(shard).scanned.add(piece));
     }
   }
 
-  private Part add(int shard) {
+  private Part getOrCreatePart(int shard) {
     return parts.computeIfAbsent(shard, _ -> new Part());
   }
 
@@ -87,6 +99,7 @@ public final class CommandParts {
     return others;
   }
 
+  /** Returns the part that a shard has to run. */
   public Command of(int shard) {
     Part part = part(shard);
     List<Check> checks = part.checks.stream().map(whole.checks()::get).toList();
@@ -100,7 +113,7 @@ public final class CommandParts {
         shard == deciding ? whole.fence() : null);
   }
 
-  /** Takes the answer of a part that was judged in this attempt. */
+  /** Records the answer of a part that was evaluated in this attempt. */
   public void add(int shard, Answer answer) {
     Part part = part(shard);
     seen.addAll(answer.seen());
@@ -116,7 +129,7 @@ public final class CommandParts {
     }
   }
 
-  /** Takes a problem that the {@linkplain Problem#isJudged evaluation} of a part has found. */
+  /** Records a problem that the {@linkplain Problem#isJudged evaluation} of a part has found. */
   public void add(Problem judged) {
     problem = isTooLarge() ? problem : judged;
   }
@@ -127,7 +140,7 @@ public final class CommandParts {
 
   /**
    * Returns how many bytes of values the deciding part may still read. Call it when all other parts
-   * are judged.
+   * are evaluated.
    */
   public int answerBytesLeft(int maxAnswerBytes) {
     if (foundBytes > maxAnswerBytes) {
@@ -136,7 +149,7 @@ public final class CommandParts {
     return (int) Math.max(0, maxAnswerBytes - foundBytes);
   }
 
-  /** True if nothing that was taken so far keeps the command from committing. */
+  /** True if nothing that was recorded so far keeps the command from committing. */
   public boolean hold() {
     return failedCheck == 0 && problem == null;
   }

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CommandRun {
   /** The most lookups before the command is refused as overloaded. Even a second one is rare. */
-  private static final int MAX_LOOKS = 10;
+  private static final int MAX_LOOKUPS = 10;
 
   /** The thread that begins the run looks up at most this number of keys itself. */
   private static final int FEW_KEYS = 16;
@@ -48,6 +48,8 @@ public final class CommandRun {
   private static final int SPARE_BYTES = 64;
 
   /**
+   * The size limits of a command.
+   *
    * @param answerBytes the most bytes of values that a command may read
    * @param loggedBytes the most bytes that it may log in one shard; they must fit a record
    */
@@ -55,13 +57,18 @@ public final class CommandRun {
 
   private final CommandHost host;
   private final Command command;
-  private final CommandPhase stage;
+  private final CommandPhase phase;
   private final Limits limits;
   private final Consumer<Reply> caller;
-  private int looks;
+  private int lookups;
+
+  /** True once {@link CommandPhase#onResult} has been called, which must happen only once. */
   private boolean hasResult;
 
-  /** The room that the proposal has for the value, if the command keeps it. */
+  /**
+   * The bytes that the proposal reserves for the existing value, if the command only changes the
+   * expiry and so logs that value again.
+   */
   private int keptValueBytes;
 
   /**
@@ -71,12 +78,12 @@ public final class CommandRun {
   public CommandRun(
       CommandHost host,
       Command command,
-      CommandPhase stage,
+      CommandPhase phase,
       Limits limits,
       Consumer<Reply> caller) {
     this.host = host;
     this.command = command;
-    this.stage = stage;
+    this.phase = phase;
     this.limits = limits;
     this.caller = caller;
   }
@@ -84,13 +91,13 @@ public final class CommandRun {
   public void begin() {
     ReplicaStatus status = host.status();
     Refusal refusal =
-        ++looks > MAX_LOOKS ? Refusal.OVERLOADED : status.readRefusalOrNull(Consistency.STRONG);
+        ++lookups > MAX_LOOKUPS ? Refusal.OVERLOADED : status.readRefusalOrNull(Consistency.STRONG);
     if (refusal != null) {
       refuse(refusal);
       return;
     }
     Attempt attempt = new Attempt(status);
-    boolean isQuick = attempt.look.count() <= FEW_KEYS && command.scanned().isEmpty();
+    boolean isQuick = attempt.lookup.count() <= FEW_KEYS && command.scanned().isEmpty();
     if (isQuick) {
       attempt.lookUp(true);
     } else {
@@ -107,13 +114,13 @@ public final class CommandRun {
   private void onResult(WriteResult result) {
     if (!hasResult) {
       hasResult = true;
-      stage.onResult(result);
+      phase.onResult(result);
     }
   }
 
   private void refuse(Refusal reason) {
     reply(
-        stage instanceof CommandPhase.Prepare
+        phase instanceof CommandPhase.Prepare
             ? Problem.ofPart(host.shard(), reason)
             : Unconfirmed.refused(reason));
   }
@@ -127,16 +134,31 @@ public final class CommandRun {
 
   /** One lookup of the keys, and the proposal that rests on it. */
   private final class Attempt implements WriteGuard.Evaluator {
+    /** {@link ReplicaStatus#leadsAlone} from before the lookup. */
     private final boolean ledAlone;
-    private final KeyLookup look;
+
+    private final KeyLookup lookup;
     private final long lookedMillis;
+
+    /** The number of keys whose lookup is complete. */
     private int lookedUp;
+
+    /** The total size of the values that were read from the store. */
     private long storedBytes;
+
+    /** True if {@link #bounded} has dropped a value. */
     private boolean lacksValues;
+
+    /** True if the command needs a dropped value, and so fails as too large. */
     private boolean lacksNeededValue;
+
+    /** One operation for each write, at its largest size: see {@link Evaluation#plan}. */
     private List<byte[]> planned = List.of();
 
-    /** The operations as planned, and after the evaluation as logged. */
+    /**
+     * What this phase logs: first based on {@link #planned}, and after the evaluation on its
+     * result.
+     */
     private List<byte[]> operations = List.of();
 
     /**
@@ -145,19 +167,19 @@ public final class CommandRun {
      */
     private @Nullable Evaluation evaluation;
 
-    private long judgedHighWatermark;
+    private long evaluatedHighWatermark;
 
     Attempt(ReplicaStatus status) {
       ledAlone = status.leadsAlone();
       lookedMillis = command.keepsValue() ? host.clock().at(host.nowNanos()) : 0;
-      look = KeyLookup.at(status, host.pendingTail(), command.lookedUp().toArray(Key[]::new));
+      lookup = KeyLookup.at(status, host.pendingTail(), command.lookedUp().toArray(Key[]::new));
     }
 
     void lookUpLater() {
       List<Key> unread =
-          IntStream.range(lookedUp, look.count())
-              .filter(i -> look.found(i) == null)
-              .mapToObj(look::key)
+          IntStream.range(lookedUp, lookup.count())
+              .filter(i -> lookup.found(i) == null)
+              .mapToObj(lookup::key)
               .toList();
       readLater(unread, () -> lookUp(false));
     }
@@ -166,25 +188,25 @@ public final class CommandRun {
     @SuppressWarnings("ReferenceEquality") // NOT_CACHED is a marker
     void lookUp(boolean onlyCached) {
       try {
-        for (; lookedUp < look.count(); lookedUp++) {
-          if (look.found(lookedUp) == null) {
-            Key key = look.key(lookedUp);
+        for (; lookedUp < lookup.count(); lookedUp++) {
+          if (lookup.found(lookedUp) == null) {
+            Key key = lookup.key(lookedUp);
             Entry stored = onlyCached ? host.cachedOrNull(key) : host.storedOrNull(key);
             if (stored == CommandHost.NOT_CACHED) {
               break;
             }
-            look.inStore(lookedUp, stored == null ? null : bounded(stored));
+            lookup.inStore(lookedUp, stored == null ? null : bounded(stored));
           }
         }
         if (!command.scanned().isEmpty()) {
           int shard = host.shard();
-          look.compare(command.scannedKeys(), trustedRead(), shard, host.logOrNull(shard));
+          lookup.compare(command.scannedKeys(), trustedRead(), shard, host.logOrNull(shard));
         }
       } catch (RuntimeException failed) {
         reply(new Reply.Broken(failed));
         return;
       }
-      if (lookedUp < look.count()) {
+      if (lookedUp < lookup.count()) {
         lookUpLater();
       } else {
         propose();
@@ -192,13 +214,15 @@ public final class CommandRun {
     }
 
     /**
-     * Returns nothing if a scan came before a forced leader, whose log may have other operations at
-     * the same offsets. The bounds of older clients have no epoch, and must be believed.
+     * Returns the positions at which the command's ranges were scanned. Returns none, so that the
+     * ranges count as changed, if a scan came before a forced leader, whose log may have other
+     * operations at the same offsets. The bounds of older clients have no epoch, and must be
+     * believed.
      */
     private Frontier trustedRead() {
       ShardMetadata agreed = host.metadata().shards().get(host.shard());
       long forced =
-          agreed == null || agreed.epoch() < look.epoch() ? look.epoch() : agreed.forcedEpoch();
+          agreed == null || agreed.epoch() < lookup.epoch() ? lookup.epoch() : agreed.forcedEpoch();
       boolean isOlder =
           command.read().within(command.scannedKeys()).spans().stream()
               .anyMatch(span -> span.bound().epoch() != 0 && span.bound().epoch() < forced);
@@ -218,7 +242,7 @@ public final class CommandRun {
     }
 
     private void propose() {
-      if (!stage.mayProposeIn(look.epoch())) {
+      if (!phase.mayProposeIn(lookup.epoch())) {
         refuse(Refusal.NOT_LEADER);
         return;
       }
@@ -229,9 +253,9 @@ public final class CommandRun {
         refuse(Refusal.OVERLOADED);
         return;
       }
-      boolean isWhole = stage instanceof CommandPhase.Whole;
-      planned = Evaluation.plan(command, isWhole ? stage.writeId() : WriteId.NONE, keptValueBytes);
-      operations = stage.operations(command, planned);
+      boolean isWhole = phase instanceof CommandPhase.Whole;
+      planned = Evaluation.plan(command, isWhole ? phase.writeId() : WriteId.NONE, keptValueBytes);
+      operations = phase.operations(command, planned);
       int bytes = WriteGuard.bytes(operations);
       if (bytes > limits.loggedBytes) {
         reply(
@@ -245,16 +269,16 @@ public final class CommandRun {
         return;
       }
       host.propose(
-          new WriteGuard(look, operations, !isWhole, this),
-          operations.isEmpty() ? WriteId.NONE : stage.writeId(),
+          new WriteGuard(lookup, operations, !isWhole, this),
+          operations.isEmpty() ? WriteId.NONE : phase.writeId(),
           this::onProposed);
     }
 
     /** Leaves the value room to grow, but never so much that the room alone exceeds a record. */
     private int roomForValue() {
-      int needed = valueBytes(look);
+      int needed = valueBytes(lookup);
       int most =
-          limits.loggedBytes - WriteGuard.bytes(Evaluation.plan(command, stage.writeId(), 0));
+          limits.loggedBytes - WriteGuard.bytes(Evaluation.plan(command, phase.writeId(), 0));
       return Math.max(needed, Math.min(most, Math.max(keptValueBytes, needed + SPARE_BYTES)));
     }
 
@@ -272,7 +296,7 @@ public final class CommandRun {
       return false;
     }
 
-    private Evaluation judge(KeyLookup newest) {
+    private Evaluation evaluate(KeyLookup newest) {
       return command.keepsValue()
           ? Evaluation.ofExpiry(command, planned.getFirst(), newest.found(0), lookedMillis)
           : Evaluation.of(command, planned, newest, limits.answerBytes);
@@ -280,14 +304,14 @@ public final class CommandRun {
 
     @Override
     public @Nullable List<byte[]> operationsOrNull(KeyLookup newest) {
-      Evaluation judged = lacksNeededValue ? Evaluation.tooLarge() : judge(newest);
-      evaluation = judged;
-      judgedHighWatermark = host.status().highWatermark();
-      if (!judged.holds() || !stage.mayWrite() || operations.isEmpty()) {
+      Evaluation evaluated = lacksNeededValue ? Evaluation.tooLarge() : evaluate(newest);
+      evaluation = evaluated;
+      evaluatedHighWatermark = host.status().highWatermark();
+      if (!evaluated.holds() || !phase.mayWrite() || operations.isEmpty()) {
         return null;
       }
-      if (!judged.writes().equals(planned)) {
-        operations = stage.operations(command, judged.writes());
+      if (!evaluated.writes().equals(planned)) {
+        operations = phase.operations(command, evaluated.writes());
       }
       return operations;
     }
@@ -309,14 +333,14 @@ public final class CommandRun {
     private void onConfirmed(WriteResult.Confirmed confirmed) {
       long offset = confirmed.offset();
       CommittedOperations written =
-          new CommittedOperations(host.shard(), look.epoch(), offset, operations);
+          new CommittedOperations(host.shard(), lookup.epoch(), offset, operations);
       if (!confirmed.duplicate()) {
-        Span seen = seen(look.epoch(), offset + operations.size());
+        Span seen = seen(lookup.epoch(), offset + operations.size());
         reply(
             answer(
                 true,
                 0,
-                stage instanceof CommandPhase.Prepare ? List.of() : List.of(written),
+                phase instanceof CommandPhase.Prepare ? List.of() : List.of(written),
                 seen));
       } else {
         readLater(
@@ -327,13 +351,15 @@ public final class CommandRun {
 
     /** True if every attempt logs the same one operation, however the shards are split. */
     private boolean isPlain() {
-      return stage instanceof CommandPhase.Whole
+      return phase instanceof CommandPhase.Whole
           && operations.size() == 1
           && command.hull().isSingleKey()
           && !command.hasIncrements();
     }
 
     /**
+     * Answers a retry from the earlier attempt's operations, which it reads from the log.
+     *
      * @param assumed stands for the earlier attempt if the log no longer has it
      */
     private Reply recall(long offset, CommittedOperations assumed) {
@@ -343,7 +369,7 @@ public final class CommandRun {
       } catch (RuntimeException failed) {
         return new Reply.Broken(failed);
       }
-      if (!earlier.isOf(stage.writeId().clientId(), stage.writeId().sequence())) {
+      if (!earlier.isOf(phase.writeId().clientId(), phase.writeId().sequence())) {
         return repeated(offset, assumed);
       }
       return earlier.mayBeResultOf(command, planned)
@@ -353,16 +379,16 @@ public final class CommandRun {
 
     private Answer repeated(long offset, CommittedOperations earlier) {
       long highWatermark = host.status().highWatermark();
-      boolean hasKeys = host.status().epoch() == look.epoch(); // else it may have been split
+      boolean hasKeys = host.status().epoch() == lookup.epoch(); // else it may have been split
       long end = offset + Math.max(1, earlier.operations().size());
-      Span seen = seen(look.epoch(), Math.max(end, hasKeys ? highWatermark : 0));
+      Span seen = seen(lookup.epoch(), Math.max(end, hasKeys ? highWatermark : 0));
       return new Answer(true, 0, true, List.of(), List.of(), List.of(earlier), List.of(seen));
     }
 
     private void onNotMet(WriteResult.NotMet notMet) {
       long epoch = notMet.epoch();
       if (ReadRule.mayAnswer(host.status(), epoch, ledAlone, notMet.offset(), host::nowNanos)) {
-        reply(unwritten(notMet));
+        reply(replyWithoutWrite(notMet));
         return;
       }
       host.whenCommitted(
@@ -370,32 +396,32 @@ public final class CommandRun {
           notMet.offset(),
           refusal -> {
             if (refusal == null) {
-              reply(unwritten(notMet));
+              reply(replyWithoutWrite(notMet));
             } else {
               refuse(refusal);
             }
           });
     }
 
-    private Reply unwritten(WriteResult.NotMet notMet) {
+    private Reply replyWithoutWrite(WriteResult.NotMet notMet) {
       Span seen = seen(notMet.epoch(), notMet.offset() + 1);
-      Evaluation judged = evaluation;
-      if (judged == null) {
+      Evaluation evaluated = evaluation;
+      if (evaluated == null) {
         boolean onlyAdds =
             command.checks().isEmpty() && command.scanned().isEmpty() && command.hasIncrements();
-        return onlyAdds && stage instanceof CommandPhase.Whole
+        return onlyAdds && phase instanceof CommandPhase.Whole
             ? Evaluation.noSum("The value to increment")
             : new Answer(false, 0, true, List.of(), List.of(), List.of(), List.of(seen));
       }
-      Problem problem = judged.problem();
+      Problem problem = evaluated.problem();
       return problem != null
           ? problem
-          : answer(judged.holds() && stage.mayWrite(), judged.failedCheck(), List.of(), seen);
+          : answer(evaluated.holds() && phase.mayWrite(), evaluated.failedCheck(), List.of(), seen);
     }
 
     private Span seen(long epoch, long endOffset) {
       return new Span(
-          command.hull(), new Bound(host.shard(), epoch, Math.max(endOffset, judgedHighWatermark)));
+          command.hull(), new Bound(host.shard(), epoch, Math.max(endOffset, evaluatedHighWatermark)));
     }
 
     private Answer answer(
@@ -415,7 +441,7 @@ public final class CommandRun {
     private List<@Nullable Value> values(int from, int count) {
       List<@Nullable Value> values = new ArrayList<>(count);
       for (int i = from; i < from + count; i++) {
-        Entry entry = look.found(i);
+        Entry entry = lookup.found(i);
         values.add(
             entry == null
                 ? null
@@ -430,7 +456,7 @@ public final class CommandRun {
 
     /** A part that is not confirmed is aborted, so it does not matter if the log has it. */
     private void replyUnconfirmed(WriteResult result, Refusal ofPart) {
-      if (stage instanceof CommandPhase.Prepare) {
+      if (phase instanceof CommandPhase.Prepare) {
         refuse(ofPart);
       } else {
         reply(new Unconfirmed(result));

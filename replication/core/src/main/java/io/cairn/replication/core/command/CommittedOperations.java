@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param epoch the epoch of that record
  * @param offset the offset of the first operation
- * @param operations in a command over several shards, the first one decides or ends it
+ * @param operations the encoded operations. In a cross-shard command, the first one is the commit
+ *     decision, or ends this shard's prepared part.
  */
 public record CommittedOperations(int shard, long epoch, long offset, List<byte[]> operations) {
 

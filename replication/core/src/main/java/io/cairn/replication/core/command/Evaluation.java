@@ -21,8 +21,9 @@ import org.jspecify.annotations.Nullable;
 record Evaluation(int failedCheck, @Nullable Problem problem, List<byte[]> writes) {
 
   /**
-   * Returns one operation for each write. Those that depend on the key have the largest size that
-   * their result can have.
+   * Returns one operation for each write, so that the replica can reserve space before the
+   * evaluation. An operation that depends on the key's current state, such as an increment, is a
+   * placeholder of the largest size that its result can have.
    *
    * @param id for the first operation
    * @param keptValueBytes the room for the value, if the command {@linkplain Command#keepsValue
@@ -63,6 +64,9 @@ record Evaluation(int failedCheck, @Nullable Problem problem, List<byte[]> write
   }
 
   /**
+   * Evaluates the checks in their order, and then computes the writes that depend on a key's
+   * current state.
+   *
    * @param planned the result of {@link #plan}
    * @param newest the state of the keys that the command {@linkplain Command#lookedUp looks up}
    */
@@ -103,7 +107,7 @@ record Evaluation(int failedCheck, @Nullable Problem problem, List<byte[]> write
   }
 
   /**
-   * Judges a command that {@linkplain Command#keepsValue keeps the value}.
+   * Evaluates a command that {@linkplain Command#keepsValue keeps the value}.
    *
    * @param lookedMillis the shard's clock before the proposal. The new time to live begins later,
    *     so an extension never shortens it.

@@ -17,12 +17,12 @@ public sealed interface Reply {
   record Value(Key data, long version, long modifiedMillis, long ttlMillis) {}
 
   /**
-   * The command was judged.
+   * The command's checks were evaluated.
    *
    * @param done true if all checks held, and the writes are committed
    * @param failedCheck the number of the first check that did not hold, from 1; else 0
-   * @param repeated true if an earlier attempt was judged. What that found is no longer known, nor
-   *     which check failed.
+   * @param repeated true if this is the result of an earlier attempt. The values that it found are
+   *     no longer known, nor which check failed.
    * @param found the value of each get, with null for a key that does not exist; empty if unknown
    * @param checked the same for the key of each check; empty if unknown or too large
    * @param written what the shards have logged, as far as it is known
@@ -73,7 +73,7 @@ public sealed interface Reply {
     public static final Problem ID_IS_TAKEN =
         new Problem(Kind.INVALID_WRITE_ID, "The write id belongs to another write.");
 
-    /** True if the problem is the result of judging the command, as a failed check is. */
+    /** True if the problem is the result of evaluating the command, as a failed check is. */
     public boolean isJudged() {
       return kind == Kind.NOT_A_NUMBER || kind == Kind.ANSWER_TOO_LARGE;
     }

@@ -78,23 +78,30 @@ public final class Coordinator {
   /** How long to wait for the votes before giving up: two seconds. */
   private static final int TIMEOUT_TICKS = 40;
 
+  /** The time after which an unanswered message of the two-phase commit is sent again. */
   static final int REPEAT_TICKS = 4;
 
   private static final long NONE = -1;
 
+  /** A transaction from its start until the result of its decision is known. */
   private static final class Run {
     final TransactionId id;
     final Transaction transaction;
-    final Set<Integer> silent;
+    final Set<Integer> awaitedVotes;
     final Set<Integer> prepared = new TreeSet<>();
+
+    /** False once a shard has voted {@link Vote#NOT_MET}. */
     boolean met = true;
+
+    /** True once all votes are in, and the decision has been proposed. */
     boolean deciding;
+
     int ticks;
 
     Run(TransactionId id, Transaction transaction) {
       this.id = id;
       this.transaction = transaction;
-      silent = new TreeSet<>(transaction.others().keySet());
+      awaitedVotes = new TreeSet<>(transaction.others().keySet());
     }
   }
 
@@ -103,17 +110,19 @@ public final class Coordinator {
 
   /** A commit decision on its way to the other shards. */
   private static final class Ending {
-    final Set<Integer> open;
+    /** The shards that have not yet confirmed that their part is committed. */
+    final Set<Integer> unconfirmed;
+
     final List<CommittedOperations> written = new ArrayList<>();
     final List<Listener> listeners = new ArrayList<>();
     int ticks;
 
     Ending(List<Integer> shards) {
-      open = new TreeSet<>(shards);
+      unconfirmed = new TreeSet<>(shards);
     }
 
     void onEnded(int shard, CommittedOperations part) {
-      if (open.remove(shard)) {
+      if (unconfirmed.remove(shard)) {
         written.add(part);
         maybeTellListeners();
       }
@@ -121,7 +130,7 @@ public final class Coordinator {
 
     void maybeTellListeners() {
       for (Listener listener : List.copyOf(listeners)) {
-        if (open.isEmpty() || ticks >= listener.untilTick) {
+        if (unconfirmed.isEmpty() || ticks >= listener.untilTick) {
           listeners.remove(listener);
           listener.then.accept(List.copyOf(written));
         }
@@ -133,6 +142,8 @@ public final class Coordinator {
   private final CommitNode node;
   private final Map<TransactionId, Run> running = new TreeMap<>();
   private final Map<TransactionId, Ending> endings = new TreeMap<>();
+
+  /** The number in the newest {@link TransactionId}. */
   private long number;
 
   /**
@@ -166,7 +177,7 @@ public final class Coordinator {
     TransactionId id = new TransactionId(shard, epoch, ++number);
     Run run = new Run(id, transaction);
     running.put(id, run);
-    for (int other : List.copyOf(run.silent)) {
+    for (int other : List.copyOf(run.awaitedVotes)) {
       if (running.containsKey(id)) { // a shard may refuse at once
         transaction.prepare(other, id);
       }
@@ -188,7 +199,7 @@ public final class Coordinator {
   }
 
   private static void maybeDecide(Run run) {
-    if (run.silent.isEmpty() && !run.deciding) {
+    if (run.awaitedVotes.isEmpty() && !run.deciding) {
       run.deciding = true;
       run.transaction.decide(run.id, run.met);
     }
@@ -202,7 +213,7 @@ public final class Coordinator {
       }
       return;
     }
-    run.silent.remove(from);
+    run.awaitedVotes.remove(from);
     switch (vote) {
       case PREPARED -> run.prepared.add(from);
       case NOT_MET -> run.met = false; // the other votes may name an earlier check
@@ -283,13 +294,13 @@ public final class Coordinator {
     if (ending == null) {
       ending = new Ending(others);
       endings.put(id, ending);
-      tell(id, ending);
+      sendCommit(id, ending);
     }
     return ending;
   }
 
-  private void tell(TransactionId id, Ending ending) {
-    for (int other : List.copyOf(ending.open)) {
+  private void sendCommit(TransactionId id, Ending ending) {
+    for (int other : List.copyOf(ending.unconfirmed)) {
       node.end(other, id, true, written -> ending.onEnded(other, written));
     }
   }
@@ -339,16 +350,16 @@ public final class Coordinator {
       boolean isLogged = leads && node.transactions().decisionOrNull(id) != null;
       if (!isLogged && ending.listeners.isEmpty()) {
         endings.remove(id);
-      } else if (ending.open.isEmpty()) {
+      } else if (ending.unconfirmed.isEmpty()) {
         forget(id);
       } else if (ending.ticks % REPEAT_TICKS == 0) {
-        tell(id, ending);
+        sendCommit(id, ending);
       }
     }
     for (TransactionId id : leads ? node.transactions().decided() : List.<TransactionId>of()) {
       List<Integer> others = node.transactions().decisionOrNull(id);
       if (others != null && !running.containsKey(id)) {
-        end(id, others); // if an earlier leader has decided it
+        end(id, others); // resumes the decisions of an earlier leader
       }
     }
   }

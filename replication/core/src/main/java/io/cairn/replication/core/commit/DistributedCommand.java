@@ -38,12 +38,12 @@ public final class DistributedCommand implements Coordinator.Transaction {
   private static final int VERSION_TICKS = 40;
 
   /**
-   * The same for a command with gets. A client repeats a request after one second, and the answer
-   * to that lacks what the gets found.
+   * The same for a command with gets. It is shorter, because a client retries a request after one
+   * second, and the answer to a retry lacks the values that the gets found.
    */
   private static final int VERSION_TICKS_WITH_GETS = 16;
 
-  /** The deciding shard's host, and its way to the other shards. */
+  /** The deciding shard's host, which can also send requests to the other shards. */
   public interface Host extends CommandHost {
 
     /**
@@ -66,11 +66,13 @@ public final class DistributedCommand implements Coordinator.Transaction {
   private final Limits limits;
   private final int versionTicks;
   private final Consumer<Reply> caller;
-  private final Set<Integer> silent = new TreeSet<>();
+  private final Set<Integer> awaitedVotes = new TreeSet<>();
+
+  /** The reply for the caller if a shard has refused to prepare its part. */
   private @Nullable Reply refusal;
 
   /**
-   * @param host of the shard that has the {@link Command#decidingKey} in the layout
+   * @param host the host of the shard that has the {@link Command#decidingKey} in the layout
    * @param caller gets the one reply
    */
   public DistributedCommand(
@@ -106,14 +108,14 @@ public final class DistributedCommand implements Coordinator.Transaction {
 
   @Override
   public void prepare(int shard, TransactionId id) {
-    silent.add(shard);
+    awaitedVotes.add(shard);
     host.prepare(
         shard, id, parts.of(shard), reply -> coordinator.onVote(id, shard, vote(shard, reply)));
   }
 
   private Vote vote(int shard, Reply reply) {
-    silent.remove(shard);
-    if (take(shard, reply)) {
+    awaitedVotes.remove(shard);
+    if (recordEvaluation(shard, reply)) {
       return reply instanceof Answer answer && answer.done() ? Vote.PREPARED : Vote.NOT_MET;
     }
     // The command is aborted whatever became of the part, and only a problem reports that.
@@ -122,7 +124,7 @@ public final class DistributedCommand implements Coordinator.Transaction {
   }
 
   /** Records the evaluation of a part. Returns false if the reply does not contain one. */
-  private boolean take(int shard, Reply reply) {
+  private boolean recordEvaluation(int shard, Reply reply) {
     if (reply instanceof Answer answer) {
       parts.add(shard, answer);
       return true;
@@ -136,7 +138,7 @@ public final class DistributedCommand implements Coordinator.Transaction {
 
   @Override
   public void onGivenUp() {
-    int shard = silent.isEmpty() ? parts.deciding() : silent.iterator().next();
+    int shard = awaitedVotes.isEmpty() ? parts.deciding() : awaitedVotes.iterator().next();
     caller.accept(refusal != null ? refusal : Problem.ofPart(shard, Refusal.NOT_SERVING));
   }
 
@@ -145,7 +147,7 @@ public final class DistributedCommand implements Coordinator.Transaction {
     Limits left = new Limits(parts.answerBytesLeft(limits.answerBytes()), limits.loggedBytes());
     List<Integer> writing =
         others().entrySet().stream().filter(Map.Entry::getValue).map(Map.Entry::getKey).toList();
-    CommandPhase stage =
+    CommandPhase phase =
         new CommandPhase.Decide(
             id,
             writeId,
@@ -153,13 +155,13 @@ public final class DistributedCommand implements Coordinator.Transaction {
             met && parts.hold(),
             result -> host.execute(() -> coordinator.onDecided(id, result)));
     Command own = parts.of(parts.deciding());
-    new CommandRun(host, own, stage, left, reply -> host.execute(() -> onDecided(reply))).begin();
+    new CommandRun(host, own, phase, left, reply -> host.execute(() -> onDecided(reply))).begin();
   }
 
   private void onDecided(Reply reply) {
     if (reply instanceof Answer earlier && earlier.repeated()) {
       awaitWrites(earlier, written -> caller.accept(parts.joinRepeated(earlier, written)));
-    } else if (!take(parts.deciding(), reply)) {
+    } else if (!recordEvaluation(parts.deciding(), reply)) {
       caller.accept(reply);
     } else if (reply instanceof Answer answer) {
       awaitWrites(answer, written -> caller.accept(parts.join(written)));

@@ -26,13 +26,18 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Resolves where the change feeds of one request start or resume on this node. Create one instance
- * for each request.
+ * Turns a watch request into the {@link ShardFeed}s that serve it on this node, or into a refusal.
+ * The feeds begin at the present, or resume from the client's cursor. Create one instance for each
+ * request.
  *
- * <p>A {@code FeedPosition}, the feed's position in one key range, follows its keys. The feed reads
- * the log of its shard up to a split, where the place becomes two. A merged shard's log is gone, so
- * only a place at its very end continues. That place waits until the neighbour's place has reached
- * the merge, and then the two become one. Whatever these rules cannot follow is refused.
+ * <p>A cursor has one <i>place</i>, a {@link FeedPosition}, for each key range. A client may spread
+ * its places over several streams, each of which names the shards that it wants from one node.
+ *
+ * <p>A place follows its keys through splits and merges. The feed reads the log of its shard up to
+ * a split, where the place becomes two. A merged shard's log is gone, so only a place at its very
+ * end can continue. That place waits until the place in the <i>heir</i>, the neighbour that took
+ * over the keys, has reached the merge. Then the two become one. A cursor that these rules cannot
+ * follow is refused.
  */
 public final class FeedResolver {
   private final ClusterMetadata metadata;
@@ -40,15 +45,19 @@ public final class FeedResolver {
   private final int nodeId;
   private final IntFunction<@Nullable FeedSource> replicas;
   private final KeySelection watched;
+
+  /** The shards that the request names; empty for all. */
   private final SortedSet<Integer> named;
 
   /** The cursor's places that have watched keys, by shard. Other streams may serve some. */
-  private final SortedMap<Integer, FeedPosition> all = new TreeMap<>();
+  private final SortedMap<Integer, FeedPosition> allPlaces = new TreeMap<>();
 
   /** The places that this stream serves. */
-  private final SortedMap<Integer, FeedPosition> own = new TreeMap<>();
+  private final SortedMap<Integer, FeedPosition> ownPlaces = new TreeMap<>();
 
   private final List<ShardFeed> feeds = new ArrayList<>();
+
+  /** The places at the end of merged shards that wait for their heir's place. */
   private final List<FeedPosition> waiting = new ArrayList<>();
 
   /**
@@ -113,23 +122,23 @@ public final class FeedResolver {
             FeedRefusal.NO_SHARD, "This node does not know all shards that the feed names.");
   }
 
-  /** Continues after a cursor, which may hold anything. */
+  /** Continues after a cursor. The cursor comes from the client, so it may be invalid. */
   public FeedOpenResult resume(Cursor cursor) {
-    FeedRefusal refusal = takeOrNull(cursor);
+    FeedRefusal refusal = loadPlacesOrNull(cursor);
     for (MergedShard merged : metadata.former().merged()) { // oldest first
-      FeedPosition end = own.remove(merged.shard());
+      FeedPosition end = ownPlaces.remove(merged.shard());
       if (refusal == null && end != null) {
         refusal = followMergeOrNull(merged, end);
       }
     }
-    for (FeedPosition place : own.values()) {
+    for (FeedPosition place : ownPlaces.values()) {
       refusal = refusal == null ? openOrNull(place) : refusal;
     }
     return refusal == null ? new FeedOpenResult.Accepted(feeds, waiting) : refusal;
   }
 
   /** Finds the keys of each place, and checks that the places fit the request. */
-  private @Nullable FeedRefusal takeOrNull(Cursor cursor) {
+  private @Nullable FeedRefusal loadPlacesOrNull(Cursor cursor) {
     if (cursor.keyChanges() > metadata.keyChanges()) {
       return isAlone() && metadata.shards().keySet().stream().allMatch(this::isServed)
           ? FeedRefusal.diverged(FeedRefusal.NO_SHARD)
@@ -148,34 +157,35 @@ public final class FeedResolver {
         return FeedRefusal.gone(shard);
       }
       if (keys != null && !watchedOf(keys).isEmpty()) {
-        all.put(shard, saved.withKeys(keys));
+        allPlaces.put(shard, saved.withKeys(keys));
       }
     }
     if (!cursor.namesKeys() && !lineage.isComplete() && cursor.places().size() > named.size()) {
       // This is the whole cursor. Keys without a place may have left with a forgotten shard.
-      KeySelection placed = KeySelection.of(all.values().stream().map(FeedPosition::keys).toList());
+      KeySelection placed = KeySelection.of(allPlaces.values().stream().map(FeedPosition::keys).toList());
       if (!placed.containsAll(watched)) {
         return FeedRefusal.gone(FeedRefusal.NO_SHARD);
       }
     }
-    all.values().stream().filter(p -> isNamed(p.shard())).forEach(p -> own.put(p.shard(), p));
-    Frontier frontier = new Cursor(0, List.copyOf(own.values())).frontierOrNull(watched);
+    allPlaces.values().stream().filter(p -> isNamed(p.shard())).forEach(p -> ownPlaces.put(p.shard(), p));
+    Frontier frontier = new Cursor(0, List.copyOf(ownPlaces.values())).frontierOrNull(watched);
     if (frontier == null) {
       // Release 0.2 let a place pass a merge that brought watched keys.
-      return cursor.namesKeys() || own.keySet().stream().noneMatch(metadata::isMerged)
+      return cursor.namesKeys() || ownPlaces.keySet().stream().noneMatch(metadata::isMerged)
           ? FeedRefusal.invalid("The cursor has two places for some of the keys.")
-          : FeedRefusal.gone(own.firstKey());
+          : FeedRefusal.gone(ownPlaces.firstKey());
     }
     boolean isWhole =
         named.isEmpty()
             ? frontier.keys().containsAll(watched)
             : cursor.places().stream().filter(p -> isNamed(p.shard())).count() == named.size();
-    return isWhole && !own.isEmpty()
+    return isWhole && !ownPlaces.isEmpty()
         ? null
         : FeedRefusal.invalid(
             "The cursor has no place for a part of the keys: give the ranges that it was made for.");
   }
 
+  /** Adds a feed that continues at the place. Returns null on success, or else the refusal. */
   private @Nullable FeedRefusal openOrNull(FeedPosition place) {
     int shard = place.shard();
     if (metadata.isMerged(shard)) {
@@ -203,7 +213,7 @@ public final class FeedResolver {
     Range kept = next == null ? null : KeySelection.keptOrNull(next);
     FeedStopReason obstacle = kept == null ? null : feed.obstacleOrNull(kept);
     if (kept != null && obstacle == FeedStopReason.MERGED) {
-      return lacking(watchedOf(kept).without(feed.keys()), shard, place.bound().epoch());
+      return missingPlaceRefusal(watchedOf(kept).without(feed.keys()), shard, place.bound().epoch());
     }
     return kept != null
             && obstacle == FeedStopReason.SPLIT
@@ -222,8 +232,10 @@ public final class FeedResolver {
   }
 
   /**
-   * True if this log lacks the bound, although a leader has all records of its own epoch. Those of
-   * an earlier epoch may be committed by a later leader, of which this node has not heard.
+   * True if the position lies beyond the end of this log although this node leads its epoch, which
+   * proves that the histories have diverged. A position in another epoch proves nothing, unless
+   * this is the only node: its records may have been committed by a later leader, of which this
+   * node has not heard.
    */
   private boolean isBeyondLeader(Bound at, FeedSource source) {
     ShardMetadata agreed = metadata.shards().get(at.shard());
@@ -254,17 +266,17 @@ public final class FeedResolver {
         || !watchedOf(merged.keys()).isSameAs(end.keysOf(watched))) {
       return FeedRefusal.gone(end.shard());
     }
-    FeedPosition there = own.get(into);
-    if (there == null && all.keySet().stream().anyMatch(s -> !isNamed(s) && heirOf(s) == into)) {
+    FeedPosition heirPlace = ownPlaces.get(into);
+    if (heirPlace == null && allPlaces.keySet().stream().anyMatch(s -> !isNamed(s) && heirOf(s) == into)) {
       return FeedRefusal.apart(into); // or the shard would have places in two streams
     }
-    if (there == null && isOnItsWayTo(heir)) {
+    if (heirPlace == null && isOnItsWayTo(heir)) {
       waiting.add(end);
       return null;
     }
     KeySelection earlier = watchedOf(lineage.keysAt(into, merged.sinceEpoch() - 1, true));
-    if (there == null && !earlier.isEmpty()) {
-      return lacking(earlier, into, merged.sinceEpoch() - 1);
+    if (heirPlace == null && !earlier.isEmpty()) {
+      return missingPlaceRefusal(earlier, into, merged.sinceEpoch() - 1);
     }
     FeedSource source = replicas.apply(into);
     if (source == null) {
@@ -275,16 +287,16 @@ public final class FeedResolver {
     while (index < history.size() && history.get(index).epoch() < merged.sinceEpoch()) {
       index++;
     }
-    if (index == 0 || (there != null && there.bound().epoch() >= merged.sinceEpoch())) {
+    if (index == 0 || (heirPlace != null && heirPlace.bound().epoch() >= merged.sinceEpoch())) {
       return FeedRefusal.gone(end.shard()); // the log begins, or the place is, after the merge
     }
     long offset = index == history.size() ? Long.MAX_VALUE : history.get(index).startOffset();
     LogRecord first = epochStartOrNull(source, offset);
     Range kept = first == null ? null : KeySelection.keptOrNull(first);
     boolean hasArrived =
-        there == null
-            || (there.bound().offset() == offset
-                && (kept == null || watchedOf(kept).containsAll(there.keysOf(watched))));
+        heirPlace == null
+            || (heirPlace.bound().offset() == offset
+                && (kept == null || watchedOf(kept).containsAll(heirPlace.keysOf(watched))));
     if (!hasArrived) {
       waiting.add(end);
       return null;
@@ -296,8 +308,8 @@ public final class FeedResolver {
       return FeedRefusal.diverged(into); // a forced leader may have lacked the copy of the keys
     }
     FeedRefusal refusal =
-        there == null ? null : attachOrNull(new ShardFeed(watched, there), source);
-    return refusal == null ? joinOrNull(end, there, into, first, kept) : refusal;
+        heirPlace == null ? null : attachOrNull(new ShardFeed(watched, heirPlace), source);
+    return refusal == null ? joinOrNull(end, heirPlace, into, first, kept) : refusal;
   }
 
   /** True if the cursor has a place from which the shard's first place has yet to be split off. */
@@ -307,18 +319,20 @@ public final class FeedResolver {
       return false;
     }
     KeySelection first = watchedOf(lineage.keysAt(shard.shard(), origin.epoch(), false));
-    return all.values().stream()
+    return allPlaces.values().stream()
         .anyMatch(p -> p.bound().offset() <= origin.endOffset() && !p.keysOf(first).isEmpty());
   }
 
-  /** Makes one place, behind the record of the merge. That record changes no key. */
+  /**
+   * Joins the two places into one, just after the record of the merge. That record changes no key.
+   */
   private @Nullable FeedRefusal joinOrNull(
-      FeedPosition end, @Nullable FeedPosition there, int into, LogRecord first, Range kept) {
+      FeedPosition end, @Nullable FeedPosition heirPlace, int into, LogRecord first, Range kept) {
     KeySelection keys = end.keysOf(watched);
     KeySelection uncopied = keys.from(end.copyFrom());
-    if (there != null) {
-      keys = keys.or(there.keysOf(watched));
-      uncopied = uncopied.or(there.keysOf(watched).from(there.copyFrom()));
+    if (heirPlace != null) {
+      keys = keys.or(heirPlace.keysOf(watched));
+      uncopied = uncopied.or(heirPlace.keysOf(watched).from(heirPlace.copyFrom()));
     }
     Key copyFrom = uncopied.isEmpty() ? null : uncopied.ranges().get(0).start();
     if (!watchedOf(kept).isSameAs(keys)) {
@@ -330,9 +344,9 @@ public final class FeedResolver {
     }
     Bound behind = new Bound(into, first.epoch(), first.endOffset());
     FeedPosition joined = new FeedPosition(kept, behind, first.crc(), copyFrom, false);
-    own.put(into, joined);
-    all.put(into, joined);
-    all.remove(end.shard());
+    ownPlaces.put(into, joined);
+    allPlaces.put(into, joined);
+    allPlaces.remove(end.shard());
     return null;
   }
 
@@ -340,9 +354,9 @@ public final class FeedResolver {
    * Returns the refusal for a merge at which this stream has no place for some of the keys. Another
    * stream may bring it, unless the cursor shows that it has not even reached the merged shard.
    */
-  private FeedRefusal lacking(KeySelection keys, int heir, long epoch) {
+  private FeedRefusal missingPlaceRefusal(KeySelection keys, int heir, long epoch) {
     boolean isLate =
-        all.values().stream().anyMatch(p -> !p.keysOf(keys).isEmpty() && heirOf(p.shard()) != heir);
+        allPlaces.values().stream().anyMatch(p -> !p.keysOf(keys).isEmpty() && heirOf(p.shard()) != heir);
     return !isLate && metadata.former().hasMergedInto(heir, epoch)
         ? FeedRefusal.apart(heir)
         : FeedRefusal.gone(heir);

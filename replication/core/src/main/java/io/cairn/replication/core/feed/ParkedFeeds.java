@@ -37,6 +37,7 @@ public final class ParkedFeeds {
   /** The number of prefixes in {@link #byPrefix}, by prefix length. */
   private final TreeMap<Integer, Integer> prefixLengths = new TreeMap<>();
 
+  /** The number of parked feeds. */
   private int parked;
 
   // Records up to this epoch and offset have been matched against the parked feeds' keys

@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * previous slice, for the keys that it has already copied. So one position is enough, and no
  * snapshot stays open.
  *
+ * <p>Its position, or <i>place</i>, is a {@link FeedPosition}. The feed stops at a split or merge
+ * that changes which watched keys the shard has, and {@link FeedResolver} continues from there.
+ *
  * <p>Checks invariant F1: it sends only committed changes. Checks invariant F2: its position covers
  * exactly what it has sent, after each call and also after an exception. Not thread-safe.
  */
@@ -67,10 +70,13 @@ public final class ShardFeed {
   /** The most bytes of the log that one call reads, if it finds little to send. */
   private static final long READ_BYTES = 4 << 20;
 
+  /** All keys of the subscription, also those in other shards. */
   private final KeySelection watched;
+
+  /** The watched keys that lie in this shard. */
   private final KeySelection keys;
 
-  // The parts of the place
+  // The feed's position; FeedPosition explains these fields
   private final int shard;
   private KeySelection.Range range;
   private long epoch;
@@ -92,7 +98,7 @@ public final class ShardFeed {
 
   private ReplicaLog.@Nullable Reader reader;
 
-  /** The largest record of the open reader. */
+  /** The size of the largest record that the open reader has returned. */
   private int largestBytes;
 
   /** The record that is being sent; null between two records. */
@@ -251,6 +257,7 @@ public final class ShardFeed {
 
   // The log
 
+  /** Sends the changes in the log up to {@code endOffset}. */
   private Progress follow(FeedSource replica, long endOffset, Sink sink) {
     long bytes = 0;
     while (offset < endOffset) {
@@ -262,7 +269,7 @@ public final class ShardFeed {
         current = nextRecord(replica);
         bytes += current.lengthBytes();
         KeySelection.Range newRange = KeySelection.keptOrNull(current);
-        if (newRange != null && !passes(newRange)) {
+        if (newRange != null && !acceptRange(newRange)) {
           release();
           return Progress.STOPPED;
         }
@@ -282,10 +289,11 @@ public final class ShardFeed {
   }
 
   /**
-   * Takes the shard's new range, unless that adds or removes watched keys. The place does not grow:
-   * another stream may have the position of the keys that came.
+   * Adopts the shard's new range and returns true, unless that adds or removes watched keys. The
+   * position's range only shrinks, because another stream may have the position of the keys that a
+   * merge has added.
    */
-  private boolean passes(KeySelection.Range newRange) {
+  private boolean acceptRange(KeySelection.Range newRange) {
     obstacle = obstacleOrNull(newRange);
     if (obstacle == null) {
       range = range.and(newRange);
@@ -362,6 +370,7 @@ public final class ShardFeed {
 
   // The store
 
+  /** Sends the changes up to a new snapshot of the store, and then that snapshot's next slice. */
   private Progress copy(FeedSource replica, Key from, Sink sink) {
     KeySelection.Range rest = keys.restFrom(from);
     if (rest == null) {

@@ -15,11 +15,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys that each shard had at each point of its log, as far as the metadata remembers.
+ * The keys that each shard had at each point of its log, as far as the metadata remembers its
+ * splits and merges. Change feeds use it to map an old position to today's shards.
  *
- * <p>A shard gains keys at the first record of an epoch, and loses keys after the last. So its time
- * is counted in half epochs: {@code 2e} for the records of epoch e, {@code 2e + 1} for a split that
- * ends it.
+ * <p>A shard gains keys by a merge at the first record of an epoch, and loses keys by a split after
+ * the last. So its time is counted in half epochs: {@code 2e} for the records of epoch e, {@code 2e
+ * + 1} for a split that ends it.
  */
 public final class ShardLineage {
 
@@ -113,8 +114,8 @@ public final class ShardLineage {
   }
 
   /**
-   * Returns the keys that a place's shard had there. Null if the shard is forgotten, or may have
-   * taken over a forgotten shard since.
+   * Returns the keys that a feed position's shard had at that position. Null if the shard is
+   * forgotten, or may have taken over a forgotten shard since.
    */
   @Nullable Range keysOrNull(FeedPosition place) {
     Past past = pasts.get(place.shard());
@@ -136,8 +137,8 @@ public final class ShardLineage {
   }
 
   /**
-   * Returns the places of both parts of a shard that was split here; only the old place if the new
-   * shard is not remembered.
+   * Returns the feed positions in both parts of a shard that was split at this position; only the
+   * old position if the new shard is not remembered.
    *
    * @param kept the keys of the old shard after the split
    */

@@ -15,9 +15,13 @@ import java.util.StringJoiner;
 import java.util.TreeMap;
 
 /**
- * The operations that a replica is known to have. Each epoch has had one leader, so two replicas
- * with the same epoch have the same operations up to the smaller of its two ends. Offsets alone
- * prove nothing: a leader on an old copy of its disk uses them again.
+ * A summary of the operations that a replica is known to have: the end offset of each epoch. A node
+ * compares two histories to find out whether deleting or replacing a replica's files could lose
+ * writes.
+ *
+ * <p>Each epoch has had one leader, so two replicas with the same epoch have the same operations up
+ * to the smaller of its two ends. Offsets alone prove nothing: a leader on an old copy of its disk
+ * uses them again.
  *
  * @param epochEnds the end offset of each epoch that is known. Epoch 0 stands for an unknown one.
  * @param startCrcs the CRC of each epoch's first record, if it is known. It reveals an epoch whose
@@ -94,9 +98,10 @@ public record ReplicaHistory(
   }
 
   /**
-   * Returns the later history of a trimmed log, with the earlier epochs of this one before it. Two
-   * logs that share an epoch share all earlier ones. So if this history lacks the first epoch of
-   * the later one, as after an earlier release has trimmed the log, it tells nothing about it.
+   * Extends {@code later}, the newer history of a log that has been trimmed since, with the earlier
+   * epochs that this history still knows. Two logs that share an epoch share all earlier ones. So
+   * if this history lacks the first epoch of the later one, as after an earlier release has trimmed
+   * the log, it tells nothing about it.
    */
   public ReplicaHistory continuedBy(ReplicaHistory later) {
     long link = new TreeMap<>(later.epochEnds).firstKey();
@@ -114,7 +119,10 @@ public record ReplicaHistory(
     return new ReplicaHistory(ends, crcs, later.doubtfulEpoch);
   }
 
-  /** Returns the argument for {@link #of(List, long, long)}. An unknown first start is not 0. */
+  /**
+   * Returns the start of each epoch, as {@link #of(List, long, long)} takes them. If the first
+   * epoch's start is unknown, it is given as 1, because 0 would claim that no epoch came before it.
+   */
   public List<EpochStart> starts() {
     List<EpochStart> starts = new ArrayList<>();
     long start = epochEnds.containsKey(0L) ? 0 : 1;

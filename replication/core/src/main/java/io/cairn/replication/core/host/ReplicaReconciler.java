@@ -23,6 +23,11 @@ import org.jspecify.annotations.Nullable;
  * so a shard whose store is full or busy delays no other shard. Each process has one instance,
  * which is not thread-safe.
  *
+ * <p>New metadata takes effect in two steps. It is <i>routed</i> when the node routes requests by
+ * it, and a replica is <i>told</i> when it receives it. Slow work runs as a <i>job</i> of the
+ * {@link ReconcilerHost}. A split takes a new shard from its <i>parent</i>, and a merge gives a
+ * shard's keys to its <i>heir</i>.
+ *
  * <p>A replica keeps its keys until the shard that takes them over has them on this node (I17). So
  * a new shard is made from whatever its parent has here, also on a node that has missed the split.
  * If the parent's files cannot be read, they stay while the new shard waits for them or for a copy.
@@ -49,6 +54,8 @@ public final class ReplicaReconciler {
   private final ProcessId self;
   private final ReconcilerHost host;
   private ClusterMetadata newest = ClusterMetadata.empty();
+
+  /** The metadata by which requests are routed. It lags behind while a split is prepared. */
   private ClusterMetadata routed = newest;
 
   /** When {@link #newest} became newer than {@link #routed}. */
@@ -69,7 +76,10 @@ public final class ReplicaReconciler {
   /** The shards that {@link ReplicaRepairs} has stopped. It alone opens or deletes them. */
   private final Set<Integer> suspended = new TreeSet<>();
 
-  /** The suspended shards that have no data, and must not run without any. */
+  /**
+   * The suspended shards that come from a split but have no data on this node yet, and must not run
+   * without any.
+   */
   private final Set<Integer> unmade = new TreeSet<>();
 
   private boolean isReady = true;
@@ -116,7 +126,7 @@ public final class ReplicaReconciler {
       told.keySet().removeIf(shard -> routed.isMerged(shard) && host.statusOrNull(shard) == null);
     }
     boolean areAllTold = tellAll();
-    boolean areAllWithdrawn = deleteLeft();
+    boolean areAllWithdrawn = deleteUnassigned();
     isReady = areAllTold && splits.isEmpty() && leaving.keySet().containsAll(jobs);
     return isReady && areAllWithdrawn && jobs.isEmpty();
   }
@@ -146,12 +156,13 @@ public final class ReplicaReconciler {
    */
   public record Wait(int shard, int parent, boolean mayHaveKeys) {}
 
+  /** Returns the new shards of this node that still wait for their data. */
   public List<Wait> waits() {
     List<Wait> waits = new ArrayList<>();
     for (int shard : unmade) {
       ShardMetadata agreed = newest.shards().get(shard);
       if (agreed != null && agreed.involves(self.nodeId())) {
-        Origin source = neededOrNull(agreed);
+        Origin source = neededSourceOrNull(agreed);
         Origin named = source == null ? agreed.keys().originOrThrow() : source;
         waits.add(new Wait(shard, named.shard(), source != null));
       }
@@ -159,7 +170,7 @@ public final class ReplicaReconciler {
     return waits;
   }
 
-  // For the repairs
+  // For ReplicaRepairs
 
   ClusterMetadata newest() {
     return newest;
@@ -184,7 +195,7 @@ public final class ReplicaReconciler {
   boolean canMake(ShardMetadata agreed) {
     return isUnmade(agreed.shard())
         && agreed.involves(self.nodeId())
-        && !mustWait(agreed, neededOrNull(agreed));
+        && !mustWait(agreed, neededSourceOrNull(agreed));
   }
 
   /** Returns the new shards that have yet to get their keys from this node's files of the shard. */
@@ -194,7 +205,7 @@ public final class ReplicaReconciler {
 
   /** True if the shard's files must stay, because another shard has yet to get its keys (I17). */
   boolean isAwaited(int shard) {
-    return !awaiting(shard).isEmpty() || isAwaitedByHeir(shard);
+    return !awaiting(shard).isEmpty() || isNeededByHeir(shard);
   }
 
   void resume(int shard) {
@@ -225,7 +236,7 @@ public final class ReplicaReconciler {
     if (own != null && told.containsKey(shard)) {
       return;
     }
-    Origin source = neededOrNull(agreed);
+    Origin source = neededSourceOrNull(agreed);
     if (mustWait(agreed, source)) {
       if (own == null || own.logEndOffset() == 0) {
         suspended.add(shard);
@@ -255,12 +266,12 @@ public final class ReplicaReconciler {
   }
 
   private boolean needs(@Nullable ShardMetadata child, int parent) {
-    Origin source = child == null ? null : neededOrNull(child);
+    Origin source = child == null ? null : neededSourceOrNull(child);
     return source != null && source.shard() == parent;
   }
 
   /** Returns {@link #sourceOrNull}, unless the shard already has all that the source can give. */
-  private @Nullable Origin neededOrNull(ShardMetadata agreed) {
+  private @Nullable Origin neededSourceOrNull(ShardMetadata agreed) {
     int shard = agreed.shard();
     ReplicaStatus own = runningOrNull(shard);
     if (suspended.contains(shard) ? !isUnmade(shard) : own != null && told.containsKey(shard)) {
@@ -314,8 +325,9 @@ public final class ReplicaReconciler {
   }
 
   /**
-   * A parent whose log ends at the split first applies it, because all of it is committed. From any
-   * other parent the new shard begins as a replica that has fallen behind.
+   * Starts the job that copies the parent's store for a new shard. A parent whose log ends at the
+   * split first applies that log, because all of it is committed. From any other parent the new
+   * shard begins as a replica that has fallen behind.
    */
   private void maybeSplit(ShardMetadata agreed, Origin source) {
     ReplicaStatus parent = Invariant.checkPresent(host.statusOrNull(source.shard()), "a parent");
@@ -341,7 +353,9 @@ public final class ReplicaReconciler {
 
   // Shards that stay
 
-  /** Returns false if a shard has to wait for the metadata. */
+  /**
+   * Passes the routed metadata to each shard that may have it. Returns false if one has to wait.
+   */
   private boolean tellAll() {
     boolean areAllTold = true;
     for (ShardMetadata agreed : routed.shards().values()) {
@@ -389,7 +403,7 @@ public final class ReplicaReconciler {
    *
    * @return false if a replica has yet to withdraw
    */
-  private boolean deleteLeft() {
+  private boolean deleteUnassigned() {
     boolean areAllWithdrawn = true;
     for (int shard : host.held()) {
       ReplicaStatus status = runningOrNull(shard);
@@ -398,7 +412,7 @@ public final class ReplicaReconciler {
       }
       Role role = status.role();
       if (role == Role.WITHDRAWN) {
-        if (!isAwaitedByHeir(shard)) {
+        if (!isNeededByHeir(shard)) {
           jobs.add(shard);
           host.delete(shard);
         }
@@ -416,7 +430,7 @@ public final class ReplicaReconciler {
    * True if the shard was merged, and its data must stay because a replica that has missed the
    * merge may still have to lead.
    */
-  private boolean isAwaitedByHeir(int shard) {
+  private boolean isNeededByHeir(int shard) {
     MergeSuccessors successors = MergeSuccessors.of(newest, shard);
     return successors.shards().stream()
         .anyMatch(heir -> {

@@ -18,8 +18,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replaces a node's damaged replicas. It works beside the node's {@link ReplicaReconciler}, on its
- * thread.
+ * Replaces a node's damaged replicas. It runs on the thread of the node's {@link
+ * ReplicaReconciler}, which leaves a shard to it while that shard is <i>suspended</i>. Each step is
+ * a job of the {@link RepairHost}.
  *
  * <p>If another in-sync replica runs, a damaged one hands over the lead, stops, and leaves the
  * in-sync replicas. Then a verified copy from the leader replaces its log and store in one step.
@@ -56,17 +57,24 @@ public final class ReplicaRepairs {
 
   /** The state of the repair of one suspended shard. */
   private static final class Repair {
+    /** The job that is under way; null if there is none. */
     @Nullable Job job;
+
     boolean isStopped;
+
+    /** True once a verified copy from the leader lies beside the damaged files. */
     boolean hasCopy;
 
-    /** The shard at the last request for a copy, which went to its leader. */
+    /** The shard's metadata at the last request for a copy, which went to its leader. */
     @Nullable ShardMetadata asked;
 
     /** The last epoch whose leader has offered a damaged copy; 0 for none. */
     long damagedEpoch;
 
-    /** The shard's version at the last proposal. A newer one ends the pause. */
+    /**
+     * The shard's version at the last proposal. A newer version shows that the proposal was
+     * answered, and ends the wait for {@link #nextStepNanos}.
+     */
     long proposedAtVersion = -1;
 
     /** The epoch of the last resignation; 0 for none. */
@@ -236,17 +244,22 @@ public final class ReplicaRepairs {
     }
   }
 
+  /**
+   * Takes the next step for a stopped replica that has no copy yet. It reopens the damaged files if
+   * no other replica is better. Otherwise it gives up the lead and leaves the ISR, and then fetches
+   * a copy.
+   */
   private void stepStopped(
       Repair repair, ClusterMetadata metadata, ShardMetadata agreed, long nowNanos) {
     List<Integer> healthy = healthyReplicas(metadata, agreed, nowNanos);
     IsrChange change = changeOrNull(repair, metadata, agreed, healthy);
     // If leadership returns after a resignation, the unchecked members cannot run either.
-    boolean isBack =
+    boolean leadsAgain =
         change instanceof IsrChange.Resign
             && repair.resignedEpoch != 0
             && repair.resignedEpoch != agreed.epoch();
     int shard = agreed.shard();
-    if ((healthy.isEmpty() || isBack || isLastCopy(metadata, shard, nowNanos))
+    if ((healthy.isEmpty() || leadsAgain || isLastCopy(metadata, shard, nowNanos))
         && nowNanos - repair.nextReopenNanos >= 0) {
       repair.resignedEpoch = 0;
       repair.nextReopenNanos = nowNanos + REOPEN_NANOS;
@@ -254,7 +267,7 @@ public final class ReplicaRepairs {
         repair.job = Job.REOPEN;
         host.reopen(shard);
       }
-    } else if (isBack) {
+    } else if (leadsAgain) {
       repair.nextStepNanos = nowNanos + RETRY_NANOS;
     } else if (change != null) {
       repair.resignedEpoch =

@@ -8,9 +8,9 @@ import java.util.Arrays;
 import java.util.Deque;
 
 /**
- * Measures the link from this node to one peer. <b>Probes</b> travel with the heartbeats, and show
- * the round trip of the network. A <b>marker</b> travels among the records, and shows whether they
- * queue. The peer echoes both.
+ * Measures the link from this node to one peer, for this node's {@link LinkReport}. <b>Probes</b>
+ * travel with the heartbeats, and show the round trip of the network. A <b>marker</b> travels among
+ * the records, and shows whether they queue. The peer echoes both.
  *
  * <p>Time passes only with ticks of 50 ms. A process that is paused or starved ticks less, and so
  * does not blame its links. Not thread-safe.
@@ -19,6 +19,8 @@ public final class LinkMeter {
 
   private static final long TICK_MICROS = 50_000;
   private static final int SAMPLES = 16;
+
+  /** How long a loss is counted: 15 seconds. */
   static final int LOSS_TICKS = 300;
 
   /** TCP also retransmits needlessly. That counts as a loss only if the echo is this late. */
@@ -39,7 +41,10 @@ public final class LinkMeter {
   private static final long NONE = Long.MAX_VALUE;
 
   private final int peer;
+
+  /** A ring buffer of the most recent round trips, in microseconds. */
   private final long[] samples = new long[SAMPLES];
+
   private long sampleCount;
   private long sampledAt;
   private long roundTripMicros;
@@ -47,15 +52,21 @@ public final class LinkMeter {
   /** The ticks of the recent losses, oldest first. */
   private final Deque<Long> losses = new ArrayDeque<>();
 
+  /** The peer's incarnation at the last connection. */
   private long incarnation;
+
   private boolean connected;
   private long now;
 
   /** The tick of the first probe since the last echo, or {@link #NONE}. */
   private long probedAt = NONE;
 
+  /** The tick at which the unanswered marker was sent, or {@link #NONE}. */
   private long markedAt = NONE;
+
+  /** The tick at which the peer's last probe arrived, or the connection was made. */
   private long heardAt;
+
   private long backloggedUntil;
 
   public LinkMeter(int peer) {

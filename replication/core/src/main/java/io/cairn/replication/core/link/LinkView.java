@@ -16,16 +16,19 @@ import java.util.function.ToLongBiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The links between all nodes, from the newest {@link LinkReport} of each. A link about which
- * nobody reports counts as working. Time is in ticks of 50 ms. Not thread-safe.
+ * One node's picture of the links between all nodes, built from the newest {@link LinkReport} of
+ * each. The stand-aside policy asks it whether a link is broken or slow. It separates a link's own
+ * delay from the delay that stalled processes and the cluster's own traffic cause. A link about
+ * which nobody reports counts as working. Time is in ticks of 50 ms. Not thread-safe.
  */
 public final class LinkView {
 
-  /** The time in which the other members must find a member that has begun to vote. */
+  /** The time that the other members get to connect to a member that has begun to vote. */
   private static final int VOTING_TICKS = 100;
 
   /**
-   * A loss stalls a connection for about 200 ms, and the probes see only a sample of the losses.
+   * The delay that each observed loss adds to a link. A loss stalls a connection for about 200 ms,
+   * and the probes see only a sample of the losses.
    */
   private static final long MICROS_PER_LOSS = 5_000;
 
@@ -44,16 +47,21 @@ public final class LinkView {
   /** The queue of a saturated link makes its round trip at least this long. */
   private static final long QUEUE_MICROS = 5_000;
 
+  /**
+   * A node's newest report, with the tick of its arrival, and the tick since which the node has
+   * voted in the metadata quorum.
+   */
   private record Entry(LinkReport report, Map<Integer, Link> byPeer, long at, long votesSince) {}
 
+  /** By node, the reports that have not expired. */
   private final SortedMap<Integer, Entry> entries = new TreeMap<>();
 
   /** The nodes to which a connection has broken since their last report. */
   private final Set<Integer> doubted = new TreeSet<>();
 
   /**
-   * Kept longer than the reports, but not for ever, because the node may return with a release that
-   * sends none.
+   * Each node's last report, even after it has expired from {@link #entries}. It is not kept for
+   * ever, because the node may return with a release that sends none.
    */
   private final Map<Integer, Entry> lastEntries = new TreeMap<>();
 
@@ -84,10 +92,10 @@ public final class LinkView {
     now += ticks;
     entries.values().removeIf(entry -> now - entry.at > Timeouts.REPORT_EXPIRY_TICKS);
     lastEntries.values().removeIf(entry -> now - entry.at > 5 * Timeouts.REPORT_EXPIRY_TICKS);
-    queueing = entries.keySet().stream().filter(node -> fullLinks(node) > 0).toList();
+    queueing = entries.keySet().stream().filter(node -> congestedLinks(node) > 0).toList();
     if (isSaturated()) {
       congestionAllowance.onSaturated(
-          ofBetterLinks(this::leastRoundTripMicros), ofBetterLinks(this::losses));
+          lowerQuartile(this::leastRoundTripMicros), lowerQuartile(this::losses));
     }
     congestionAllowance.tick(ticks);
   }
@@ -99,7 +107,7 @@ public final class LinkView {
   private boolean isSaturated() {
     List<Integer> nodes = List.copyOf(entries.keySet());
     return !queueing.isEmpty()
-        && (HealthySet.of(nodes, nodes, this::isFull).isEmpty()
+        && (HealthySet.of(nodes, nodes, this::isCongested).isEmpty()
             || queueing.stream().anyMatch(this::saturatesOwnLink));
   }
 
@@ -113,14 +121,14 @@ public final class LinkView {
         entries.keySet().stream()
             .filter(other -> roundTripMicros(nodeId, other) >= QUEUE_MICROS)
             .count();
-    return queues > entries.size() / 2 && fullLinks(nodeId) > 1 && sendsMost(nodeId);
+    return queues > entries.size() / 2 && congestedLinks(nodeId) > 1 && sendsMost(nodeId);
   }
 
-  private long fullLinks(int nodeId) {
-    return entries.keySet().stream().filter(other -> isFull(nodeId, other)).count();
+  private long congestedLinks(int nodeId) {
+    return entries.keySet().stream().filter(other -> isCongested(nodeId, other)).count();
   }
 
-  private boolean isFull(int a, int b) {
+  private boolean isCongested(int a, int b) {
     return (isBacklogged(linkOrNull(a, b)) && sentBytesPerSecond(a) >= LOAD_BYTES_PER_SECOND)
         || (isBacklogged(linkOrNull(b, a)) && sentBytesPerSecond(b) >= LOAD_BYTES_PER_SECOND);
   }
@@ -134,7 +142,7 @@ public final class LinkView {
    * Returns the lower quartile over all links. A median would not do, because most links may touch
    * a faulty minority of the nodes.
    */
-  private long ofBetterLinks(ToLongBiFunction<Integer, Integer> figure) {
+  private long lowerQuartile(ToLongBiFunction<Integer, Integer> figure) {
     List<Long> figures = new ArrayList<>();
     for (int a : entries.keySet()) {
       entries.headMap(a).keySet().forEach(b -> figures.add(figure.applyAsLong(a, b)));
@@ -277,6 +285,7 @@ public final class LinkView {
     return Math.max(0, losses(a, b) - congestionAllowance.allowedLosses());
   }
 
+  /** Returns the shorter of the two directions' round trips, less both ends' waits for a thread. */
   private long leastRoundTripMicros(int a, int b) {
     long out = roundTripMicros(a, b);
     long back = roundTripMicros(b, a);

@@ -35,11 +35,13 @@ public final class RetryWindow {
 
   private static final int GROWTH = 4;
 
+  /** The most operations that the window covers. */
   private int capacity;
 
   /** The current size of the ring buffer of write ids. It grows up to the window's capacity. */
   private int size;
 
+  // The ring buffer of write ids, one for each offset
   private long[] clientIds;
   private long[] sequences;
 
@@ -49,7 +51,9 @@ public final class RetryWindow {
    */
   private long[] table;
 
+  /** The index of {@link #startOffset} in the ring buffer. */
   private int startPosition;
+
   private long startOffset;
   private long endOffset;
 

@@ -20,14 +20,21 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the nodes whose network links are bad, as {@link SlowDiskDetector} does for disks. A node
- * is at fault once it has been outside the {@link HealthySet} for a while. It is cleared after a
- * quiet period, which grows each time that its process relapses. A node is not blamed for trouble
- * that its own startup or a process pause explains. Not thread-safe.
+ * Finds the nodes whose network links are bad, for {@link StandAsidePolicy}, as {@link
+ * SlowDiskDetector} does for disks. With each tick it computes two {@link HealthySet}s: the
+ * <i>connected</i> nodes have no broken link between them, and the <i>quick</i> nodes have no slow
+ * link either.
+ *
+ * <p>A node is <i>at fault</i> once it has been <i>outside</i> one of these sets for a while. It is
+ * cleared after a quiet period inside, which grows each time that its process relapses. A node is
+ * not blamed for trouble that its own startup or a process pause explains. Not thread-safe.
  */
 final class BadLinkDetector {
 
-  /** A link is slow from this delay on, if the best majority is {@link #TIMES_SLOWER} as quick. */
+  /**
+   * A link is slow from this delay on, if it is also {@link #TIMES_SLOWER} times slower than the
+   * links within the fastest majority.
+   */
   private static final long SLOW_MICROS = 20_000;
 
   private static final int TIMES_SLOWER = 4;
@@ -44,6 +51,7 @@ final class BadLinkDetector {
   /** A fault after two good minutes is no relapse. */
   private static final int RELAPSE_TICKS = 2_400;
 
+  /** The least time for which a link must be slow before its node is at fault. */
   private static final int SLOW_AFTER_TICKS = 40;
 
   /** The time that a new process may take to connect. */
@@ -71,6 +79,8 @@ final class BadLinkDetector {
   }
 
   /**
+   * Recomputes the sets from the newest reports, and updates the fault of each node.
+   *
    * @param timeoutTicks how long a node must be outside the set before it is at fault. Reports
    *     arrive one by one, and the first may point to the wrong end of a link.
    */
@@ -128,7 +138,7 @@ final class BadLinkDetector {
         probation.onOutside(Reason.SLOW_LINK, ticks, slowTicks);
       }
     });
-    recallWhereNeeded(quorum.members());
+    clearFaultsForMajority(quorum.members());
   }
 
   /**
@@ -216,7 +226,7 @@ final class BadLinkDetector {
 
   private boolean isTooSlow(int a, int b, long limit, ClusterMetadata metadata) {
     if (isSlow(a) || isSlow(b)) {
-      return view.cautiousDelayMicros(a, b) >= recovered(limit);
+      return view.cautiousDelayMicros(a, b) >= recoveryLimit(limit);
     }
     boolean isInUse = metadata.isAlive(a) && metadata.isAlive(b);
     return (isInUse ? view.delayMicros(a, b) : view.cautiousDelayMicros(a, b)) >= limit;
@@ -232,19 +242,19 @@ final class BadLinkDetector {
       BiPredicate<Integer, Integer> isBad) {
     SortedSet<Integer> best = HealthySet.of(nodes, members, isBad);
     for (Integer node : nodes) {
-      if (!best.contains(node) && !disks.isAtFault(node) && stranded(best, metadata) > 0) {
+      if (!best.contains(node) && !disks.isAtFault(node) && strandedShards(best, metadata) > 0) {
         List<Integer> reordered = new ArrayList<>(nodes);
         reordered.remove(/* element */ node);
         reordered.add(0, node);
         SortedSet<Integer> other = HealthySet.of(reordered, members, isBad);
-        best = stranded(other, metadata) < stranded(best, metadata) ? other : best;
+        best = strandedShards(other, metadata) < strandedShards(best, metadata) ? other : best;
       }
     }
     return best;
   }
 
   /** Counts the shards that have no majority of their replicas on these nodes. */
-  private static long stranded(Set<Integer> nodes, ClusterMetadata metadata) {
+  private static long strandedShards(Set<Integer> nodes, ClusterMetadata metadata) {
     return metadata.shards().values().stream()
         .map(ShardMetadata::replicas)
         .filter(
@@ -253,14 +263,14 @@ final class BadLinkDetector {
   }
 
   /** A slow link must get clearly below the limit, so that one near it does not come and go. */
-  private static long recovered(long limitMicros) {
+  private static long recoveryLimit(long limitMicros) {
     return limitMicros * 9 / 10;
   }
 
   private boolean anyMayBeSlow(List<Integer> nodes) {
     for (int a : nodes) {
       for (int b : nodes) {
-        if (a < b && view.cautiousDelayMicros(a, b) >= recovered(SLOW_MICROS)) {
+        if (a < b && view.cautiousDelayMicros(a, b) >= recoveryLimit(SLOW_MICROS)) {
           return true;
         }
       }
@@ -273,7 +283,7 @@ final class BadLinkDetector {
   }
 
   /** Ends quiet periods early if the remaining members would not form a majority. */
-  private void recallWhereNeeded(List<Integer> members) {
+  private void clearFaultsForMajority(List<Integer> members) {
     long sound = members.stream().filter(member -> faultOrNull(member) == null).count();
     for (int member : members) {
       Probation probation = probations.get(member);
@@ -335,15 +345,23 @@ final class BadLinkDetector {
     return !connected.isEmpty() && !connected.contains(nodeId);
   }
 
-  /** The recent faults of one process. */
+  /** The recent faults of one process, and how long it has been in each condition. */
   private static final class Probation {
     private final ProcessId process;
+
+    /** Null unless the process is at fault. */
     private @Nullable Reason fault;
+
+    /** The number of recent faults, which selects the entry of {@link #QUIET_TICKS}. */
     private int faults;
+
     private long outsideTicks;
     private long cutOffTicks;
     private long insideTicks;
-    private long quietTicks;
+
+    /** The length of the longest recent fault, up to {@link #LONG_FAULT_TICKS}. */
+    private long minQuietTicks;
+
     private long faultTicks;
     private long closedTicks;
     private long runningTicks;
@@ -352,7 +370,10 @@ final class BadLinkDetector {
     /** The time since the process was last inside the set and without a fault. */
     private long troubleTicks;
 
+    /** The time that the process still has to connect, before it can be at fault. */
     private long startingTicks = STARTING_TICKS;
+
+    /** True if a pause of the process explains its trouble. */
     private boolean isExcused;
 
     Probation(ProcessId process) {
@@ -372,7 +393,7 @@ final class BadLinkDetector {
       if (isExcused && fault != null) {
         fault = null;
         faults--;
-        quietTicks = 0;
+        minQuietTicks = 0;
       }
     }
 
@@ -381,7 +402,7 @@ final class BadLinkDetector {
       if (outsideTicks >= limitTicks && startingTicks == 0 && !isExcused) {
         faults = fault == null ? Math.min(faults + 1, QUIET_TICKS.size()) : faults;
         fault = reason;
-        quietTicks = Math.max(quietTicks, Math.min(outsideTicks, LONG_FAULT_TICKS));
+        minQuietTicks = Math.max(minQuietTicks, Math.min(outsideTicks, LONG_FAULT_TICKS));
       }
       if (fault != null) {
         insideTicks = 0;
@@ -391,12 +412,12 @@ final class BadLinkDetector {
     void onInside(int ticks) {
       outsideTicks = 0;
       insideTicks += ticks;
-      if (fault != null && insideTicks >= Math.max(quietTicks, QUIET_TICKS.get(faults - 1))) {
+      if (fault != null && insideTicks >= Math.max(minQuietTicks, QUIET_TICKS.get(faults - 1))) {
         fault = null;
       }
       if (insideTicks >= RELAPSE_TICKS) {
         faults = 0;
-        quietTicks = 0;
+        minQuietTicks = 0;
       }
     }
   }

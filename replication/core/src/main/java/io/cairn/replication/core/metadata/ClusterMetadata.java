@@ -334,6 +334,7 @@ public record ClusterMetadata(
     return node != null && node.alive();
   }
 
+  /** True if the node is alive, and still has the data directory with which it entered the ISR. */
   public boolean isElectable(IsrMember member) {
     NodeMetadata node = nodes.get(member.nodeId());
     return node != null && node.alive() && node.holds(member);

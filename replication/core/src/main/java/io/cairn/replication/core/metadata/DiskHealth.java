@@ -22,9 +22,14 @@ public final class DiskHealth {
   private static final long MEAN_OVER_MILLIS = 2_000;
   private static final long FIRST_PROBATION_MILLIS = 5_000;
   private static final long LAST_PROBATION_MILLIS = 90_000;
+
+  /** A disk that falls sick again within this time gets a longer probation. */
   private static final long RELAPSE_MILLIS = 60_000;
 
-  /** A new epoch may cost leader and follower this many fsyncs, one after the other. */
+  /**
+   * A follower's lag is excused up to this many times the disk's wait. A new epoch may cost leader
+   * and follower this many fsyncs, one after the other.
+   */
   private static final int EXCUSED_WAITS = 16;
 
   /**
@@ -44,10 +49,18 @@ public final class DiskHealth {
 
   private long probationMillis = FIRST_PROBATION_MILLIS;
 
+  /** How long {@link #slowMillis} has stayed within half its limit: the probation served so far. */
   private volatile long calmMillis;
+
+  /** The time since the disk was last sick. */
   private long wellMillis = RELAPSE_MILLIS;
+
+  /** The current wait for the disk. It grows by at most one tick per tick. */
   private volatile long waitMillis;
+
+  /** The moving average of {@link #waitMillis}. */
   private volatile long delayMillis;
+
   private volatile boolean sick;
 
   public DiskHealth(long tickMillis, long sickAfterMillis) {
@@ -56,6 +69,8 @@ public final class DiskHealth {
   }
 
   /**
+   * Lets one tick pass.
+   *
    * @param measuredMillis the age of the oldest fsync or read under way, or the duration of the
    *     last one if that is more
    */

@@ -32,7 +32,10 @@ public final class FailureDetector {
   private final int timeoutTicks;
   private final int hintTicks;
   private final int proposeAgainTicks;
+
+  /** The factor for the timeouts: {@link ClusterMetadata#patience}. */
   private int patience = 1;
+
   private final SortedMap<Integer, WatchedProcess> processes = new TreeMap<>();
 
   /** For each shard, the tick at which a change of leader was last proposed. */
@@ -128,6 +131,8 @@ public final class FailureDetector {
   }
 
   /**
+   * Records the state of a process's disk.
+   *
    * @param full true if the process refuses puts because its disk is full. It reports that with its
    *     heartbeats.
    */
@@ -306,7 +311,7 @@ public final class FailureDetector {
         .toList();
   }
 
-  /** The registered process of a node. */
+  /** What the detector has heard from and about the registered process of a node. */
   private final class WatchedProcess {
     private static final long NEVER = Long.MIN_VALUE;
 
@@ -381,6 +386,7 @@ public final class FailureDetector {
           || (heardAt >= tick && !standAside.view().isOverdue(node.nodeId()));
     }
 
+    /** True if an election may rely on this reported log end. */
     boolean counts(LogEnd end) {
       return reportedEnds.counts(end, endsVersion);
     }
@@ -424,6 +430,7 @@ public final class FailureDetector {
       return others > 1;
     }
 
+    /** True if the process has failed, or a node has reported that it may have. */
     boolean isInDoubt() {
       return !reporters.isEmpty() || hasFailed();
     }
@@ -432,6 +439,7 @@ public final class FailureDetector {
       return node.alive() && (hasFailed() || mustLeave);
     }
 
+    /** True if the process should hand over its leaderships. */
     boolean isUnfit() {
       return isImpaired() || standAside.isClosedToClients(node.nodeId());
     }
@@ -440,6 +448,9 @@ public final class FailureDetector {
       return diskFull || standAside.standsAside(node.nodeId());
     }
 
+    /**
+     * True if the process is ready and not in doubt, and neither stands aside nor has a full disk.
+     */
     boolean isSound() {
       return node.alive() && ready && !isImpaired() && !isInDoubt();
     }
@@ -456,6 +467,7 @@ public final class FailureDetector {
       return !node.alive() && ready && !isInDoubt() && !standAside.mustStayAway(node.nodeId());
     }
 
+    /** Limits the rate of proposals about this process. Returns true if one may be made now. */
     boolean maybePropose() {
       if (proposedAt != NEVER && now - proposedAt < (long) patience * proposeAgainTicks) {
         return false;

@@ -3,7 +3,11 @@ package io.cairn.replication.core.metadata;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The rules for electing a shard's leader, and for keeping an electable replica in its ISR. */
+/**
+ * The rules for electing a shard's leader, and for keeping an electable replica in its ISR. An
+ * in-sync replica is <i>checked</i> if a leader has seen its log since it last restarted. An
+ * unchecked replica may run on an old copy of its disk, and so lack committed records.
+ */
 record ShardElection(ClusterMetadata metadata) {
 
   /**
@@ -13,7 +17,7 @@ record ShardElection(ClusterMetadata metadata) {
    * known. Then the longest log is among the known ones.
    */
   boolean canElect(ShardMetadata shard, List<LogEnd> known) {
-    if (hasCheckedToElect(shard)) {
+    if (hasCheckedCandidate(shard)) {
       return true;
     }
     int members = shard.isr().size();
@@ -30,7 +34,7 @@ record ShardElection(ClusterMetadata metadata) {
         .anyMatch(end -> end.shard() == shard.shard() && end.nodeId() == member.nodeId());
   }
 
-  private boolean hasCheckedToElect(ShardMetadata shard) {
+  private boolean hasCheckedCandidate(ShardMetadata shard) {
     return shard.isr().stream()
         .anyMatch(m -> metadata.isElectable(m) && metadata.isChecked(shard, m));
   }
@@ -70,7 +74,7 @@ record ShardElection(ClusterMetadata metadata) {
    */
   ShardMetadata elect(ShardMetadata shard, List<LogEnd> known) {
     List<LogEnd> longest = new ArrayList<>();
-    boolean anyChecked = hasCheckedToElect(shard);
+    boolean anyChecked = hasCheckedCandidate(shard);
     for (IsrMember member : shard.isr()) {
       if (metadata.isElectable(member) && (!anyChecked || metadata.isChecked(shard, member))) {
         LogEnd end = endOf(shard.shard(), member.nodeId(), known);

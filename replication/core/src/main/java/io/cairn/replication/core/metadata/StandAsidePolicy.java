@@ -12,8 +12,10 @@ import org.jspecify.annotations.Nullable;
  * others. Such a node gives up its leaders and the controller's role. Unless a shard needs it, it
  * counts as failed, and so leaves the in-sync replicas. It keeps following as well as it can.
  *
- * <p>Every node decides this from the same reports, because a controller that is at fault may be
- * unable to. It is a matter of availability only: every choice is safe. Not thread-safe.
+ * <p>Every node decides this from the same reports, because a controller that is itself at fault
+ * may be unable to decide. {@link BadLinkDetector} judges the links, and {@link SlowDiskDetector}
+ * the disks. Standing aside is a matter of availability only: every choice is safe. Not
+ * thread-safe.
  */
 public final class StandAsidePolicy {
 
@@ -42,7 +44,10 @@ public final class StandAsidePolicy {
   private final SlowDiskDetector disks = new SlowDiskDetector();
   private final BadLinkDetector links = new BadLinkDetector(view, disks);
   private ClusterMetadata metadata = ClusterMetadata.empty();
+
+  /** The factor for the timeout: {@link ClusterMetadata#patience}. */
   private int patience = 1;
+
   private Quorum quorum = new Quorum(NodeMetadata.NONE, List.of());
 
   StandAsidePolicy(int timeoutTicks) {
@@ -184,6 +189,13 @@ public final class StandAsidePolicy {
         shard, member -> !mayDrop(change.leader(), member, allowsWrites, hasSpare));
   }
 
+  /**
+   * True if the leader may take the member out of the ISR.
+   *
+   * @param allowsWrites true if the proposed ISR has at least {@link ClusterMetadata#smallestIsr}
+   *     members
+   * @param hasSpare true if it has fewer, and the leader reaches a replica outside the ISR
+   */
   private boolean mayDrop(int leader, IsrMember member, boolean allowsWrites, boolean hasSpare) {
     int nodeId = member.nodeId();
     NodeMetadata node = metadata.nodes().get(nodeId);

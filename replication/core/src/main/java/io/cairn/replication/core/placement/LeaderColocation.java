@@ -12,6 +12,10 @@ import java.util.TreeMap;
  * and each node fsyncs and acknowledges each part, so a single leader is faster until it runs out
  * of CPU. The reasons for the rules are in docs/internals/decisions/0015-placement.md.
  *
+ * <p>Moving all leaders to one node is called <i>gathering</i>. A <i>strain</i> is a period in
+ * which a leader is short of CPU or disk time. A lasting strain spreads the leaders again, until
+ * the load has stayed low for a <i>cool-down</i> period.
+ *
  * <p>Keeps the history of the load, because {@link Placement} is stateless. It reads no clock. Only
  * one thread may use it.
  */
@@ -52,6 +56,8 @@ public final class LeaderColocation {
   }
 
   /**
+   * Adds the time since the last plan to the history, and returns the aim for the next plan.
+   *
    * @param saturated the nodes that use nearly all the CPU time or disk time that they can get
    * @param busy the nodes whose machines have no CPU time to spare, whoever uses it
    */

@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of {@link Placement} that moves leaders, and divides or moves hot shards so that more
+ * The part of {@link Placement} that moves leaders, and splits or moves hot shards so that more
  * nodes can lead them. The methods append their results to {@code changes} and {@code obstacles}.
  */
 record LeaderPlacement(
@@ -51,11 +51,13 @@ record LeaderPlacement(
   private static final long MIN_LOAD = 1_000;
 
   /**
-   * A difference of up to a node's measured load divided by this number may be noise. Without that
-   * margin, the fluctuations of busy shards would send a quieter shard back and forth. A move that
-   * also evens out the number of leaders needs no margin, because the reverse move needs one. That
-   * is enough only if the shard has at least half the load of the busiest shard on either node, or
-   * is quiet: moving a quiet shard back needs both margins.
+   * A difference of up to a node's measured load divided by this number may be noise. A move must
+   * exceed that <i>margin</i>, or the fluctuations of busy shards would send a quieter shard back
+   * and forth.
+   *
+   * <p>A move that also evens out the number of leaders needs no margin, because the reverse move
+   * needs one. That is enough only if the shard has at least half the load of the busiest shard on
+   * either node, or is quiet: moving a quiet shard back needs both margins.
    */
   private static final int NOISE_DIVISOR = 8;
 
@@ -64,8 +66,9 @@ record LeaderPlacement(
 
   /**
    * Transfers the leadership to the in-sync replica whose node has the least load from the shards
-   * it leads. A node that is full or stands aside comes last, and follows only a leader of its own
-   * kind: the failure detector would give the shard back to any other.
+   * it leads. A node that is full or stands aside comes last, and takes over only from a leader
+   * that is also in that state. Otherwise the failure detector would move the leadership straight
+   * back.
    */
   void handOver(ShardMetadata shard) {
     if (changes.size() >= MAX_TRANSFERS) {
@@ -88,7 +91,7 @@ record LeaderPlacement(
                         + ", and no other replica that may lead is in sync."));
   }
 
-  /** True if no operator has chosen the shard's leader, and a node with room could follow it. */
+  /** True if no operator has chosen the shard's leader, and a node with room could take over. */
   boolean isFreeToHandOver(ShardMetadata shard) {
     return !facts.chosen().contains(shard.shard())
         && successors(shard).anyMatch(nodeId -> !facts.full().contains(nodeId));
@@ -153,11 +156,18 @@ record LeaderPlacement(
     }
   }
 
-  /** How much each node leads. */
+  /**
+   * By node, the load and the number of the shards that it leads, as the planned moves change them.
+   */
   private final class Tally {
     final Map<Integer, Long> led = ledLoad();
+
+    /** The sum of the margins of the node's shards; see {@link #NOISE_DIVISOR}. */
     private final Map<Integer, Long> noise = new TreeMap<>();
+
     private final Map<Integer, Integer> counts = new TreeMap<>();
+
+    /** The load of the node's busiest shard. */
     private final Map<Integer, Long> busiest = new TreeMap<>();
 
     Tally() {
@@ -194,6 +204,9 @@ record LeaderPlacement(
       return load == MIN_LOAD ? 0 : load / NOISE_DIVISOR;
     }
 
+    /**
+     * Returns how many noise margins the move must exceed, from 0 to 2: see {@link #NOISE_DIVISOR}.
+     */
     private int margins(ShardMetadata shard, int target) {
       int surplus = counts.getOrDefault(shard.leader(), 0) - counts.getOrDefault(target, 0);
       if (load(shard) == MIN_LOAD) {
@@ -217,8 +230,9 @@ record LeaderPlacement(
   }
 
   /**
-   * Shards of about the same load take turns. Otherwise the same few would make all the moves that
-   * follow the daily rise and fall of the load.
+   * Returns the shards by descending load. Among shards of about the same load, the one that has
+   * had its leader longest comes first. Otherwise the same few would make all the moves that follow
+   * the daily rise and fall of the load.
    */
   private List<ShardMetadata> busiestFirst() {
     return metadata.shards().values().stream()
@@ -331,7 +345,10 @@ record LeaderPlacement(
     return null;
   }
 
-  /** Writes do not count, and neither does one hot key: they would keep any other node as busy. */
+  /**
+   * True if reads from disk, spread over many keys, keep the shard's leader busy. Writes do not
+   * count, and neither does one hot key: they would keep any other node as busy.
+   */
   private boolean keepsDiskBusy(ShardMetadata shard) {
     Placement.ShardUsage usage = facts.usage(shard);
     return facts.busy().contains(shard.leader())

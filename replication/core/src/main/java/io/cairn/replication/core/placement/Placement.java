@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The first rule that has something to do wins: replace what is lost, empty the nodes that
  * leave, separate replicas in one zone, relieve full disks, spread the data, spread or gather the
- * leaders, divide or move a shard that keeps a node busy, merge a small one that nobody uses. Each
+ * leaders, split or move a shard that keeps a node busy, merge a small one that nobody uses. Each
  * move that spreads data or leaders lowers a measure of imbalance, so the moves come to an end.
  *
  * <p>Each node sends one copy at a time and receives one at a time, so a larger cluster moves more
@@ -169,6 +169,8 @@ public final class Placement {
   }
 
   /**
+   * The result of one round of placement.
+   *
    * @param changes the metadata changes to propose now
    * @param obstacles why something cannot be done, a sentence each
    * @param stuck those obstacles that keep a replica on a node, each with that node's id
@@ -221,16 +223,16 @@ public final class Placement {
     boolean isHeld = metadata.settings().get(ClusterSetting.PLACEMENT_HOLD) != 0;
     List<Runnable> rules =
         isHeld
-            ? List.of(this::cancelMerges, this::empty) // draining is a command
+            ? List.of(this::cancelMerges, this::drainLeavingNodes) // draining is a command
             : List.of(
                 this::cancel,
                 this::cancelMerges,
                 this::repair,
-                this::empty,
-                this::shrink,
-                this::separate,
+                this::drainLeavingNodes,
+                this::removeSurplus,
+                this::separateZones,
                 this::relieve,
-                this::spread,
+                this::balanceData,
                 leaders::place,
                 this::divide,
                 this::recruit,
@@ -309,7 +311,7 @@ public final class Placement {
 
   // Leaving nodes
 
-  private void empty() {
+  private void drainLeavingNodes() {
     for (NodeMetadata node : metadata.nodes().values()) {
       if (!node.place().leaving()) {
         continue;
@@ -327,12 +329,12 @@ public final class Placement {
   // Too many replicas, zones, full disks
 
   /** Removes surplus replicas, but only if an operator has set the replication factor. */
-  private void shrink() {
+  private void removeSurplus() {
     if (metadata.settings().get(ClusterSetting.REPLICATION_FACTOR) == 0) {
       return;
     }
     for (ShardMetadata shard : metadata.shards().values()) {
-      if (shard.pending() == null && shard.replicas().size() > factor() && isWhole(shard)) {
+      if (shard.pending() == null && shard.replicas().size() > factor() && isFullyInSync(shard)) {
         shard.replicas().stream()
             .filter(nodeId -> nodeId != shard.leader())
             .max(
@@ -343,7 +345,8 @@ public final class Placement {
     }
   }
 
-  private void separate() {
+  /** Moves a follower out of a zone that has another replica of its shard. */
+  private void separateZones() {
     for (ShardMetadata shard : movable(true)) {
       for (int nodeId : shard.replicas()) {
         if (nodeId != shard.leader() && layout.sharesZone(shard, nodeId)) {
@@ -359,6 +362,7 @@ public final class Placement {
     }
   }
 
+  /** Moves the largest follower replica that fits elsewhere off each disk above {@link #FULL}. */
   private void relieve() {
     for (int nodeId : metadata.nodes().keySet()) {
       if (metadata.isAlive(nodeId) && layout.fill(nodeId) > FULL && !layout.isGiving(nodeId)) {
@@ -391,7 +395,7 @@ public final class Placement {
    * Makes the move that best balances the data, or reports that the target's disk is too full. A
    * leader makes way only if no other move is left.
    */
-  private void spread() {
+  private void balanceData() {
     if (!facts.shards.keySet().containsAll(facts.restless)) {
       return; // the sums of the nodes are wrong until the new half of a split has reported its size
     }
@@ -429,6 +433,7 @@ public final class Placement {
     }
   }
 
+  /** Gives a much-read shard a replica on an idle node, which can then lead it. */
   private void recruit() {
     AddReplica move =
         layout.hasMoves() || hasPlan() ? null : leaders.recruitOrNull(layout, TARGET_FULL);
@@ -504,15 +509,15 @@ public final class Placement {
   /**
    * Returns the shards whose replicas may move now.
    *
-   * @param wholeOnly true if all their replicas must be in sync
+   * @param inSyncOnly true if all their replicas must be in sync
    */
-  private List<ShardMetadata> movable(boolean wholeOnly) {
-    return wholeOnly && isWaiting
+  private List<ShardMetadata> movable(boolean inSyncOnly) {
+    return inSyncOnly && isWaiting
         ? List.of()
         : metadata.shards().values().stream()
             .filter(shard -> shard.pending() == null && shard.hasLeader())
             .filter(shard -> !layout.isSending(shard.leader()))
-            .filter(shard -> !wholeOnly || isWhole(shard))
+            .filter(shard -> !inSyncOnly || isFullyInSync(shard))
             .toList();
   }
 
@@ -523,7 +528,7 @@ public final class Placement {
     return set == 0 ? DEFAULT_FACTOR : set;
   }
 
-  private static boolean isWhole(ShardMetadata shard) {
+  private static boolean isFullyInSync(ShardMetadata shard) {
     return shard.isr().size() == shard.replicas().size();
   }
 

@@ -140,6 +140,7 @@ final class ReplicaLayout {
     return Invariant.checkPresent(metadata.nodes().get(nodeId), "a replica's node is known");
   }
 
+  /** Returns the size with which a shard counts for balance, in bytes. */
   long weight(ShardMetadata shard) {
     return Math.max(MIN_WEIGHT, facts.usage(shard).bytes());
   }
@@ -149,11 +150,13 @@ final class ReplicaLayout {
     return weightOf(nodeId) / size(nodeId);
   }
 
+  /** Returns the size of the node's disk in bytes; 1 TiB if it is unknown. */
   double size(int nodeId) {
     Disk disk = facts.disks().get(nodeId);
     return disk == null || disk.totalBytes() == 0 ? 1L << 40 : disk.totalBytes();
   }
 
+  /** Returns the fraction of the node's disk that is in use, by shards or anything else. */
   double fill(int nodeId) {
     Disk disk = facts.disks().get(nodeId);
     return disk == null || disk.totalBytes() == 0

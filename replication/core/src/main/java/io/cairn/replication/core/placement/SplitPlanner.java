@@ -19,10 +19,11 @@ import org.jspecify.annotations.Nullable;
  * half of the free space, so that a copy still fits beside it. Each in-sync replica watches its own
  * disk for that, so the fullest disk decides, and no node needs to know the others'.
  *
- * <p>Only live data makes a shard due. The overwritten values that a store keeps between its
- * compactions count as free space.
+ * <p>Only live data makes a shard due for a split. The overwritten values that a store keeps
+ * between its compactions count as free space.
  */
 public final class SplitPlanner {
+  /** The largest size to which a shard that all nodes hold may grow. */
   private static final long MAX_BYTES = 32L << 30;
 
   /** The most that a store writes in one compaction, before it frees the input. */
@@ -31,18 +32,20 @@ public final class SplitPlanner {
   private final ClusterMetadata metadata;
   private final int nodeId;
   private final Disk disk;
-  private final Map<Integer, Long> gatheredBytes;
+  private final Map<Integer, Long> garbageBytes;
+
+  /** The setting {@code split-size} in bytes; 0 if it is not set. */
   private final long setBytes;
 
   /** The nodes that run and stay. A dead node and its replacement count as one. */
   private final long nodes;
 
   /**
-   * @param gatheredBytes by shard, the overwritten values that its store on this node keeps
+   * @param garbageBytes by shard, the overwritten values that its store on this node keeps
    */
   public SplitPlanner(
-      ClusterMetadata metadata, int nodeId, Disk disk, Map<Integer, Long> gatheredBytes) {
-    this.gatheredBytes = gatheredBytes;
+      ClusterMetadata metadata, int nodeId, Disk disk, Map<Integer, Long> garbageBytes) {
+    this.garbageBytes = garbageBytes;
     this.metadata = metadata;
     this.nodeId = nodeId;
     this.disk = disk;
@@ -99,9 +102,10 @@ public final class SplitPlanner {
   }
 
   private boolean isDue(ShardMetadata shard, long bytes) {
-    return bytes - gatheredBytes.getOrDefault(shard.shard(), 0L) > limitBytes(shard);
+    return bytes - garbageBytes.getOrDefault(shard.shard(), 0L) > limitBytes(shard);
   }
 
+  /** True if it is this node's job to propose the shard's split. */
   private boolean isWatched(ShardMetadata shard) {
     return mayGrow(shard) ? shard.memberOrNull(nodeId) != null : shard.leader() == nodeId;
   }
@@ -123,7 +127,7 @@ public final class SplitPlanner {
     if (!mayGrow(shard)) {
       return usual;
     }
-    long free = disk.freeBytes() + gatheredBytes.values().stream().mapToLong(Long::longValue).sum();
+    long free = disk.freeBytes() + garbageBytes.values().stream().mapToLong(Long::longValue).sum();
     long half = disk.totalBytes() == 0 || isCopied(shard) ? MAX_BYTES : free / 2;
     return Math.max(usual, Math.min(MAX_BYTES, half) / 16 * (16 - step));
   }

@@ -8,12 +8,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The {@link Frontier} of one client, which every answer advances. It gives session reads and write
- * ids their bounds. Thread-safe.
+ * Tracks how far one client has seen each key range, as a {@link Frontier} that every answer
+ * advances. A session read sends this position, so that it sees no older data. A write id carries
+ * an offset from it, from which the leader can tell whether its retry window would cover an earlier
+ * attempt. Thread-safe.
  *
  * <p>Most answers name only a shard, an epoch and an offset. A shard's keys change only with its
- * epoch. So if the client's map has the shard in that epoch, the offset holds for all its keys in
- * the map, and noting it allocates nothing. Otherwise it holds for the keys that were asked for.
+ * epoch. So if the client's shard map has the shard in that epoch, the offset holds for all its
+ * keys in the map, and recording it allocates nothing. Otherwise it holds only for the keys that
+ * were asked for. A <i>description</i> is a node's list of the shards, with their high watermarks.
  */
 public final class Session {
 

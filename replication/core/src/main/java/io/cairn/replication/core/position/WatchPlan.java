@@ -19,9 +19,10 @@ import org.jspecify.annotations.Nullable;
  * A client's rules for one watch: which streams it opens, and how their cursors join into one. The
  * caller does the IO. Not thread-safe.
  *
- * <p>Each place belongs to at most one stream, and only that stream's messages replace it. Every
- * stream asks for all watched keys, in some shards. So it ends wherever watched keys leave or enter
- * one of its shards. The client's map only chooses nodes: a stale one delays the watch, but loses
+ * <p>The watch's cursor has one <i>place</i>, a {@link FeedPosition}, for each shard. Each place
+ * belongs to at most one stream, and only that stream's messages replace it. Every stream asks for
+ * all watched keys, in some shards. So it ends wherever watched keys leave or enter one of its
+ * shards. The client's shard map only chooses the nodes: a stale map delays the watch, but loses
  * nothing.
  *
  * @param <N> a node
@@ -100,6 +101,7 @@ public final class WatchPlan<N> {
   }
 
   private final KeySelection watched;
+  /** By shard, the places that make up {@link #cursor}. */
   private final NavigableMap<Integer, FeedPosition> places = new TreeMap<>();
   private final List<Stream<N>> streams = new ArrayList<>();
 
@@ -114,7 +116,9 @@ public final class WatchPlan<N> {
   /** True once all watched keys have had a stream. */
   private boolean begun;
 
-  /** The count of the map by which the first streams of a new watch were chosen. */
+  /**
+   * The {@link Shards#keyChanges} of the map by which the first streams of a new watch were chosen.
+   */
   private int plannedKeyChanges;
 
   private WatchPlan(KeySelection watched, boolean isNew) {
@@ -137,7 +141,7 @@ public final class WatchPlan<N> {
         plan.unserved.add(place.shard());
       }
     }
-    return plan.isWhole() ? plan : null;
+    return plan.coversWatchedKeys() ? plan : null;
   }
 
   /** Returns the position after all messages that were taken. */
@@ -262,18 +266,19 @@ public final class WatchPlan<N> {
     stream.shards = shards;
     stream.keyChanges = cursor.keyChanges();
     stream.begun = true;
-    return isUsual ? Verdict.TAKEN : judge(map);
+    return isUsual ? Verdict.TAKEN : checkCoverage(map);
   }
 
-  private Verdict judge(Shards map) {
+  /** Checks that the places still cover the watched keys, and notices when the watch has begun. */
+  private Verdict checkCoverage(Shards map) {
     if (begun) {
-      return isWhole() ? Verdict.TAKEN : Verdict.LOST;
+      return coversWatchedKeys() ? Verdict.TAKEN : Verdict.LOST;
     }
     if (!isServed()) {
       return Verdict.TAKEN;
     }
     boolean isCheckedByNode = streams.stream().anyMatch(stream -> stream.named.isEmpty());
-    if (!isWhole() || !(isNew || isCheckedByNode || mayCover(map))) {
+    if (!coversWatchedKeys() || !(isNew || isCheckedByNode || mayCover(map))) {
       return isNew ? Verdict.LOST : Verdict.INVALID_CURSOR;
     }
     isNew = false;
@@ -282,7 +287,7 @@ public final class WatchPlan<N> {
   }
 
   /** False if a watched key is known to have no place, or two. */
-  private boolean isWhole() {
+  private boolean coversWatchedKeys() {
     Cursor cursor = cursor();
     Frontier frontier = cursor.frontierOrNull(watched);
     return frontier != null
@@ -335,6 +340,6 @@ public final class WatchPlan<N> {
     }
     streams.remove(stream);
     stream.shards.forEach(places::remove);
-    return judge(map) == Verdict.TAKEN;
+    return checkCoverage(map) == Verdict.TAKEN;
   }
 }

@@ -13,14 +13,16 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when a member of the metadata quorum may run Raft, and with which files.
+ * Decides when a member of the metadata quorum may run Raft, and with which files. It moves through
+ * the {@link MemberState}s by asking the other members what they know about this disk, and leaves
+ * all I/O to the {@link MemberHost}.
  *
  * <p>Raft is safe only if no member forgets a vote or an entry. So a disk that may have forgotten
  * one, because it is empty, damaged or was replaced, must lose its <i>seat</i>, its entry in Raft's
- * configuration, before it starts. It then joins as a new member. The only exception is a new
- * cluster: an empty disk founds the quorum if every other member either has not begun, or has begun
- * with this very disk. (In Kafka, the operator distinguishes these cases when formatting the disk;
- * in etcd, with a setting.)
+ * configuration, before it starts. It asks the controller to <i>vacate</i> the seat, and then joins
+ * as a new member. The only exception is a new cluster: an empty disk founds the quorum if every
+ * other member either has not begun, or has begun with this very disk. (In Kafka, the operator
+ * distinguishes these cases when formatting the disk; in etcd, with a setting.)
  *
  * <p>Time is counted in ticks, so a pause of the process does not count. One thread gives the
  * inputs; any thread may call the methods that say so.
@@ -41,7 +43,9 @@ public final class MemberLifecycle {
    */
   private static final int FOUNDER_TICKS = 33;
 
+  /** A member that was removed from the quorum stops unless it may join again within this time. */
   private static final int REMOVED_TICKS = 33;
+
   private static final int TICKS_PER_RETRY = 3;
   private static final int TICKS_PER_COMPLAINT = 30;
 
@@ -71,6 +75,7 @@ public final class MemberLifecycle {
     }
   }
 
+  /** The decision to found or to join the quorum, which must be on disk before Raft starts. */
   private record Decision(FoundingRecord record, String randomId) {}
 
   private final List<Integer> others;
@@ -100,8 +105,12 @@ public final class MemberLifecycle {
   /** The address of another process with this node id, if an answer in this tick has named one. */
   private String rival = "";
 
+  /** The number of ticks in which an answer has named a {@link #rival}. */
   private long rivalTicks;
+
+  /** The first tick at which a member answered that it has founded the quorum with this disk. */
   private long othersFoundedTick = Long.MAX_VALUE;
+
   private @Nullable Decision decision;
   private volatile @Nullable FoundingRecord record;
   private volatile boolean isLate;
@@ -338,7 +347,9 @@ public final class MemberLifecycle {
   }
 
   /**
-   * The record comes first: after a crash, a founder without files would found the quorum again.
+   * Saves the decision, discards Raft's old files if the member joins, and starts Raft. The record
+   * comes first: after a crash, a founder that had its old record but no files would found the
+   * quorum again.
    *
    * <p>While Raft runs, a delayed request for a seat can still succeed, even after the seat was
    * vacated. So a member whose Raft has run vacates once more, now that it has stopped.
@@ -368,6 +379,9 @@ public final class MemberLifecycle {
     }
   }
 
+  /**
+   * Asks for a seat while joining. Without a controller, also asks whether this node is forgotten.
+   */
   private void keepSeat() {
     if (state == MemberState.JOINING) {
       if (host.hasSeat()) {

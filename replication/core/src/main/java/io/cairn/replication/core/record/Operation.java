@@ -241,7 +241,10 @@ public final class Operation {
     return encode(Kind.NO_OP, Key.EMPTY, Key.EMPTY, 0, clientId, sequence);
   }
 
-  /** A remark about the next operation, which must follow in the same record. */
+  /**
+   * Returns a NO_OP that annotates the next operation, for example with its origin. That operation
+   * must follow in the same record.
+   */
   public static byte[] note(byte[] value) {
     byte[] operation = encode(Kind.NO_OP, Key.EMPTY, ByteSource.of(value), 0, NO_CLIENT, 0);
     operation[1] |= FLAG_JOINED;
@@ -304,8 +307,8 @@ public final class Operation {
   }
 
   /**
-   * Marks an encoded operation as offerable. If a failover cuts it off from a log, it may be
-   * written again later, unless something newer has changed its key.
+   * Marks an encoded operation as offerable. If a failover truncates it from a log, the replica may
+   * offer it to the new leader, which writes it again, unless something newer has changed its key.
    *
    * <p>Only for EVENTUAL writes without a condition. For any other write, another leader may have
    * told the client that it was not applied.

@@ -7,7 +7,9 @@ import io.cairn.replication.core.metadata.ShardMetadata;
 import java.util.List;
 
 /**
- * Decides how long a leader keeps absent members in an ISR that would be too small without them.
+ * Decides how long a leader keeps absent members in an ISR that would be too small without them. A
+ * member is <i>absent</i> if it has failed or lags, but has everything that is committed. {@link
+ * InSyncReplicas} asks before each proposal.
  *
  * <p>No STRONG write can be confirmed without them, so taking them out gains little. While they
  * stay, nothing is committed without them, and each may lead when it returns. They are KIP-966's
@@ -17,8 +19,8 @@ import java.util.List;
  */
 final class AbsentReplicas {
   /**
-   * The long wait, in lag timeouts. By then, a node that is shutting down has left the metadata
-   * quorum.
+   * The longest wait for absent members once there is a reason to drop them, in lag timeouts. By
+   * then, a node that is shutting down has left the metadata quorum.
    */
   private static final int PATIENCE_LAGS = 30;
 
@@ -29,8 +31,14 @@ final class AbsentReplicas {
   private static final int DOUBT_LAGS = 4;
 
   private final Followers followers;
+
+  /** The lag timeout. */
   private final long lagTicks;
+
+  /** True if members are absent, and a client waits or a running replica lags. */
   private boolean hasReasonToDrop;
+
+  /** How long {@link #hasReasonToDrop} has been true. */
   private long waitedTicks;
 
   AbsentReplicas(Followers followers, ReplicaOptions.Replication options) {

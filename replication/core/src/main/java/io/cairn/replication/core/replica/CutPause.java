@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * <i>bound</i>. When all leaders have done so, they resume. If no log has grown in between, the
  * bounds were the ends of all logs at one point in time.
  *
- * <p>One cut at a time holds the writes, and never for longer than {@link #PAUSE_TICKS}.
+ * <p>The requests to pause and to resume arrive as {@link ReadBarrier}s, whose offset is the number
+ * of the cut. One cut at a time holds the writes, and never for longer than {@link #PAUSE_TICKS}.
  */
 final class CutPause {
   private static final int PAUSE_TICKS = 10;
@@ -28,14 +29,19 @@ final class CutPause {
   /** The number of the newest cut that has paused this leader. */
   private long cut;
 
+  /** The ticks until the cut's pause runs out; 0 if no cut holds the writes. */
   private int ticksLeft;
 
-  /** Counted apart from a cut's ticks, because the end of a cut must not end this pause. */
+  /**
+   * The ticks left of the pause before a leader transfer. It is counted apart from a cut's ticks,
+   * because the end of a cut must not end this pause.
+   */
   private int moveTicksLeft;
 
-  /** The pause that waits for prepared transactions to end. */
+  /** The request to pause, while it waits for prepared transactions to end. */
   private @Nullable ReadBarrier unanswered;
 
+  /** The log end that was reported for the newest cut, or {@link #NO_BOUND}. */
   private long bound = NO_BOUND;
 
   CutPause(ReplicaContext context, KeyHandoff keyHandoff, KeySelection.Range keys) {
@@ -73,7 +79,7 @@ final class CutPause {
     moveTicksLeft = PAUSE_TICKS;
   }
 
-  /** Names the bound once no transaction is prepared. Returns true if it does so now. */
+  /** Reports the bound once no transaction is prepared. Returns true if it does so now. */
   boolean maybeAnswer(Consumer<Effect> effects) {
     ReadBarrier pause = unanswered;
     if (pause == null || !context.log().transactions.prepared().isEmpty()) {

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Deletes the expired keys of a shard, while this node leads it. The store lists them in the order
- * of their deadlines. The sweep proposes an empty write for each key. The replica deletes an
- * expired key before it evaluates that write's condition ({@link WriteGuard}).
+ * of their deadlines. The sweep proposes an empty write for each key. That is enough, because the
+ * replica deletes an expired key before it evaluates any write's condition ({@link WriteGuard}).
  *
  * <p>Once all due keys are deleted, the sweep logs a mark ({@link Operation.Kind#CLOCK}). The
  * stores then drop the deadlines up to that time, including those of keys that were written again.
@@ -25,7 +25,7 @@ public final class ExpirySweep {
   /** A key that was put with an expiry. It may have been written again since. */
   public record Deadline(long millis, Key key) {}
 
-  /** The node as the sweep needs it. */
+  /** What the sweep needs from its node and its shard. */
   public interface Node {
     ReplicaStatus status();
 
@@ -78,10 +78,10 @@ public final class ExpirySweep {
   private long epoch;
 
   /** The last deadline that was handled; null if none was handled in this epoch. */
-  private @Nullable Deadline place;
+  private @Nullable Deadline lastHandled;
 
   /** The number of deadlines handled since the last mark (a CLOCK operation). */
-  private long done;
+  private long handledSinceMark;
 
   /**
    * When the last mark (a CLOCK operation) was made, on the shard's clock; 0 for none in this
@@ -112,7 +112,7 @@ public final class ExpirySweep {
 
   private int expired;
   private final List<Deadline> batch = new ArrayList<>();
-  private boolean more;
+  private boolean hasMoreDue;
   private boolean failed;
 
   /**
@@ -153,8 +153,8 @@ public final class ExpirySweep {
     if (now != epoch) {
       epoch = now;
       until = null;
-      place = null;
-      done = 0;
+      lastHandled = null;
+      handledSinceMark = 0;
       markedMillis = 0;
       hasSkipped = false;
       reachedMillis = 0;
@@ -165,11 +165,11 @@ public final class ExpirySweep {
     Due end = until == null ? due : until;
     until = end;
     if (node.status().appliedOffset() >= end.endOffset()) {
-      begin(end);
+      beginBatch(end);
     }
   }
 
-  private void begin(Due end) {
+  private void beginBatch(Due end) {
     batch.clear();
     unanswered = 1;
     expired = 0;
@@ -179,8 +179,8 @@ public final class ExpirySweep {
       long keyBytes = 0;
       do {
         List<Deadline> next =
-            node.deadlines(batch.isEmpty() ? place : batch.getLast(), end.millis(), batchKeys);
-        more = next.size() == batchKeys;
+            node.deadlines(batch.isEmpty() ? lastHandled : batch.getLast(), end.millis(), batchKeys);
+        hasMoreDue = next.size() == batchKeys;
         batch.addAll(next);
         reachedMillis = batch.isEmpty() ? 0 : batch.getFirst().millis();
         node.prefetch(next);
@@ -188,7 +188,7 @@ public final class ExpirySweep {
           keyBytes += deadline.key().length();
           expire(deadline.key(), end, answered);
         }
-      } while (more && node.mayExtend(batch.size(), keyBytes));
+      } while (hasMoreDue && node.mayExtend(batch.size(), keyBytes));
     } catch (RuntimeException notRead) {
       failed = true;
       throw notRead;
@@ -224,13 +224,13 @@ public final class ExpirySweep {
     if (unanswered > 0 || failed) {
       return; // after a failure the next turn does the same batch again
     }
-    done += batch.size();
+    handledSinceMark += batch.size();
 
     if (!batch.isEmpty()) {
-      place = batch.getLast();
-      reachedMillis = more ? place.millis() : end.millis();
+      lastHandled = batch.getLast();
+      reachedMillis = hasMoreDue ? lastHandled.millis() : end.millis();
     }
-    if (!more) {
+    if (!hasMoreDue) {
       until = null;
       maybeMark(end);
     }
@@ -245,12 +245,12 @@ public final class ExpirySweep {
     return now != null
         && (reachedMillis != 0
             || isWallSet
-            || !node.deadlines(place, now.millis() + millis, 1).isEmpty());
+            || !node.deadlines(lastHandled, now.millis() + millis, 1).isEmpty());
   }
 
   /** True if more keys were due than the last batch could take. */
   public boolean hasMore() {
-    return more;
+    return hasMoreDue;
   }
 
   /** Returns how far the sweep is behind the present; 0 if this node does not lead. */
@@ -261,10 +261,10 @@ public final class ExpirySweep {
 
   private void maybeMark(Due end) {
     boolean isTime =
-        markedMillis == 0 || end.millis() - markedMillis >= markMillis || done >= MARK_DEADLINES;
+        markedMillis == 0 || end.millis() - markedMillis >= markMillis || handledSinceMark >= MARK_DEADLINES;
     if (!hasSkipped
         && (isWallSet
-            || (isTime && (done > 0 || !node.deadlines(place, Long.MAX_VALUE - 1, 1).isEmpty())))) {
+            || (isTime && (handledSinceMark > 0 || !node.deadlines(lastHandled, Long.MAX_VALUE - 1, 1).isEmpty())))) {
       boolean wasWallSet = isWallSet;
       isWallSet = false;
       byte[] mark = Operation.clock(end.millis());
@@ -273,7 +273,7 @@ public final class ExpirySweep {
       WriteGuard sameEpoch =
           new WriteGuard(KeyLookup.atNothing(end.epoch()), List.of(mark), newest -> List.of(mark));
       markedMillis = end.millis();
-      done = 0;
+      handledSinceMark = 0;
       node.propose(
           sameEpoch,
           result -> {

@@ -11,9 +11,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The follower role of a replica, for one epoch. It asks the leader where their logs diverge, cuts
- * off its own log there, and then appends what the leader sends. Checks invariants I6 and I7 of
- * docs/internals/replica-protocol.md.
+ * The follower role of a replica, for one epoch. It first <i>joins</i>: it sends the leader a Join
+ * with its epoch history, learns from the answer where their logs diverge, and truncates its own
+ * log there. Then it appends and acknowledges what the leader sends. It joins again whenever the
+ * leader falls silent, or after it had to drop records.
+ *
+ * <p>It also <i>offers</i> the truncated writes to the leader, which may write them again ({@link
+ * IncomingOffer}). Checks invariants I6 and I7 of docs/internals/replica-protocol.md.
  */
 final class Follower {
   private final ReplicaContext context;
@@ -48,10 +52,14 @@ final class Follower {
   private boolean hasAppended;
 
   /** True if the leader has not been heard since the newest Join. */
-  private boolean isAsking;
+  private boolean awaitsJoinAnswer;
 
+  /** The leader's newest heartbeat round, which each acknowledgement echoes. */
   private long round;
+
   private long leaderHighWatermark;
+
+  /** The ticks since the last message from the leader, or since the last Join. */
   private int silentTicks;
 
   /** The additional ticks for which the leader may be silent, because the shard is idle. */
@@ -72,7 +80,7 @@ final class Follower {
   private int unheardTicks;
 
   /** True if records were dropped because the store is far behind or the disk is full. */
-  private boolean turnedAway;
+  private boolean hasDroppedRecords;
 
   /** How long to wait for an answer to a Join. Grows, in case the connection is slow. */
   private int answerTicks = 1;
@@ -137,10 +145,10 @@ final class Follower {
     unheardTicks++;
     int silenceTicks = context.options().replication().silenceTicks() + restTicks;
     status.isolated = unheardTicks > 2 * silenceTicks;
-    boolean silent = silentTicks >= (isAsking ? answerTicks : silenceTicks);
+    boolean silent = silentTicks >= (awaitsJoinAnswer ? answerTicks : silenceTicks);
     if (leader != null
-        && (silent || (turnedAway && !isFarBehind() && !isDiskFull() && !isNodeFull()))) {
-      answerTicks = isAsking ? Math.min(2 * answerTicks, silenceTicks) : 1;
+        && (silent || (hasDroppedRecords && !isFarBehind() && !isDiskFull() && !isNodeFull()))) {
+      answerTicks = awaitsJoinAnswer ? Math.min(2 * answerTicks, silenceTicks) : 1;
       joinAgain(effects);
     }
     if (joined) {
@@ -171,6 +179,7 @@ final class Follower {
     return log.unappliedBytes() > context.options().maxUnappliedBytes();
   }
 
+  /** True if the node's memory budget has no room for more records of this shard. */
   private boolean isNodeFull() {
     boolean waitsForStore = status.appliedOffset() < status.highWatermark();
     return !context.account().mayFollow(log.pendingTail.heapBytes(), waitsForStore);
@@ -184,9 +193,9 @@ final class Follower {
   }
 
   private void joinAgain(Consumer<Effect> effects) {
-    isAsking = true;
+    awaitsJoinAnswer = true;
     restTicks = 0;
-    turnedAway = false;
+    hasDroppedRecords = false;
     silentTicks = 0;
     if (leader != null && status.divergenceOrNull() == null) {
       send(
@@ -230,8 +239,8 @@ final class Follower {
 
   /**
    * Truncates the log. The high watermark is only a lower bound of what was committed, above all
-   * after a power cut. So the records may have been acknowledged if a leader has begun since that
-   * was not sure to have all committed records.
+   * after a power cut. So the truncated records may have been acknowledged if a later leader may
+   * have lacked committed records ({@link #doubtfulEpoch}).
    */
   private void cut(long endOffset, Consumer<Effect> effects) {
     if (doubtfulEpoch > log.lastEpoch()) {
@@ -243,7 +252,7 @@ final class Follower {
   }
 
   private void onLeaderHeard() {
-    isAsking = false;
+    awaitsJoinAnswer = false;
     silentTicks = 0;
     unheardTicks = 0;
   }
@@ -279,9 +288,8 @@ final class Follower {
       }
       answer |= !maybeAppend(records.get(i), effects);
     }
-    if (freshNanos
-        == 0) { // otherwise keep the older report, because under load the newest one might never be
-      // reached
+    // Keep a pending report, because under load the log might never reach the newest one.
+    if (freshNanos == 0) {
       freshNanos = append.freshNanos();
       freshOffset = append.highWatermark();
     }
@@ -320,7 +328,7 @@ final class Follower {
         status.epoch());
     boolean isStart = record.type() == LogRecord.Type.EPOCH_START; // small, and reads need it
     if (isFarBehind() || ((isDiskFull() || isNodeFull()) && !isStart)) {
-      turnedAway = true; // it joins again once it has space, and gets the record then
+      hasDroppedRecords = true; // it joins again once it has space, and gets the record then
       return false;
     }
     log.appendReceived(record, effects);

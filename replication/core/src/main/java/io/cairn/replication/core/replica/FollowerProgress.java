@@ -35,7 +35,7 @@ final class FollowerProgress {
   private boolean joined;
 
   /** True once it has acknowledged the answer to its Join. Until then it may drop all records. */
-  private boolean accepts;
+  private boolean acceptsRecords;
 
   /** The version of the cluster metadata that the follower knew when it joined. */
   private long metadataVersion;
@@ -56,7 +56,8 @@ final class FollowerProgress {
 
   private long ackedRound;
 
-  // Times on the follower's clock; see PeerMessage.Append#freshNanos
+  // Times on the follower's clock: that of its newest Ack, that which noteHeard has saved, and the
+  // newest at which this replica is known to have led. See PeerMessage.Append#freshNanos.
   private long heardNanos;
   private long notedNanos;
   private long freshNanos;
@@ -69,7 +70,7 @@ final class FollowerProgress {
 
   private long inFlightBytes;
 
-  /** The growth of the follower's backlog since it was smallest. */
+  /** How many bytes the follower's backlog has grown since it was smallest. */
   private long lostGroundBytes;
 
   /**
@@ -77,6 +78,7 @@ final class FollowerProgress {
    */
   private long readingFromOffset = NOT_READING;
 
+  /** How long records have been in flight without being acknowledged or probed. */
   private int ticksWithoutProgress;
 
   // The oldest unanswered probe: its round, or NO_PROBE, and the end of what was sent before it.
@@ -88,6 +90,11 @@ final class FollowerProgress {
   private long targetOffset;
   private long targetRound;
   private int ticksSinceTarget;
+
+  /**
+   * The number of targets that the follower has reached in time, in a row. It may enter the ISR
+   * once that is enough.
+   */
   private int ticksKeptUp;
 
   FollowerProgress(int nodeId, ReplicaOptions.Replication options, long logEndOffset, long round) {
@@ -182,7 +189,7 @@ final class FollowerProgress {
     }
     ackedOffset = Math.min(ackedOffset, commonEndOffset); // it may have deleted its replica since
     process = from;
-    accepts &= isRepeated;
+    acceptsRecords &= isRepeated;
     lostGroundBytes = isRepeated ? lostGroundBytes : 0;
     joined = true;
     connectionLost = false;
@@ -257,7 +264,7 @@ final class FollowerProgress {
   }
 
   void onAck(PeerMessage.Ack ack) {
-    accepts = true;
+    acceptsRecords = true;
     ackedOffset = Math.max(ackedOffset, ack.durableEndOffset());
     ackedRound = Math.max(ackedRound, ack.round());
     heardNanos = ack.tickNanos();
@@ -312,7 +319,7 @@ final class FollowerProgress {
   boolean needsRead(long highWatermark, long logEndOffset, long maxInFlightBytes) {
     return joined
         && readingFromOffset == NOT_READING
-        && (accepts || (nextOffset >= highWatermark && probeRound == NO_PROBE))
+        && (acceptsRecords || (nextOffset >= highWatermark && probeRound == NO_PROBE))
         && nextOffset < logEndOffset
         && inFlightBytes <= maxInFlightBytes / 2;
   }

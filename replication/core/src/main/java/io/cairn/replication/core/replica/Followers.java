@@ -17,8 +17,8 @@ import java.util.function.Consumer;
  * The other replicas, as the leader of an epoch sees them. Sends them the log, and knows what they
  * have acknowledged.
  *
- * <p>Each message has the number of a <b>round</b>. A follower that acknowledges a round confirms
- * that it still followed this leader after the round had begun. Checks invariant I6 of
+ * <p>Each message has the number of a heartbeat <b>round</b>. A follower that acknowledges a round
+ * confirms that it still followed this leader after the round had begun. Checks invariant I6 of
  * docs/internals/replica-protocol.md.
  */
 final class Followers {
@@ -44,7 +44,11 @@ final class Followers {
   private long sentHighWatermark;
 
   private int ticksSinceRound;
+
+  /** How long the shard has been idle. At its limit the shard rests, and its rounds slow down. */
   private int unusedTicks;
+
+  /** The window of unacknowledged bytes for each follower. It varies with the node's memory. */
   private long maxInFlightBytes;
 
   Followers(ReplicaContext context) {
@@ -82,7 +86,7 @@ final class Followers {
                     && !follower.hasJoinedSince(pending)));
   }
 
-  // What they have
+  // Acknowledgements
 
   /** Returns the offset below which all other ISR members have acknowledged the log as durable. */
   long ackedOffset(List<IsrMember> members) {
@@ -167,7 +171,7 @@ final class Followers {
     return true;
   }
 
-  // What they get
+  // Sending the log
 
   /** Sends a new record of the log to the followers that were sent all earlier records. */
   void send(LogRecord record, Consumer<Effect> effects) {

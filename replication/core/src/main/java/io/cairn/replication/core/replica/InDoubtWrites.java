@@ -16,9 +16,10 @@ import java.util.function.Predicate;
  * a later leader was forced by an operator, or may have run on an old copy of its disk.
  *
  * <p>Nobody can tell whether the writes were committed. If they were not, their clients were told
- * that the outcome is unknown. So a transaction is offered to the leader only if it would also be
- * correct as a late attempt: it has read no keys but those that it writes, and the leader can check
- * that these are unchanged. All other writes stay missing, and so do those that build on them.
+ * that the outcome is unknown. So a transaction is <i>offered</i> to the new leader, to be written
+ * again ({@link IncomingOffer}), only if it would also be correct as a late attempt: it has read no
+ * keys but those that it writes, and the leader can check that these are unchanged. All other
+ * writes stay missing, and so do those that build on them.
  *
  * <p>Every write is offered, not only the newest of each key, because the leader needs all write
  * ids to recognise retries.
@@ -36,8 +37,13 @@ final class InDoubtWrites {
 
   private final long firstEpoch;
   private final long firstOffset;
+
+  /** The offset from which the leader must search its log for newer writes of the same keys. */
   private long cutOffset;
+
   private long heapBytes;
+
+  // The counts for the operator's report; see Effect.InDoubt
   private int writes;
   private int placed;
   private int overwritten;
@@ -139,6 +145,9 @@ final class InDoubtWrites {
   }
 
   /**
+   * Removes the offered transactions, and sorts their writes by the leader's answer: written again,
+   * overwritten, or missing.
+   *
    * @param offered the last result of {@link #next}
    */
   Effect.OfferSettled onAnswer(List<OfferedWrite> offered, PeerMessage.OfferAnswer answer) {
@@ -148,14 +157,14 @@ final class InDoubtWrites {
       return new Effect.OfferSettled(List.of(), List.of(), all);
     }
     Set<Long> placedOffsets = new TreeSet<>(answer.placedOffsets());
-    List<OfferedWrite> back = new ArrayList<>();
+    List<OfferedWrite> rewritten = new ArrayList<>();
     List<OfferedWrite> superseded = new ArrayList<>();
     Set<Key> lostKeys = new TreeSet<>();
     for (List<OfferedWrite> transaction : OfferedWrite.transactions(offered)) {
       waiting.remove();
       for (OfferedWrite write : transaction) {
         if (placedOffsets.contains(write.offset())) {
-          back.add(write);
+          rewritten.add(write);
         } else if (OfferedWrite.isIndivisible(transaction)
             || mayHaveRead(write, lostKeys)
             || placedKeys.contains(write.key())) {
@@ -165,11 +174,11 @@ final class InDoubtWrites {
         }
       }
     }
-    back.forEach(write -> placedKeys.add(write.key()));
-    placed += back.size();
+    rewritten.forEach(write -> placedKeys.add(write.key()));
+    placed += rewritten.size();
     overwritten += superseded.size();
     giveUp(write -> false, lostKeys);
-    return new Effect.OfferSettled(back, superseded, List.of());
+    return new Effect.OfferSettled(rewritten, superseded, List.of());
   }
 
   boolean isSettled() {

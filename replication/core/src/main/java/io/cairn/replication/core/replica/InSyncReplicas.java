@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * their members count: they are the <b>maximal ISR</b> (KIP-497, KIP-966).
  */
 final class InSyncReplicas {
+  /** The limit of {@link #patienceTicks}, as a multiple of its first value. */
   private static final int MAX_PATIENCE = 16;
 
   private final ReplicaContext context;
@@ -43,7 +44,9 @@ final class InSyncReplicas {
    */
   private boolean proposed;
 
+  /** The number of members in the last proposal. */
   private int proposedSize;
+
   private int ticksSinceProposal;
 
   /** How long to wait before repeating a proposal. Grows, because the quorum may be busy. */

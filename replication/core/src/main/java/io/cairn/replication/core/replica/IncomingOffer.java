@@ -33,7 +33,10 @@ import org.jspecify.annotations.Nullable;
  * <p>It works on one offer at a time. The others are sent again until it is their turn.
  */
 final class IncomingOffer {
-  /** Limits the memory that padding takes from the writes of clients. */
+  /**
+   * The most NO_OPs that one call logs to raise the offset of a write ({@link #needsPadding}). This
+   * limits the memory that they take from the writes of clients.
+   */
   private static final int PADDING_PER_TICK = 10_000;
 
   private final ReplicaContext context;
@@ -42,6 +45,7 @@ final class IncomingOffer {
   /** The replica that made the offer; null for no offer. */
   private @Nullable ProcessId from;
 
+  /** The number of the offer, which the answer repeats. */
   private long number;
 
   /** The offered writes that are neither placed nor superseded so far. */
@@ -71,6 +75,8 @@ final class IncomingOffer {
   }
 
   /**
+   * Starts to handle an offer, unless another one is under way.
+   *
    * @param gathered operations that are accepted and not in the log yet
    */
   void maybeTake(
@@ -223,7 +229,10 @@ final class IncomingOffer {
     return open.getOrDefault(write.key(), List.of()).contains(write);
   }
 
-  /** The retry window has the answers that were given after the log was read. */
+  /**
+   * True if a retry of the write was told that its condition is not met. The retry window has the
+   * answers that were given after the log was read.
+   */
   private boolean wasNotMet(OfferedWrite write) {
     long clientId = Operation.clientId(write.operation());
     long sequence = Operation.sequence(write.operation());
@@ -233,7 +242,10 @@ final class IncomingOffer {
             || context.log().retryWindow.findNotMet(clientId, sequence) >= 0);
   }
 
-  /** Returns copies of the operations, because this replica may have to offer them again. */
+  /**
+   * Returns the operations, each preceded by a note with its {@link WriteOrigin}. They are copies,
+   * because this replica may have to offer them again.
+   */
   private static List<byte[]> withNotes(List<OfferedWrite> transaction) {
     List<byte[]> operations = new ArrayList<>();
     for (OfferedWrite write : transaction) {

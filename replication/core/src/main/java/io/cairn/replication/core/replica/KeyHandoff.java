@@ -29,6 +29,7 @@ final class KeyHandoff {
    */
   private static final int NOTICE_TICKS = 20;
 
+  /** The longest wait for the writes in flight, before the pause is given up. */
   private static final int PAUSE_TICKS = 10;
 
   /**
@@ -43,7 +44,10 @@ final class KeyHandoff {
   /** The version of the shard's metadata in the newest proposal; 0 for none. */
   private long proposedVersion;
 
+  /** The ticks since the last pause began or ended, or since the last proposal. */
   private int ticks = AGAIN_TICKS;
+
+  /** How long the split has been planned, or the copy for the merge has been complete. */
   private int plannedTicks;
 
   /** Null unless the shard is to be merged. */
@@ -104,10 +108,10 @@ final class KeyHandoff {
     ShardKeys keys = agreed.keys();
     boolean isPlanned = (keys.splitAt() != null || isCopied()) && agreed.pending() == null;
     plannedTicks = isPlanned ? plannedTicks + (isTick ? 1 : 0) : 0;
-    boolean mustStay = proposedVersion == agreed.version();
+    boolean isProposalOpen = proposedVersion == agreed.version();
     if (pausing) {
       boolean tooLong = ticks >= PAUSE_TICKS;
-      if (!mustStay && (!isPlanned || tooLong || proposedVersion > 0)) {
+      if (!isProposalOpen && (!isPlanned || tooLong || proposedVersion > 0)) {
         pausing = false;
         proposedVersion = 0;
         ticks = 0;

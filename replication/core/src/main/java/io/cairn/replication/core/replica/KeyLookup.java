@@ -39,7 +39,10 @@ public final class KeyLookup {
   private long endOffset;
   private final Key[] keys;
   private final @Nullable Entry[] found;
+
+  /** The ranges that a transaction has scanned, after {@link #compare}; otherwise null. */
   private @Nullable KeySelection ranges;
+
   private boolean rangeChanged;
 
   /**
