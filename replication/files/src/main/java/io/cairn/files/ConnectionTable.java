@@ -10,19 +10,24 @@ import org.jspecify.annotations.Nullable;
  * Limits the connections of one port, because each takes a file descriptor. On a full port a new
  * connection replaces an idle one, so that idle connections cannot lock out a probe or a peer. It
  * is refused only if none is idle. While there is room, the table closes nothing. Thread-safe.
+ *
+ * <p>The port calls {@link #admit} for each connection that it accepts, and {@link #onClosed} at
+ * its end. The first choice for replacement is a connection that has made no call in its first
+ * seconds. The second is one whose last call was long ago, and the last is one that has only just
+ * arrived.
  */
 public final class ConnectionTable {
   /** A connection that has made calls counts as idle when it was seen without any for this long. */
   static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /** A new connection may need this long for its handshakes and its first call. */
-  private static final long GREETING_NANOS = TimeUnit.SECONDS.toNanos(3);
+  private static final long HANDSHAKE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   /**
    * Limits how many connections one search for an idle connection examines. The next search
    * continues where this one ends.
    */
-  private static final int MAX_LOOKS = 1_024;
+  private static final int MAX_EXAMINED = 1_024;
 
   /** An accepted connection. The table asks about its calls only while the port is full. */
   public interface Connection {
@@ -35,6 +40,9 @@ public final class ConnectionTable {
     void close();
   }
 
+  /**
+   * A connection's last call, and the time since which it was seen without any further activity.
+   */
   private record Sighting(int lastCall, long sinceNanos) {}
 
   private final LongSupplier limit;
@@ -42,6 +50,7 @@ public final class ConnectionTable {
   /** The connections on which no call has been seen, oldest first, with their arrival. */
   private final Map<Connection, Long> unused = new LinkedHashMap<>();
 
+  /** The connections that have made calls. The one that was examined longest ago comes first. */
   private final Map<Connection, Sighting> used = new LinkedHashMap<>();
   private long overflows;
 
@@ -70,10 +79,10 @@ public final class ConnectionTable {
 
   private @Nullable Connection removeIdleOrNull(long nowNanos) {
     Connection silent = oldestUnusedOrNull(nowNanos);
-    if (silent == null || nowNanos - unused.getOrDefault(silent, nowNanos) < GREETING_NANOS) {
-      Connection forgotten = removeForgottenOrNull(nowNanos);
-      if (forgotten != null) {
-        return forgotten;
+    if (silent == null || nowNanos - unused.getOrDefault(silent, nowNanos) < HANDSHAKE_NANOS) {
+      Connection longIdle = removeLongIdleOrNull(nowNanos);
+      if (longIdle != null) {
+        return longIdle;
       }
     }
     unused.remove(silent);
@@ -93,8 +102,8 @@ public final class ConnectionTable {
     return null;
   }
 
-  private @Nullable Connection removeForgottenOrNull(long nowNanos) {
-    for (int looks = Math.min(MAX_LOOKS, used.size()); looks > 0; looks--) {
+  private @Nullable Connection removeLongIdleOrNull(long nowNanos) {
+    for (int looks = Math.min(MAX_EXAMINED, used.size()); looks > 0; looks--) {
       Connection next = used.keySet().iterator().next();
       Sighting seen = used.remove(next);
       int lastCall = next.lastCall();

@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DiskErrors {
 
+  /**
+   * Learns the text of ENOSPC from {@code /dev/full}, and that of EIO from {@code /proc/self/mem}.
+   */
   public static final DiskErrors SYSTEM =
       new DiskErrors(
           () -> provoke("/dev/full", StandardOpenOption.WRITE),

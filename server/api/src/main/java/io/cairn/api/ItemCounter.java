@@ -29,6 +29,10 @@ public final class ItemCounter {
 
   private static final int MAX_DEPTH = 32;
 
+  /**
+   * How a field counts: not at all if it is a single scalar or string, as one item if it is a list
+   * element or a message, and by its length if it is a packed list.
+   */
   private enum Kind {
     SINGLE,
     ELEMENT,
@@ -39,7 +43,10 @@ public final class ItemCounter {
 
   /** The fields of a message type, by their tags. Immutable. */
   public static final class Schema {
+    /** Indexed by tag, which is the field number and the wire type; null for an unknown field. */
     private final @Nullable Kind[] kinds;
+
+    /** The schemas of the message fields, indexed by field number. */
     private final @Nullable Schema[] nested;
 
     public static Schema of(Descriptor type) {

@@ -4,19 +4,23 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Decides when a node or a client sheds load. Without it, an overloaded queue would serve every
- * call just after its deadline. It observes one queue, and is not thread-safe.
+ * call just after its deadline. It observes one queue, and is not thread-safe. The queue's owner
+ * asks {@link #refuses} for each new call, and reports the call with {@link #enter}, and later with
+ * {@link #onServed} or {@link #onDropped}.
  *
  * <p>As in CoDel, the evidence of overload is the <i>shortest</i> wait of an interval: a burst or a
  * pause makes some calls wait long, but only a standing queue makes all of them wait. No call is
- * refused until that wait exceeds half of the call's own time. From then on, a call enters only
- * behind as much work as the queue has really just served in three quarters of that time.
+ * refused until that wait exceeds half of the time until the call's deadline. From then on, a call
+ * enters only behind as much work as the queue has really just served in three quarters of that
+ * time.
  *
  * <p>Refusals shorten the waits, and so remove their own evidence. The evidence is therefore
  * remembered for as long as calls keep being refused. Otherwise the queue would swing between empty
  * and far too long.
  *
- * <p>Both shares apply to the time that is left beyond the latency without a queue, such as an
- * fsync and a round trip, because refusing calls would not shorten that latency.
+ * <p>Both shares, the half and the three quarters, apply to the time that is left beyond the
+ * latency without a queue, such as an fsync and a round trip, because refusing calls would not
+ * shorten that latency.
  */
 public class StandingQueue {
   /** The share of its time that a call may spend in a standing queue. */
@@ -32,6 +36,7 @@ public class StandingQueue {
   /** The shortest wait since the queue was empty; {@link Long#MAX_VALUE} until a call is served. */
   private long latencyNanos = Long.MAX_VALUE;
 
+  /** The start of the current interval, and the shortest wait within it. */
   private long intervalStartNanos;
   private long intervalShortestNanos;
 
@@ -60,23 +65,23 @@ public class StandingQueue {
     return refuses(size, leftNanos, nowNanos, USUAL_SHARE);
   }
 
-  /** The same, but a call enters behind the work of this share of its time. */
+  /** The same, but with another share than {@link #USUAL_SHARE}. */
   public boolean refuses(long size, long leftNanos, long nowNanos, double share) {
     long fixedNanos = Math.min(latencyNanos, leftNanos / 2);
     long spareNanos = leftNanos - fixedNanos;
-    long evidenceNanos = Math.max(0, fixedNanos + spareNanos / 2);
-    boolean stands = standingNanos > evidenceNanos;
-    long stoodNanos = nowNanos - refusedAtNanos < 2 * rememberedNanos ? rememberedNanos : 0;
-    if (!stands && stoodNanos <= evidenceNanos) {
+    long thresholdNanos = Math.max(0, fixedNanos + spareNanos / 2);
+    boolean isStanding = standingNanos > thresholdNanos;
+    long recentStandingNanos = nowNanos - refusedAtNanos < 2 * rememberedNanos ? rememberedNanos : 0;
+    if (!isStanding && recentStandingNanos <= thresholdNanos) {
       return false;
     }
     double rate = (double) lastServed / Math.max(1, lastWaitNanos);
-    rate = stands ? rate : Math.max(rate, rememberedRate);
+    rate = isStanding ? rate : Math.max(rate, rememberedRate);
     if (length == 0 || length + size <= (fixedNanos + share * spareNanos) * rate) {
       return false;
     }
-    if (stands) {
-      rememberedNanos = Math.max(stoodNanos, Math.min(standingNanos, leftNanos));
+    if (isStanding) {
+      rememberedNanos = Math.max(recentStandingNanos, Math.min(standingNanos, leftNanos));
       rememberedRate = rate;
     }
     refusedAtNanos = nowNanos;

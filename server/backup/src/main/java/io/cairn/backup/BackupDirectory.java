@@ -39,10 +39,14 @@ import org.jspecify.annotations.Nullable;
  * continues, which restore point (<i>cut</i>) is restored, what a cut lacks, and what may be
  * deleted. No other class lists, begins or deletes runs. Other processes use the same files, so it
  * deletes only after a fresh listing.
+ *
+ * <p>A <i>run</i> is a full backup and the changes after it, stored in numbered files called
+ * <i>parts</i>. A <i>hold</i> is an empty file by which a reader keeps a run from being deleted.
+ * {@link Run} shows the layout.
  */
 public final class BackupDirectory implements AutoCloseable {
 
-  /** A run that can be continued, and the feed's place after its last part. */
+  /** A run that can be continued, and the change feed's cursor after its last part. */
   record OpenRun(RunWriter writer, byte[] cursor, Run listed) {}
 
   /** A cut that a restore is to read. Its parts exist. */
@@ -62,9 +66,13 @@ public final class BackupDirectory implements AutoCloseable {
 
   public static final int DEFAULT_LEAST_RUNS = 2;
 
+  /** A longer interval between two cuts causes a warning about the clocks. */
   private static final long LONGEST_STEP_MILLIS = Duration.ofDays(32).toMillis();
 
-  /** Java has no type for a full disk, and services have different codes. */
+  /**
+   * Matches the error message of a full target. Java has no exception type for that, and object
+   * stores have different codes.
+   */
   private static final Pattern FULL =
       Pattern.compile(
           "(?i)no space|not enough space|quota|storage cap|StorageFull|Insufficient ?Storage|Code: 507");
@@ -78,10 +86,10 @@ public final class BackupDirectory implements AutoCloseable {
   private int leastRuns = DEFAULT_LEAST_RUNS;
 
   /** The names of runs that this process is writing, and so must not delete. */
-  private Set<String> recorded = Set.of();
+  private Set<String> runsBeingWritten = Set.of();
 
   /** The number of the last cut that this process has stored. It outlasts the loss of files. */
-  private long lastNumber;
+  private long lastCutNumber;
 
   private @Nullable LastCut lastCut;
 
@@ -106,7 +114,7 @@ public final class BackupDirectory implements AutoCloseable {
     BackupDirectory same =
         new BackupDirectory(new StoppableTarget(target, isStopped), clock, listener);
     same.leastRuns = leastRuns;
-    same.recorded = recordedRuns;
+    same.runsBeingWritten = recordedRuns;
     return same;
   }
 
@@ -210,18 +218,18 @@ public final class BackupDirectory implements AutoCloseable {
     } else {
       Catalog catalog = catalog();
       refuseOtherCluster(catalog, isOwn);
-      if (lastNumber > 0 && catalog.cuts().isEmpty()) {
+      if (lastCutNumber > 0 && catalog.cuts().isEmpty()) {
         listener.say("Warning: all backups in " + place() + " are gone. Is it still mounted?");
       }
       run.check(catalog.run(run.name()).orElse(null));
-      lastNumber = Math.max(lastNumber, catalog.highestNumber());
+      lastCutNumber = Math.max(lastCutNumber, catalog.highestNumber());
       before = catalog.newest();
       others = new ConcurrentRunDetector(target, catalog, run.name());
     }
-    lastNumber++;
+    lastCutNumber++;
     StoredCut cut =
         new StoredCut(
-            draft.timeMillis(), draft.origin(), draft.cut().bounds(), lastNumber, draft.gaps());
+            draft.timeMillis(), draft.origin(), draft.cut().bounds(), lastCutNumber, draft.gaps());
     run.cutAfterFlush(cut);
     lastCut = new LastCut(run, cut, others);
     listener.onCut(run.name(), cut);
@@ -403,8 +411,10 @@ public final class BackupDirectory implements AutoCloseable {
   }
 
   /**
-   * @param isFull true to delete just one run, by this clock alone. The run that waits for the
-   *     space then counts as one of the least number.
+   * Deletes outdated runs, and returns true if it has deleted any.
+   *
+   * @param isFull true to delete just one run, whose age is judged by this machine's clock alone.
+   *     The run that waits for the space then counts towards {@link #keepAtLeast}.
    */
   private boolean prune(Duration keep, Supplier<List<String>> inUse, boolean isFull)
       throws InterruptedException {
@@ -418,7 +428,7 @@ public final class BackupDirectory implements AutoCloseable {
       for (Run run : spare) {
         if (inUse.get().contains(run.name())) {
           listener.say("The run " + run.name() + " stays: its restore is unfinished.");
-        } else if (!recorded.contains(run.name())) {
+        } else if (!runsBeingWritten.contains(run.name())) {
           hasDeleted |= delete(run, retention);
         }
         if (isFull && hasDeleted) {
@@ -431,7 +441,10 @@ public final class BackupDirectory implements AutoCloseable {
     return hasDeleted;
   }
 
-  /** A reader writes its hold and then reads. So the parts go only if no hold came meanwhile. */
+  /**
+   * Deletes a run unless it is in use: first its cuts, and after another listing its parts. A
+   * reader writes its hold and then reads, so the parts go only if no hold came meanwhile.
+   */
   private boolean delete(Run run, BackupRetention retention) {
     try {
       for (boolean cutsOnly : List.of(true, false)) {

@@ -24,16 +24,27 @@ import java.util.function.Predicate;
 /**
  * Decides which runs of a {@link BackupDirectory} are older than the retention period and no longer
  * needed.
+ *
+ * <p>It judges one {@link Catalog}, and deletes nothing itself.
+ *
+ * <p>A run is <i>outdated</i> by its age, which is measured so that one wrong clock cannot age all
+ * runs at once. An outdated run is <i>spare</i> only if a restore could not need it. These runs
+ * stay: a minimum number of complete runs, the newest complete run with writes that the latest
+ * backup lacks, and a run with far more data than the newer ones.
  */
 final class BackupRetention {
 
   private static final long HOUR_MILLIS = Duration.ofHours(1).toMillis();
+
+  /**
+   * How long a hold, the file by which a restore protects a run, counts after the retention period.
+   */
   private static final long HOLD_MILLIS = Duration.ofDays(2).toMillis();
 
   /** A cluster that has shrunk by this factor may have been cleared by mistake. */
   private static final int LOSS_FACTOR = 10;
 
-  /** The use of a run for a restore. */
+  /** How useful a run is for a restore. */
   private enum Worth {
     /** Its last cut is damaged or has gaps. Another run may have a newer whole cut. */
     INCOMPLETE,
@@ -57,7 +68,10 @@ final class BackupRetention {
   /** The time of each run's last cut. A cut is never older than one that was stored before it. */
   private final Map<Run, Long> endMillis = new HashMap<>();
 
-  /** The earliest time among the present and the recent runs. No single clock can raise it. */
+  /**
+   * A time that has surely passed: the earliest among the present and the last cuts of the recent
+   * runs. A single clock that is ahead cannot raise it.
+   */
   private long surelyPastMillis;
 
   BackupRetention(
@@ -87,14 +101,14 @@ final class BackupRetention {
       long laterMillis = i == 0 ? catalog.nowMillis() : ends.get(i - 1).timeMillis();
       steps[i] = Math.max(0, laterMillis - ends.get(i).timeMillis());
     }
-    long usual = Arrays.stream(steps).sorted().skip((steps.length - 1) / 2).findFirst().orElse(0);
+    long medianStep = Arrays.stream(steps).sorted().skip((steps.length - 1) / 2).findFirst().orElse(0);
     long ageMillis = 0;
     for (int i = 0; i < steps.length; i++) {
       CutFile end = ends.get(i);
       if (ageMillis <= keepMillis || i < 2) {
         surelyPastMillis = Math.min(surelyPastMillis, end.timeMillis());
       }
-      ageMillis += steps[i] > Math.max(HOUR_MILLIS, 3 * usual) ? usual : steps[i];
+      ageMillis += steps[i] > Math.max(HOUR_MILLIS, 3 * medianStep) ? medianStep : steps[i];
       if (ageMillis > keepMillis && (looksOld(end.run()) || catalog.isAhead(end))) {
         outdated.add(end.run());
       }
@@ -129,7 +143,10 @@ final class BackupRetention {
         .anyMatch(millis -> millis + HOLD_MILLIS > surelyPastMillis);
   }
 
-  /** Returns the latest time among the present and two runs. No single clock can lower it. */
+  /**
+   * Returns the latest among the present and the last cuts of the two newest runs. A single clock
+   * that is behind cannot lower it.
+   */
   long latestMillis() {
     return ends.stream()
         .limit(2)
@@ -151,15 +168,15 @@ final class BackupRetention {
       throws IOException, InterruptedException {
     List<Run> spare = new ArrayList<>();
     boolean hasCandidate = ends.stream().skip(1).map(CutFile::run).anyMatch(isCandidate);
-    int whole = 0;
+    int completeRuns = 0;
     long largestCopyBytes = 0;
     boolean hasReadable = false;
-    boolean hasLostHistory = false;
+    boolean keepsLostWrites = false;
     for (CutFile end : hasCandidate ? ends : List.<CutFile>of()) {
-      boolean isLostHistory = !hasLostHistory && hasWhatNewestLacks(end);
+      boolean hasLostWrites = !keepsLostWrites && hasWhatNewestLacks(end);
       boolean isNeeded = false;
       long copyBytes = readers.apply(end.run()).bytesUpTo(lastPartOfCopy(end.run()));
-      boolean isWanted = whole < leastRuns || isLostHistory;
+      boolean isWanted = completeRuns < leastRuns || hasLostWrites;
       if (isWanted || copyBytes > LOSS_FACTOR * largestCopyBytes) {
         Worth worth = worthOf(end);
         isNeeded =
@@ -167,14 +184,14 @@ final class BackupRetention {
               case SOUND -> true;
               case BEGAN_EMPTY -> isWanted;
               case READABLE -> !hasReadable;
-              case INCOMPLETE -> whole == 0;
+              case INCOMPLETE -> completeRuns == 0;
             };
         hasReadable |= worth != Worth.INCOMPLETE;
         boolean isWhole = worth == Worth.SOUND || worth == Worth.BEGAN_EMPTY;
-        whole += isWhole ? 1 : 0;
+        completeRuns += isWhole ? 1 : 0;
         largestCopyBytes = Math.max(largestCopyBytes, worth == Worth.SOUND ? copyBytes : 0);
-        if (isLostHistory && isWhole) {
-          hasLostHistory = true;
+        if (hasLostWrites && isWhole) {
+          keepsLostWrites = true;
           listener.say(
               "The run " + end.run().name() + " stays: it has writes that the newest lacks.");
         } else if (isNeeded && !isWanted) {
@@ -193,7 +210,7 @@ final class BackupRetention {
     return spare.reversed().stream().filter(isCandidate).toList();
   }
 
-  /** The first cut of a run follows its copy of all keys. */
+  /** Returns the last part of a run's initial copy of all keys, which its first cut follows. */
   private static int lastPartOfCopy(Run run) {
     return run.cuts().get(0).lastPart();
   }

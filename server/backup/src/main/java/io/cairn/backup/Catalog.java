@@ -26,18 +26,28 @@ import java.util.stream.Stream;
  * One listing of a backup directory, with its restore points (<i>cuts</i>) in the order in which
  * they were stored. It reads only a few cuts of each run, because a bucket may have tens of
  * thousands.
+ *
+ * <p>Clocks may be wrong, so the order comes from the sequence number in each cut's file, and only
+ * for cuts without a number from their times. {@link BackupDirectory} makes a new catalog for each
+ * decision.
  */
 public final class Catalog {
 
-  /** Sound clocks differ by less. */
+  /** The tolerated clock skew. Correct clocks differ by less. */
   static final long SKEW_MILLIS = Duration.ofMinutes(5).toMillis();
 
   private final Function<Run, RunReader> readers;
   private final List<Run> runs;
   private final long nowMillis;
-  private final Map<CutFile, Optional<StoredCut>> read = new HashMap<>();
+
+  /** The cut files that were read so far; empty for a bad file. */
+  private final Map<CutFile, Optional<StoredCut>> contents = new HashMap<>();
+
+  /** The sequence numbers of the cuts, as far as they are known. */
   private final Map<CutFile, Long> numbers = new HashMap<>();
   private final List<String> unreadable = new ArrayList<>();
+
+  /** The cuts that are dated well before a cut that was stored earlier. */
   private final Set<CutFile> behind = new HashSet<>();
   private final List<CutFile> cuts;
 
@@ -128,14 +138,14 @@ public final class Catalog {
 
   /** Returns the content of a cut's file, unless the file is bad. */
   public Optional<StoredCut> describe(CutFile cut) throws IOException {
-    Optional<StoredCut> content = read.getOrDefault(cut, Optional.empty());
-    if (!read.containsKey(cut)) {
+    Optional<StoredCut> content = contents.getOrDefault(cut, Optional.empty());
+    if (!contents.containsKey(cut)) {
       try {
         content = Optional.of(readers.apply(cut.run()).cut(cut));
       } catch (BadFileException bad) {
         unreadable.add(String.valueOf(bad.getMessage()));
       }
-      read.put(cut, content);
+      contents.put(cut, content);
     }
     return content;
   }

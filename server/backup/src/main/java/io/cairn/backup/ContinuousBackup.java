@@ -38,7 +38,10 @@ public final class ContinuousBackup implements AutoCloseable {
   private static final Duration PAUSE = Duration.ofSeconds(1);
   private static final Duration WAIT = Duration.ofMillis(50);
 
-  /** An audit of small runs ends within this time, so a damaged one gets no further cut. */
+  /**
+   * How long recording waits for a new audit. An audit of small runs ends within this time, so a
+   * damaged run gets no further cut.
+   */
   private static final Duration AUDIT_WAIT = Duration.ofSeconds(3);
 
   private final BackupDirectory directory;
@@ -51,13 +54,17 @@ public final class ContinuousBackup implements AutoCloseable {
   /** The run that has no cut yet. */
   private @Nullable Recorder next;
 
-  /** The last trouble that was reported; each is reported once. */
-  private @Nullable String trouble;
+  /** The last message of {@link #sayOnce}, which is not repeated until a cut succeeds. */
+  private @Nullable String lastWarning;
 
   private @Nullable BackupAuditor audit;
+
+  /** True if a new run has got its first cut, so that old runs may now be deleted. */
   private boolean isAuditDue;
+
+  /** True once {@link #open} has looked for runs to continue. */
   private boolean isOpen;
-  private boolean isWaiting;
+  private boolean isClusterDown;
 
   public ContinuousBackup(
       BackupDirectory directory,
@@ -72,9 +79,9 @@ public final class ContinuousBackup implements AutoCloseable {
   /** Stores the changes that have arrived. Takes a cut or begins a run if one is due. */
   public void step() throws IOException, InterruptedException {
     try {
-      if (!isOpen || isWaiting) {
+      if (!isOpen || isClusterDown) {
         source.describe();
-        isWaiting = false;
+        isClusterDown = false;
       }
       if (!isOpen) {
         open();
@@ -85,7 +92,7 @@ public final class ContinuousBackup implements AutoCloseable {
       }
     } catch (UnavailableException down) {
       sayOnce("Waiting for the cluster. " + down.getMessage());
-      isWaiting = true;
+      isClusterDown = true;
       directory.clock().sleep(PAUSE);
     } catch (IOException failed) {
       close();
@@ -100,7 +107,7 @@ public final class ContinuousBackup implements AutoCloseable {
    * #LAST_CUT}.
    */
   public boolean finish() throws IOException, InterruptedException {
-    heedAudit();
+    dropDamagedRuns();
     Recorder recorder = current == null ? next : current;
     String obstacle = "";
     if (recorder != null) {
@@ -147,11 +154,11 @@ public final class ContinuousBackup implements AutoCloseable {
     isAuditDue = false;
     audit = new BackupAuditor(directory, source, schedule.keep, continued, recorded);
     audit.start(directory.clock(), AUDIT_WAIT);
-    heedAudit();
+    dropDamagedRuns();
   }
 
   /** Ends the runs in which the audit has found damage. */
-  private void heedAudit() throws IOException, InterruptedException {
+  private void dropDamagedRuns() throws IOException, InterruptedException {
     BackupAuditor running = audit;
     if (running == null) {
       return;
@@ -178,7 +185,7 @@ public final class ContinuousBackup implements AutoCloseable {
   }
 
   private void advanceRuns() throws IOException, InterruptedException {
-    heedAudit();
+    dropDamagedRuns();
     if (next == null && (current == null || isOld(current))) {
       source.describe();
       RunWriter run = directory.beginRun();
@@ -218,7 +225,7 @@ public final class ContinuousBackup implements AutoCloseable {
       throws IOException, InterruptedException, RunEndedException {
     StoredCut cut = recorder.step(wait);
     if (cut != null) {
-      trouble = null;
+      lastWarning = null;
       say(
           String.format(
               Locale.ROOT,
@@ -263,8 +270,8 @@ public final class ContinuousBackup implements AutoCloseable {
   }
 
   private void sayOnce(String sentence) {
-    if (!sentence.equals(trouble)) {
-      trouble = sentence;
+    if (!sentence.equals(lastWarning)) {
+      lastWarning = sentence;
       say(sentence);
     }
   }

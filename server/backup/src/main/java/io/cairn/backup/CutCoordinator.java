@@ -27,9 +27,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * Takes {@linkplain Cut cuts}, the consistent restore points of a cluster, through {@code
- * Cluster/Cut}. No write is paused until all nodes that lead a shard have answered once. Not
+ * Takes {@linkplain Cut cuts}, the consistent restore points of a cluster, for a backup. Not
  * thread-safe.
+ *
+ * <p>It opens a {@code Cluster/Cut} stream to each node that leads a shard. No write is paused
+ * until all these nodes have answered once. It then tells them to pause writes, collects the ends
+ * of their logs (the <i>bounds</i>), and tells them to resume.
  */
 public final class CutCoordinator implements AutoCloseable {
   private static final long DEADLINE_SECONDS = 10;
@@ -69,7 +72,7 @@ public final class CutCoordinator implements AutoCloseable {
       attempt.send(CutStep.CUT_STEP_RESUME);
       attempt.answers();
       sawRestore = paused.stream().anyMatch(CutResponse::getRestoreUnfinished);
-      return judge(paused);
+      return toCut(paused);
     } catch (CutDroppedException dropped) {
       channels.values().forEach(ManagedChannel::resetConnectBackoff);
       throw dropped;
@@ -83,7 +86,8 @@ public final class CutCoordinator implements AutoCloseable {
     return sawRestore;
   }
 
-  private static Cut judge(List<CutResponse> paused) throws CutDroppedException {
+  /** Combines the nodes' bounds. Fails unless they cover every key exactly once. */
+  private static Cut toCut(List<CutResponse> paused) throws CutDroppedException {
     List<Span> spans = new ArrayList<>();
     paused.forEach(node -> node.getBoundsList().forEach(end -> spans.add(Positions.span(end))));
     try {
@@ -160,6 +164,7 @@ public final class CutCoordinator implements AutoCloseable {
     }
   }
 
+  /** A node's response or failure. A gRPC thread queues it, and the caller's thread unpacks it. */
   private interface Answer {
     CutResponse get() throws CutDroppedException;
   }

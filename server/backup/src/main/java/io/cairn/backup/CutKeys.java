@@ -23,9 +23,9 @@ import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
 /**
- * The keys that a restore point has in a {@code CutSelection}, each with its last value. After
- * {@link #verify}, several threads (<i>lanes</i>) read them from the backup, each one shard at a
- * time.
+ * Reads the keys that a {@code Restore} writes: those that a restore point (<i>cut</i>) has in a
+ * {@code CutSelection}, each with its last value. After {@link #verify}, several threads
+ * (<i>lanes</i>) read them from the backup, each one shard at a time.
  */
 final class CutKeys implements AutoCloseable {
 
@@ -48,6 +48,8 @@ final class CutKeys implements AutoCloseable {
   private final CutSelection selection;
   private final int shards;
   private final long fileBytes;
+
+  /** The directory for temporary files, which save reading the backup in several passes. */
   private final Path scratch;
   private final BackupListener listener;
   private final RunIndex index;
@@ -70,13 +72,13 @@ final class CutKeys implements AutoCloseable {
     try (Meter meter = listener.begin(Stage.VERIFY, fileBytes)) {
       AtomicLong done = new AtomicLong();
       selection.read(part -> {
-        index.add(part, this::note);
+        index.add(part, this::countChange);
         meter.update(done.addAndGet(part.file().length));
       });
     }
   }
 
-  private void note(StoredChange change) {
+  private void countChange(StoredChange change) {
     largestChangeBytes = Math.max(largestChangeBytes, change.bytes());
     if (change.kind() == StoredChange.Kind.PUT) {
       hasPuts = true;
@@ -88,6 +90,9 @@ final class CutKeys implements AutoCloseable {
     return hasPuts;
   }
 
+  /**
+   * Returns the number of puts that {@link #verify} found in ranges where the cut is incomplete.
+   */
   long putsInGaps() {
     return putsInGaps;
   }

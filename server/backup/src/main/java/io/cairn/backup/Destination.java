@@ -25,9 +25,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
 import java.util.function.Predicate;
 
-/** The target of a restore: a key range in the cluster that it writes to. */
+/**
+ * The target of a restore: a key range in the cluster that it writes to. The restore asks it which
+ * keys and versions are there already, and lets it split the shards in advance. The <i>cut</i> is
+ * the restore point that is being restored.
+ */
 final class Destination {
 
+  /** The longest wait for one split. */
   private static final long SPLIT_NANOS = Duration.ofSeconds(30).toNanos();
   private static final long POLL_MILLIS = 20;
   private static final int PAGE_KEYS = 1000;
@@ -38,7 +43,7 @@ final class Destination {
   private final List<Range> ranges;
 
   /**
-   * @param ranges the parts of {@code keys} that the cut is not missing
+   * @param ranges the parts of {@code keys} for which the cut has data
    */
   Destination(CairnClient client, Range keys, List<Range> ranges) {
     this.client = client;
@@ -71,7 +76,10 @@ final class Destination {
     }
   }
 
-  /** Returns a test whether the cluster has a key. It must be asked in key order. */
+  /**
+   * Returns a predicate that tells whether the cluster has a key. It scans the keys page by page,
+   * so it must be asked in key order.
+   */
   Predicate<byte[]> liveKeys() {
     return new Predicate<>() {
       private final NavigableSet<byte[]> page = new TreeSet<>(Arrays::compareUnsigned);

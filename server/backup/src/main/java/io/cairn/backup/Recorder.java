@@ -30,11 +30,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class Recorder implements AutoCloseable {
 
+  /** A cut that was taken, and is stored once the feed has delivered all its changes. */
   private record Pending(SourceCluster.Draft cut, CutTracker arrival) {}
 
   private static final long STEP_NANOS = Duration.ofMillis(50).toNanos();
   private static final long FIRST_RETRY_NANOS = Duration.ofMillis(50).toNanos();
-  private static final long LAST_RETRY_NANOS = Duration.ofSeconds(20).toNanos();
+  private static final long MAX_RETRY_NANOS = Duration.ofSeconds(20).toNanos();
 
   private final BackupDirectory directory;
   private final BackupClock clock;
@@ -43,8 +44,14 @@ final class Recorder implements AutoCloseable {
   private final RunWriter run;
   private final WatchOptions start;
   private @Nullable Changes feed;
+
+  /** The cluster's id when the feed was opened. If it changes, the run ends. */
   private String feedClusterId = "";
+
+  /** The feed's position after the last batch that was added to the run. */
   private byte[] cursor = RunWriter.NO_CURSOR;
+
+  /** True while the feed still delivers the existing keys, before their changes. */
   private boolean isCopying = true;
   private long changes;
 
@@ -94,7 +101,7 @@ final class Recorder implements AutoCloseable {
     }
   }
 
-  /** Makes the next cut one that is taken at once. */
+  /** Drops the pending cut, and makes a new one due at once. */
   void hurry() {
     pending = null;
     nextCutNanos = clock.nanos();
@@ -160,15 +167,18 @@ final class Recorder implements AutoCloseable {
     }
   }
 
-  /** A node on an old copy of its data may answer a cut before the feed has noticed the change. */
+  /**
+   * True if the feed has already delivered changes beyond the cut's bounds. A node on an old copy
+   * of its data may answer a cut before the feed has noticed the change.
+   */
   private boolean isFeedPast(Cut cut) {
     Map<Integer, Long> ends = new HashMap<>();
     cut.bounds().spans().forEach(span -> ends.put(span.bound().shard(), span.bound().offset()));
-    return place().places().stream()
+    return feedPosition().places().stream()
         .anyMatch(at -> at.bound().offset() > ends.getOrDefault(at.shard(), Long.MAX_VALUE));
   }
 
-  private Cursor place() {
+  private Cursor feedPosition() {
     return Objects.requireNonNull(FeedCursors.readOrNull(ByteString.copyFrom(cursor))).cursor();
   }
 
@@ -182,7 +192,7 @@ final class Recorder implements AutoCloseable {
       return null;
     }
 
-    return switch (awaited.arrival.onCursor(place())) {
+    return switch (awaited.arrival.onCursor(feedPosition())) {
       case AWAITED -> null;
       case MISSED -> {
         retryCut("A shard changed its leader or its keys just after the cut.");
@@ -209,7 +219,7 @@ final class Recorder implements AutoCloseable {
     pending = null;
     obstacle = why;
     nextCutNanos = clock.nanos() + retryNanos;
-    retryNanos = Math.min(2 * retryNanos, LAST_RETRY_NANOS);
+    retryNanos = Math.min(2 * retryNanos, MAX_RETRY_NANOS);
   }
 
   RunWriter run() {

@@ -22,6 +22,11 @@ import org.jspecify.annotations.Nullable;
  * with zeros ahead of the records. Every page is written before it is touched through a mapping,
  * where a full disk would end the process.
  *
+ * <p>{@link SegmentAllocator} creates the segment and preallocates its space, and {@link
+ * SegmentWriter} appends to it. The file has the records up to {@link #position}, and zeros up to
+ * {@link #filledEnd}. After these may come space that is allocated but not written, up to {@link
+ * #ownedEnd}. Each record is wrapped in an {@link Entry}.
+ *
  * <p>Any thread may create one and fill it. Everything else is for one thread at a time: the log
  * thread, once the segment is {@link #activate}d.
  */
@@ -46,7 +51,7 @@ final class ActiveSegment implements AutoCloseable {
   private static final int LARGE_WRITE_BYTES = 128 << 10;
 
   private final Disk disk;
-  private final Path log;
+  private final Path logDirectory;
   private final JournalOptions options;
   private final SingleChronicleQueue queue;
   private final ExcerptAppender appender;
@@ -65,7 +70,10 @@ final class ActiveSegment implements AutoCloseable {
   /** The cycle file in the directory. */
   private Path file;
 
+  /** The segment's random number from the manifest, which goes into the check of each entry. */
   private long salt;
+
+  /** The failure state of the log that uses this segment; null until {@link #activate}. */
   private @Nullable LogFailure owner;
   private boolean closed;
 
@@ -73,8 +81,9 @@ final class ActiveSegment implements AutoCloseable {
   private long freshEnd;
 
   /**
-   * No page before this position needs populating: either it is populated already, or large records
-   * are near.
+   * The position from which {@link #refresh} pre-faults (<i>populates</i>) the mapped pages.
+   * Earlier pages are populated already, or lie near large records, which are not written through
+   * the mapping.
    */
   private long populateFrom;
 
@@ -94,7 +103,7 @@ final class ActiveSegment implements AutoCloseable {
 
   private ActiveSegment(
       Disk disk,
-      Path log,
+      Path logDirectory,
       Path directory,
       JournalOptions options,
       SingleChronicleQueue queue,
@@ -102,7 +111,7 @@ final class ActiveSegment implements AutoCloseable {
       FileChannel channel)
       throws IOException {
     this.disk = disk;
-    this.log = log;
+    this.logDirectory = logDirectory;
     this.directory = directory;
     file = Segment.cycleFile(directory);
     this.options = options;
@@ -123,7 +132,7 @@ final class ActiveSegment implements AutoCloseable {
    * @throws IOException also if the disk is full
    */
   static ActiveSegment create(
-      Path log, Path directory, SegmentTemplate template, JournalOptions options, Disk disk)
+      Path logDirectory, Path directory, SegmentTemplate template, JournalOptions options, Disk disk)
       throws IOException {
     DurableFiles.createNewDirectory(directory);
     SingleChronicleQueue queue = null;
@@ -134,7 +143,7 @@ final class ActiveSegment implements AutoCloseable {
       queue = ChronicleSetup.queue(directory, options);
       ExcerptAppender appender = queue.createAppender();
       ActiveSegment segment =
-          new ActiveSegment(disk, log, directory, options, queue, appender, channel);
+          new ActiveSegment(disk, logDirectory, directory, options, queue, appender, channel);
       segment.start(template.end());
       appender.singleThreadedCheckReset();
       return segment;
@@ -225,7 +234,7 @@ final class ActiveSegment implements AutoCloseable {
   synchronized void activate(long newSalt, LogFailure newOwner) throws IOException {
     salt = newSalt;
     owner = newOwner;
-    disk.fsyncDirectory(log);
+    disk.fsyncDirectory(logDirectory);
   }
 
   Path directory() {
@@ -255,10 +264,11 @@ final class ActiveSegment implements AutoCloseable {
 
   /** True if a record of this length fits before the segment's end. */
   boolean fits(int recordBytes) {
-    return options.hold(recordBytes) && needed(recordBytes) <= options.segmentBytes();
+    return options.hold(recordBytes) && endNeededFor(recordBytes) <= options.segmentBytes();
   }
 
-  private long needed(int recordBytes) {
+  /** Returns the position up to which the file must be filled before this record is appended. */
+  private long endNeededFor(int recordBytes) {
     return position.get() + SLACK_BYTES + Entry.OVERHEAD_BYTES + recordBytes;
   }
 
@@ -297,7 +307,7 @@ final class ActiveSegment implements AutoCloseable {
   }
 
   boolean hasReserved(int recordBytes) {
-    return needed(recordBytes) <= filledEnd;
+    return endNeededFor(recordBytes) <= filledEnd;
   }
 
   /**
@@ -305,7 +315,7 @@ final class ActiveSegment implements AutoCloseable {
    * zeros in the kernel's cache, before an fsync would write them out.
    */
   void reserve(int recordBytes) throws IOException {
-    long needed = needed(recordBytes);
+    long needed = endNeededFor(recordBytes);
     if (needed > filledEnd) {
       long lastPage =
           pageEnd(Math.min(allocatedEnd, position.get() + recordBytes)) - Disk.PAGE_BYTES;

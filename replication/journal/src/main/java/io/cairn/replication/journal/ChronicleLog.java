@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * SegmentWriter} makes all changes. See docs/internals/log-format.md.
  */
 public final class ChronicleLog implements ReplicaLog {
+  /** Begins the directory name of a segment that is prepared in advance, and not yet in the log. */
   static final String PREPARED_PREFIX = "next-";
 
   /**
@@ -31,6 +32,8 @@ public final class ChronicleLog implements ReplicaLog {
 
   private final JournalOptions options;
   private final LogMaintenance maintenance;
+
+  /** True if the log shares its background threads with no other log, and so must stop them. */
   private final boolean ownsMaintenance;
   private final SegmentAllocator allocator;
   private final DurableMark durableMark;
@@ -188,7 +191,7 @@ public final class ChronicleLog implements ReplicaLog {
   }
 
   private long retentionBytes() {
-    // Once damaged records are gone, a follower that needs them gets the store instead.
+    // Once damaged records are gone, a follower that needs them gets a snapshot instead.
     boolean keepsLeast = allocator.room().isShort() || damageOrNull() != null;
     return keepsLeast ? 0 : Math.min(options.retentionBytes(), maintenance.retentionBytes(this));
   }

@@ -15,8 +15,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a file through a sliding buffer. The buffer may be stale if the file has changed; {@link
- * #forget} discards it.
+ * Reads a segment's file at any position through a sliding buffer, for {@link SegmentCursor}. The
+ * buffer may be stale if the file has changed; {@link #forget} discards it.
+ *
+ * <p>For reading a damaged log, a window can show unreadable pages as zeros, and can overlay the
+ * file with {@link Patch}es: the copies of entries that the shared journal has.
  */
 final class FileWindow implements AutoCloseable {
   private static final int BUFFER_BYTES = 256 << 10;
@@ -27,11 +30,16 @@ final class FileWindow implements AutoCloseable {
   /** Null if the file is missing. See {@link #openRemains}. */
   private @Nullable FileChannel channel;
 
+  /**
+   * True while the channel is closed by {@link #release}, and must be reopened for the next read.
+   */
   private boolean isReleased;
 
   private ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
-  private long start;
-  private int filled;
+
+  /** The file position of the buffer's first byte. */
+  private long bufferStart;
+  private int validBytes;
 
   /** The file position at which reading stops. Later bytes may still change. */
   private long limit = Long.MAX_VALUE;
@@ -41,13 +49,13 @@ final class FileWindow implements AutoCloseable {
 
   private final List<Patch> patches;
 
-  private final boolean passesBadPages;
+  private final boolean zeroesBadPages;
   private long badEnd;
 
   private FileWindow(
-      Path file, @Nullable FileChannel channel, List<Patch> patches, boolean passesBadPages) {
+      Path file, @Nullable FileChannel channel, List<Patch> patches, boolean zeroesBadPages) {
     this.file = file;
-    this.passesBadPages = passesBadPages;
+    this.zeroesBadPages = zeroesBadPages;
     this.channel = channel;
     this.patches = patches;
   }
@@ -100,7 +108,7 @@ final class FileWindow implements AutoCloseable {
   }
 
   void forget() {
-    filled = 0;
+    validBytes = 0;
   }
 
   /**
@@ -125,7 +133,7 @@ final class FileWindow implements AutoCloseable {
   /** Returns the number of consecutive zero bytes from this position, up to the buffer's end. */
   int zerosAt(long position) throws IOException {
     int index = index(position, 1);
-    int length = Math.min(filled - index, ZEROS.length);
+    int length = Math.min(validBytes - index, ZEROS.length);
     int first = Arrays.mismatch(buffer.array(), index, index + length, ZEROS, 0, length);
     return first < 0 ? length : first;
   }
@@ -139,31 +147,31 @@ final class FileWindow implements AutoCloseable {
 
   /** Returns the position's index in the buffer. May replace the buffer. */
   private int index(long position, int length) throws IOException {
-    if (position < start || position + length > start + filled) {
+    if (position < bufferStart || position + length > bufferStart + validBytes) {
       fill(position, length);
     }
-    return (int) (position - start);
+    return (int) (position - bufferStart);
   }
 
   private void fill(long position, int length) throws IOException {
     if (length > buffer.capacity()) {
       buffer = ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN);
     }
-    start = position;
-    filled = 0;
+    bufferStart = position;
+    validBytes = 0;
     buffer.clear();
-    buffer.limit(Math.clamp(limit - start, 0, buffer.capacity()));
+    buffer.limit(Math.clamp(limit - bufferStart, 0, buffer.capacity()));
     boolean limited = buffer.limit() < buffer.capacity();
     try {
       read();
     } catch (LogCorruptedException unreadable) {
-      if (!passesBadPages) {
+      if (!zeroesBadPages) {
         throw unreadable;
       }
       readByPages();
     }
     Arrays.fill(buffer.array(), buffer.position(), buffer.capacity(), (byte) 0);
-    filled = limited ? buffer.limit() : buffer.capacity();
+    validBytes = limited ? buffer.limit() : buffer.capacity();
     patches.forEach(this::apply);
     buffer.clear();
   }
@@ -173,14 +181,14 @@ final class FileWindow implements AutoCloseable {
     try {
       while (open != null
           && buffer.hasRemaining()
-          && open.read(buffer, start + buffer.position()) >= 0) {}
+          && open.read(buffer, bufferStart + buffer.position()) >= 0) {}
     } catch (ClosedChannelException interrupted) {
       throw interrupted;
     } catch (IOException failed) {
       throw new LogCorruptedException(
           file
               + " cannot be read after position "
-              + (start + buffer.position())
+              + (bufferStart + buffer.position())
               + ": "
               + failed.getMessage(),
           failed);
@@ -190,23 +198,23 @@ final class FileWindow implements AutoCloseable {
   private void readByPages() throws IOException {
     int end = buffer.limit();
     for (int at = buffer.position(); at < end; at = buffer.limit()) {
-      buffer.limit(Math.min(end, at + Disk.PAGE_BYTES - (int) ((start + at) % Disk.PAGE_BYTES)));
+      buffer.limit(Math.min(end, at + Disk.PAGE_BYTES - (int) ((bufferStart + at) % Disk.PAGE_BYTES)));
       try {
         read();
       } catch (LogCorruptedException unreadable) {
-        badEnd = Math.max(badEnd, start + buffer.limit());
+        badEnd = Math.max(badEnd, bufferStart + buffer.limit());
       }
       buffer.put(ZEROS, 0, buffer.remaining());
     }
   }
 
   private void apply(Patch patch) {
-    long from = Math.max(start, patch.position);
-    long to = Math.min(start + filled, patch.position + patch.bytes.length);
+    long from = Math.max(bufferStart, patch.position);
+    long to = Math.min(bufferStart + validBytes, patch.position + patch.bytes.length);
     if (from < to) {
       int length = (int) (to - from);
       System.arraycopy(
-          patch.bytes, (int) (from - patch.position), buffer.array(), (int) (from - start), length);
+          patch.bytes, (int) (from - patch.position), buffer.array(), (int) (from - bufferStart), length);
     }
   }
 

@@ -25,8 +25,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the {@link SharedJournal} that an earlier process has left. Each of its records is one put,
- * whose value consists of copies of entries:
+ * Reads the {@link SharedJournal} that an earlier process has left. At a start, {@link #restore}
+ * writes its contents back into the logs. Tools that must not change a log read the journal as
+ * {@link Patches} instead. A <i>gap</i> is a damaged or missing part of the journal.
+ *
+ * <p>Each record of the journal is one put, whose value consists of copies of the logs' entries:
  *
  * <pre>
  *    0 i64 salt       of the segment
@@ -67,8 +70,11 @@ final class JournalReader {
     /** The cause of the journal's last gap. */
     @Nullable String gap;
 
-    /** The position of the first copy after that gap. If the records reach it, none is lost. */
-    long proofPosition = Long.MAX_VALUE;
+    /**
+     * The position of this segment's first copy after that gap. If the segment's records reach that
+     * position without a break, the gap has cost this log nothing.
+     */
+    long firstCopyPosition = Long.MAX_VALUE;
 
     Target(Path log, SegmentInfo segment) throws IOException {
       this.log = log;
@@ -88,13 +94,13 @@ final class JournalReader {
         throw failed;
       }
       isWritten = true;
-      proofPosition = Math.min(proofPosition, position);
+      firstCopyPosition = Math.min(firstCopyPosition, position);
     }
 
-    boolean reachesProof() throws IOException {
+    boolean recordsReachFirstCopy() throws IOException {
       try (FileWindow window = FileWindow.openPastBadPages(file)) {
-        return proofPosition < window.fileBytes()
-            && proofPosition
+        return firstCopyPosition < window.fileBytes()
+            && firstCopyPosition
                 < new SegmentCursor(window, segment, window.fileBytes()).skipAll().endPosition();
       }
     }
@@ -148,7 +154,7 @@ final class JournalReader {
               LOG.warn("Logs that may lack records count as damaged, because {}", cause);
               for (Target target : targets.values()) {
                 target.gap = cause;
-                target.proofPosition = Long.MAX_VALUE;
+                target.firstCopyPosition = Long.MAX_VALUE;
               }
             }
           });
@@ -156,7 +162,7 @@ final class JournalReader {
         if (target.isWritten) {
           disk.fsync(target.channel, target.file, true);
         }
-        if (target.gap != null && !target.reachesProof()) {
+        if (target.gap != null && !target.recordsReachFirstCopy()) {
           incomplete.add(target.log, target.gap);
         }
       }

@@ -19,7 +19,7 @@ public final class LogInspector {
   private final Manifest manifest;
   private long records;
   private long operations;
-  private long problems;
+  private long corruptionCount;
   private long endOffset;
   private long lastEpoch;
 
@@ -109,7 +109,7 @@ public final class LogInspector {
     int crc = manifest.start().previousCrc();
     for (SegmentInfo segment : manifest.segments()) {
       if (segment.baseOffset() != endOffset || segment.previousCrc() != crc) {
-        tell(visitor, segment, 0, true, "does not continue the segment before it");
+        report(visitor, segment, 0, true, "does not continue the segment before it");
       }
       Seal seal = segment.sealOrNull();
       visitor.onSegment(found(segment, seal));
@@ -123,7 +123,7 @@ public final class LogInspector {
         manifest.start().offset(),
         endOffset,
         lastEpoch,
-        problems);
+        corruptionCount);
   }
 
   private SegmentFound found(SegmentInfo segment, @Nullable Seal seal) {
@@ -149,9 +149,9 @@ public final class LogInspector {
         operations += record.count();
         visitor.onRecord(new RecordFound(segment.name(), cursor.recordPosition(), record));
       }
-      judge(segment, seal, cursor, visitor);
+      checkEnd(segment, seal, cursor, visitor);
       if (window.badEnd() > 0) {
-        tell(
+        report(
             visitor,
             segment,
             window.badEnd(),
@@ -160,44 +160,47 @@ public final class LogInspector {
       }
       String cause = copies.gap == null ? new IncompleteLogs().causeOrNull(directory) : copies.gap;
       if (seal == null && cause != null) {
-        tell(visitor, segment, cursor.endPosition(), true, IncompleteLogs.sentence(cause));
+        report(visitor, segment, cursor.endPosition(), true, IncompleteLogs.sentence(cause));
       }
       endOffset = seal == null ? cursor.nextOffset() : seal.endOffset();
       return seal == null ? cursor.lastCrc() : seal.lastCrc();
     } catch (NoSuchFileException e) {
-      tell(visitor, segment, 0, true, "its file is missing");
+      report(visitor, segment, 0, true, "its file is missing");
       endOffset = seal == null ? segment.baseOffset() : seal.endOffset();
       return seal == null ? segment.previousCrc() : seal.lastCrc();
     }
   }
 
-  private void judge(
+  /**
+   * Reports corruption if the records end before an offset that was durable, or else a torn tail.
+   */
+  private void checkEnd(
       SegmentInfo segment, @Nullable Seal seal, SegmentCursor cursor, Visitor visitor)
       throws IOException {
-    long known =
+    long durableOffset =
         seal == null
             ? Math.max(cursor.durableMark(), DurableMark.read(directory, segment))
             : seal.endOffset();
-    if (cursor.nextOffset() < known) {
+    if (cursor.nextOffset() < durableOffset) {
       String text =
           String.format(
               Locale.ROOT,
               "damaged: offsets [%d, %d) were on disk and are not readable",
               cursor.nextOffset(),
-              known);
-      tell(visitor, segment, cursor.endPosition(), true, text);
+              durableOffset);
+      report(visitor, segment, cursor.endPosition(), true, text);
     } else if (seal == null && (cursor.recordsBeyond() > 0 || cursor.isTorn())) {
       String text =
           "torn tail: an entry that is not whole, and "
               + cursor.recordsBeyond()
               + " records after it, never counted";
-      tell(visitor, segment, cursor.endPosition(), false, text);
+      report(visitor, segment, cursor.endPosition(), false, text);
     }
   }
 
-  private void tell(
+  private void report(
       Visitor visitor, SegmentInfo segment, long position, boolean corruption, String text) {
-    problems += corruption ? 1 : 0;
+    corruptionCount += corruption ? 1 : 0;
     visitor.onProblem(new Problem(segment.name(), position, corruption, text));
   }
 }

@@ -18,6 +18,10 @@ import org.slf4j.LoggerFactory;
  * The background work that all logs of a node share: the threads of their {@link
  * SegmentAllocator}s, the measurement of free space, and the allotment of retention and
  * preallocated space. Thread-safe.
+ *
+ * <p>It ticks five times a second. A tick measures the free space, lets each log check for work,
+ * and divides the retention anew: the bytes of old records that the logs may keep ({@link
+ * LogRetention}).
  */
 final class LogMaintenance implements AutoCloseable {
   static final String THREAD_PREFIX = "cairn-log-files-";
@@ -28,7 +32,8 @@ final class LogMaintenance implements AutoCloseable {
   private static final int THREADS = 3;
 
   /**
-   * A log keeps this many bytes before this end position, and everything that it has written since.
+   * A log's part of the retention: it keeps this many bytes before this end position, and
+   * everything that it has written since.
    */
   private record Claim(SegmentList.End end, long bytes) {}
 
@@ -52,9 +57,10 @@ final class LogMaintenance implements AutoCloseable {
   private volatile long usableBytes;
   private boolean spaceUnknown; // guarded by this
 
+  /** Divides preallocated space and memory among the logs, by how much they write. */
   private final ShardQuotas shares = new ShardQuotas();
 
-  /** The space that all logs have filled ahead, or may fill. */
+  /** The space that all logs have preallocated, or are about to. */
   private final AtomicLong aheadBytes = new AtomicLong();
 
   /**

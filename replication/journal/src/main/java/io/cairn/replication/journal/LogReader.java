@@ -11,8 +11,10 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads recent records from memory and older ones from the segments' files. No file stays open
- * between two calls, because a stalled watch would then keep a trimmed segment on the disk.
+ * Reads a {@link ChronicleLog} in order while the log is being written, for example for a watch. It
+ * takes recent records from memory and older ones from the segments' files, and fails if its
+ * position is truncated (<i>cut</i>) or trimmed away. No file stays open between two calls, because
+ * a stalled watch would then keep a trimmed segment on the disk.
  */
 final class LogReader implements ReplicaLog.Reader {
   private final ChronicleLog log;
@@ -24,6 +26,8 @@ final class LogReader implements ReplicaLog.Reader {
 
   private long nextOffset;
   private int lastCrc;
+
+  /** True once a record was returned. From then on, each record must continue the one before it. */
   private boolean begun;
 
   /** A place in a segment's file, which is kept with its buffer from one record to the next. */

@@ -34,7 +34,7 @@ record LogRecovery(Path directory, Disk disk) {
   Manifest recover(IncompleteLogs incomplete) throws IOException {
     Manifest manifest = ManifestFile.readOrNull(directory);
     if (manifest == null) {
-      manifest = begin();
+      manifest = createEmptyLog();
     }
     checkSealed(manifest);
     SegmentInfo last = manifest.lastOrNull();
@@ -47,7 +47,7 @@ record LogRecovery(Path directory, Disk disk) {
       }
       manifest = sealLast(manifest, last);
     } else {
-      sweep(manifest);
+      deleteLeftovers(manifest);
       if (!isIntact) {
         ManifestFile.write(directory, manifest, disk);
       }
@@ -61,7 +61,7 @@ record LogRecovery(Path directory, Disk disk) {
     return manifest;
   }
 
-  private Manifest begin() throws IOException {
+  private Manifest createEmptyLog() throws IOException {
     DurableFiles.createDirectoryWithoutFsync(directory);
     checkHasNoSegment(directory);
     Manifest manifest = Manifest.empty();
@@ -91,7 +91,7 @@ record LogRecovery(Path directory, Disk disk) {
   }
 
   /** Deletes what is left of segments whose deletion or preparation was interrupted. */
-  private void sweep(Manifest manifest) throws IOException {
+  private void deleteLeftovers(Manifest manifest) throws IOException {
     List<String> kept = manifest.segments().stream().map(SegmentInfo::name).toList();
     for (Path path : DurableFiles.list(directory)) {
       String name = path.getFileName().toString();
@@ -145,9 +145,10 @@ record LogRecovery(Path directory, Disk disk) {
     }
   }
 
+  /** Seals the open segment after its last intact record, or drops it if it has no record. */
   private Manifest sealLast(Manifest manifest, SegmentInfo last) throws IOException {
     Seal seal = findEnd(last);
-    sweep(manifest);
+    deleteLeftovers(manifest);
     List<SegmentInfo> segments = new ArrayList<>(manifest.segments());
     segments.remove(segments.size() - 1);
     boolean empty = seal.endOffset() == last.baseOffset();

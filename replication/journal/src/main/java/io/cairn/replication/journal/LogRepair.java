@@ -19,12 +19,18 @@ import org.jspecify.annotations.Nullable;
  * Compares a closed log with its store, and drops damaged records whose operations the store
  * already has. A repair takes effect with one write of the manifest, so after a crash it is simply
  * repeated.
+ *
+ * <p>The node uses it before it opens a shard. The <i>stored offset</i> is the end of the
+ * operations that the store has in its files. Damage splits a segment into <i>chains</i> of intact
+ * records. A repair keeps the adjoining chains after the last damage below the stored offset, and
+ * copies those of damaged segments into new ones.
  */
 public final class LogRepair {
   /**
    * An unbroken chain of records in a segment's file; possibly of none.
    *
-   * @param start holds for a log that begins with this chain after a gap
+   * @param start the start that the log gets if it begins with this chain, after a gap
+   * @param position where the chain begins in the file
    * @param isSound true if it is a whole sealed segment whose file can stay
    */
   private record Chain(
@@ -33,7 +39,8 @@ public final class LogRepair {
   /**
    * The readable parts of a segment.
    *
-   * @param durableOffset all records below it were on disk; the largest number if that is unknown
+   * @param durableOffset all records below it were on disk; {@link Long#MAX_VALUE} if that is
+   *     unknown
    */
   private record Survey(List<Chain> chains, long durableOffset) {}
 
@@ -129,12 +136,12 @@ public final class LogRepair {
     }
     LogStart start = old.start();
     long end = start.offset();
-    long needed = storedOffset;
+    long requiredEnd = storedOffset;
     long epoch = Math.max(1, start.previousEpoch());
     List<Chain> kept = new ArrayList<>();
     for (SegmentInfo segment : old.segments()) {
       Survey survey = survey(segment);
-      needed = Math.max(needed, survey.durableOffset);
+      requiredEnd = Math.max(requiredEnd, survey.durableOffset);
       epoch = segment.baseOffset() < storedOffset ? segment.epoch() : epoch;
       for (Chain chain : survey.chains) {
         if (end < chain.start.offset() && chain.start.offset() <= storedOffset) {
@@ -150,7 +157,7 @@ public final class LogRepair {
     }
     boolean isSound =
         kept.size() == old.segments().size() && kept.stream().allMatch(Chain::isSound);
-    if (start.offset() > storedOffset || (!acceptsLoss && (isSound || end < needed))) {
+    if (start.offset() > storedOffset || (!acceptsLoss && (isSound || end < requiredEnd))) {
       return null;
     }
     if (end < storedOffset) {
@@ -197,6 +204,7 @@ public final class LogRepair {
     if (seal == null) {
       return new Survey(chains, durable);
     }
+    // An empty chain at the sealed end lets the log begin there, if the last records are damaged.
     LogStart after = new LogStart(seal.endOffset(), seal.lastCrc(), segment.epoch());
     chains.add(new Chain(segment, after, seal.endPosition(), seal, false));
     return new Survey(chains, seal.endOffset());

@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * Reads as much as possible of a stopped node's log, in which any file may be damaged or missing.
  * That includes the records after the damage, and those that only the journal has. It changes no
  * file.
+ *
+ * <p>{@link #survey} finds the readable {@link Stretch}es and the damage. A salvage can then
+ * compare the logs of several replicas, and {@link #read} the records that it wants.
  */
 public final class LogSalvager {
   private static final Pattern SEGMENT =
@@ -29,6 +32,7 @@ public final class LogSalvager {
   /** Readable records without a gap between them. */
   public record Stretch(long startOffset, long endOffset) {}
 
+  /** A stretch, with what a {@link SegmentCursor} needs to read it again. */
   private record Chain(SegmentInfo segment, long position, int previousCrc, Stretch offsets) {}
 
   private final Path directory;
@@ -71,13 +75,16 @@ public final class LogSalvager {
     } catch (LogCorruptedException damaged) {
       // reported below
     }
-    hideEnd("its log is missing, or has no readable manifest");
+    markEndUnknown("its log is missing, or has no readable manifest");
     List<SegmentInfo> segments = guessSegments();
     long start = segments.isEmpty() ? 0 : segments.getFirst().baseOffset();
     return new Manifest(0, new LogStart(start, 0, 0), segments);
   }
 
-  /** Returns the newest segment, and those that lead to it. Others are leftovers of a cut. */
+  /**
+   * Reconstructs the list of segments from their directories, for a log without a manifest. Returns
+   * the newest segment, and those that lead to it. Others are leftovers of a truncation.
+   */
   private List<SegmentInfo> guessSegments() throws IOException {
     NavigableMap<Long, Matcher> names = new TreeMap<>();
     for (Path path :
@@ -143,9 +150,9 @@ public final class LogSalvager {
         String cause =
             copies.gap == null ? new IncompleteLogs().causeOrNull(directory) : copies.gap;
         if (cause != null) {
-          hideEnd("its log " + IncompleteLogs.sentence(cause));
+          markEndUnknown("its log " + IncompleteLogs.sentence(cause));
         } else if (isDamaged || JournalReader.hidesEnd(window, at) || isCutShort(window, at)) {
-          hideEnd("the end of its log is damaged or missing");
+          markEndUnknown("the end of its log is damaged or missing");
         }
       }
     }
@@ -168,7 +175,7 @@ public final class LogSalvager {
     chains.add(new Chain(segment, position, crc, new Stretch(start, at.nextOffset())));
   }
 
-  private void hideEnd(String finding) {
+  private void markEndUnknown(String finding) {
     isEndKnown = false;
     findings.add(finding);
   }

@@ -17,7 +17,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file of the manifest. {@link #write} replaces it as a whole and returns when it is on disk.
+ * Reads and writes the file of a log's {@link Manifest}. {@link #write} replaces it as a whole and
+ * returns when it is on disk.
  *
  * <p>The temporary file of the next write is filled with zeros in advance, so that a segment can be
  * sealed even if the disk is full by then.

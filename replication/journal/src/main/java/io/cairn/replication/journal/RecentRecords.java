@@ -7,8 +7,9 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest records, for readers near the log's end. The log thread adds records, any thread may
- * search. The search checks what it finds, because a slot may have been reused meanwhile.
+ * An in-memory cache of a log's newest records, which saves a {@link LogReader} near the log's end
+ * from reading files. The log thread adds records, any thread may search. The search checks what it
+ * finds, because a slot may have been reused meanwhile.
  */
 final class RecentRecords {
   private static final int FIRST_SLOTS = 1 << 6;
@@ -54,6 +55,10 @@ final class RecentRecords {
     ring = new Ring(FIRST_SLOTS);
   }
 
+  /**
+   * A ring buffer. Records are numbered as they are added, and it holds the numbers from {@code
+   * first} to {@code end}, exclusive. Its number of slots is a power of two.
+   */
   private static final class Ring {
     final AtomicReferenceArray<@Nullable LogRecord> slots;
     final AtomicLong first = new AtomicLong();

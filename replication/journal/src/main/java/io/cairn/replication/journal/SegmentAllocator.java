@@ -13,14 +13,24 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Does one log's background work: it preallocates segment files, prepares the next segment and
- * deletes old ones. It runs in short turns on the shared threads of {@link LogMaintenance}.
+ * Does one log's background work, so that appends rarely wait for the file system: it preallocates
+ * segment files, prepares the next segment and deletes old ones. {@link SegmentWriter} tells it how
+ * the log grows, and takes the prepared segment when it needs a new one.
+ *
+ * <p>The work runs in short <i>turns</i> on the shared threads of {@link LogMaintenance}, one turn
+ * at a time. A turn runs the queued tasks, and then preallocates space <i>ahead</i> of the last
+ * record. It <i>fills</i> the nearest part of that space with zeros, and only allocates the rest
+ * ({@link PreallocationPolicy}).
  */
 final class SegmentAllocator implements AutoCloseable {
   /** A tick preallocates more space once the log has grown by this many bytes. */
   private static final long TOP_UP_BYTES = 64 << 10;
 
   private static final long MIN_AHEAD_BYTES = 1 << 20;
+
+  /**
+   * The active segment is extended by this much at a time, with a check of the free space before.
+   */
   private static final long STEP_BYTES = 4 << 20;
 
   /**
@@ -33,7 +43,7 @@ final class SegmentAllocator implements AutoCloseable {
    * How long after a segment becomes active the next one is filled. The delay keeps the disk free
    * for a new epoch's first writes.
    */
-  private static final long REST_NANOS = 1_000_000_000;
+  private static final long NEXT_SEGMENT_DELAY_NANOS = 1_000_000_000;
 
   private final Path directory;
 
@@ -41,14 +51,15 @@ final class SegmentAllocator implements AutoCloseable {
   private volatile JournalOptions options;
 
   private final Disk disk;
-  private final LogMaintenance shared;
-  private final LogDiskSpace room;
+  private final LogMaintenance maintenance;
+  private final LogDiskSpace diskSpace;
   private final ShardQuotas.Share share;
   private final RecentRecords recent;
-  private final LogFailure log;
-  private final PreallocationPolicy zeros = new PreallocationPolicy();
+  private final LogFailure failure;
+  private final PreallocationPolicy zeroPolicy = new PreallocationPolicy();
   private final Queue<Task> tasks = new ConcurrentLinkedQueue<>();
 
+  /** True from the request for a turn until that turn begins. */
   private final AtomicBoolean isQueued = new AtomicBoolean();
 
   /**
@@ -57,13 +68,14 @@ final class SegmentAllocator implements AutoCloseable {
    */
   private final AtomicLong claimedBytes = new AtomicLong();
 
+  /** {@link #appendedSoFar} at the last tick. */
   private long appendedAtTick;
 
   /** Held during a turn. */
-  private final Object working = new Object();
+  private final Object turnLock = new Object();
 
   /** {@link #appendedSoFar} at the last turn. */
-  private volatile long lastAppended;
+  private volatile long appendedAtTurn;
 
   /** True if the last turn has left work for later. */
   private volatile boolean isUnfinished;
@@ -76,12 +88,20 @@ final class SegmentAllocator implements AutoCloseable {
   /** True if no segment is open and none is prepared, until the next one is needed. */
   private volatile boolean resting;
 
+  /** True if the last attempt to preallocate failed although the disk had free space. */
   private boolean failedWithRoom;
   private volatile @Nullable ActiveSegment active;
   private volatile long activeSinceNanos;
+
+  /** An append that reaches this position in the active segment asks for a turn. */
   private volatile long wakeAtPosition;
 
-  private final Object preparing = new Object();
+  /** Held while the prepared segment is created or taken. */
+  private final Object prepareLock = new Object();
+
+  /**
+   * The next segment, which is created in advance under a temporary name; null if there is none.
+   */
   private volatile @Nullable ActiveSegment prepared;
   private long preparedCount;
 
@@ -95,14 +115,14 @@ final class SegmentAllocator implements AutoCloseable {
   private volatile long earlierEpochsBytes;
 
   SegmentAllocator(
-      Path directory, JournalOptions options, Disk disk, LogMaintenance shared, LogFailure log) {
+      Path directory, JournalOptions options, Disk disk, LogMaintenance maintenance, LogFailure failure) {
     this.directory = directory;
     this.options = options;
     this.disk = disk;
-    this.log = log;
-    this.shared = shared;
-    room = new LogDiskSpace(directory, options.reserveBytes(), disk, shared);
-    share = shared.join();
+    this.failure = failure;
+    this.maintenance = maintenance;
+    diskSpace = new LogDiskSpace(directory, options.reserveBytes(), disk, maintenance);
+    share = maintenance.join();
     recent = new RecentRecords(share.of(options.recentBytes()));
   }
 
@@ -118,9 +138,9 @@ final class SegmentAllocator implements AutoCloseable {
    */
   void start() {
     later(() -> {
-      synchronized (preparing) {
+      synchronized (prepareLock) {
         try {
-          if (!closing && shared.usableBytes() >= MIN_AHEAD_BYTES) {
+          if (!closing && maintenance.usableBytes() >= MIN_AHEAD_BYTES) {
             SegmentTemplate.of(directory, options, disk);
           }
         } catch (IOException full) {
@@ -139,7 +159,7 @@ final class SegmentAllocator implements AutoCloseable {
    */
   ActiveSegment takeSegment(int recordBytes, Path target) throws IOException {
     resting = false;
-    synchronized (preparing) {
+    synchronized (prepareLock) {
       if (!options.hold(recordBytes)) {
         options = options.holding(recordBytes);
         discardPrepared();
@@ -199,7 +219,7 @@ final class SegmentAllocator implements AutoCloseable {
     resting = true;
     hasWrites = false;
     claim(0);
-    synchronized (preparing) {
+    synchronized (prepareLock) {
       discardPrepared();
     }
   }
@@ -215,7 +235,7 @@ final class SegmentAllocator implements AutoCloseable {
 
   /** Called when a group of records has become durable. Called on the log thread. */
   void onDurable(long groupBytes) {
-    if (zeros.onGroup(groupBytes)) {
+    if (zeroPolicy.onGroup(groupBytes)) {
       wake();
     }
   }
@@ -237,19 +257,19 @@ final class SegmentAllocator implements AutoCloseable {
     share.onTick(appended - appendedAtTick);
     appendedAtTick = appended;
     recent.limit(share.of(options.recentBytes()));
-    if (isUnfinished || appended - lastAppended >= TOP_UP_BYTES) {
+    if (isUnfinished || appended - appendedAtTurn >= TOP_UP_BYTES) {
       wake();
     }
   }
 
   private void wake() {
     if (!closing && isQueued.compareAndSet(false, true)) {
-      shared.execute(this::run);
+      maintenance.execute(this::run);
     }
   }
 
   LogDiskSpace room() {
-    return room;
+    return diskSpace;
   }
 
   /** Bytes on disk of the active and the prepared segment. */
@@ -260,21 +280,21 @@ final class SegmentAllocator implements AutoCloseable {
   }
 
   private void run() {
-    synchronized (working) {
+    synchronized (turnLock) {
       isQueued.set(false);
       if (!closing) {
-        orFail(this::turn);
+        runOrFailLog(this::turn);
       }
     }
   }
 
-  private void orFail(Task work) {
-    ChronicleSetup.enter(log);
+  private void runOrFailLog(Task work) {
+    ChronicleSetup.enter(failure);
     try {
       work.run();
     } catch (Throwable e) {
       closing = true;
-      log.fail("the log's background work failed: " + e, e);
+      failure.fail("the log's background work failed: " + e, e);
     } finally {
       ChronicleSetup.enter(null);
     }
@@ -287,10 +307,10 @@ final class SegmentAllocator implements AutoCloseable {
 
   private void turn() throws IOException {
     runTasks();
-    lastAppended = appendedSoFar();
+    appendedAtTurn = appendedSoFar();
     isUnfinished = false;
     // A log without writes needs nothing ahead, unless its next epoch may find the disk full.
-    if (resting || !(hasWrites || room.isShort())) {
+    if (resting || !(hasWrites || diskSpace.isShort())) {
       return;
     }
     try {
@@ -299,7 +319,7 @@ final class SegmentAllocator implements AutoCloseable {
     } catch (IOException e) {
       // A full disk is temporary, and what was filled stays filled. Space may have been freed since
       // the error, so only the second error in a row with free space fails the log.
-      boolean hasRoom = !DiskErrors.SYSTEM.isFull(e, room, bytesToFill());
+      boolean hasRoom = !DiskErrors.SYSTEM.isFull(e, diskSpace, bytesToFill());
       if (hasRoom && failedWithRoom) {
         throw e;
       }
@@ -325,7 +345,7 @@ final class SegmentAllocator implements AutoCloseable {
     claim(Math.max(0, Math.max(ahead, filled) - 2 * (leastAheadBytes() + ActiveSegment.OWN_BYTES)));
     long wantedEnd = segment.position() + ahead;
     long zerosAhead =
-        Math.min(ahead, zeros.limitBytes(leastAheadBytes() + ActiveSegment.OWN_BYTES));
+        Math.min(ahead, zeroPolicy.limitBytes(leastAheadBytes() + ActiveSegment.OWN_BYTES));
     long zerosEnd = wantedEnd - ahead + zerosAhead;
     while (segment == active && mayExtend(segment, segment.filledEnd(), zerosEnd)) {
       segment.fillTo(Math.min(segment.filledEnd() + STEP_BYTES, zerosEnd));
@@ -333,7 +353,7 @@ final class SegmentAllocator implements AutoCloseable {
     while (segment == active && mayExtend(segment, segment.ownedEnd(), wantedEnd)) {
       segment.allocateTo(Math.min(segment.ownedEnd() + STEP_BYTES, wantedEnd));
     }
-    if (wantedEnd > segment.segmentBytes() || System.nanoTime() - activeSinceNanos >= REST_NANOS) {
+    if (wantedEnd > segment.segmentBytes() || System.nanoTime() - activeSinceNanos >= NEXT_SEGMENT_DELAY_NANOS) {
       fillNext(wantedEnd - segment.segmentBytes(), zerosEnd - segment.segmentBytes());
     } else {
       isUnfinished = true;
@@ -372,7 +392,7 @@ final class SegmentAllocator implements AutoCloseable {
     try {
       segment.fsyncPreallocated();
     } catch (IOException e) {
-      log.fail("fsync of a segment ahead of its use failed: " + e, e);
+      failure.fail("fsync of a segment ahead of its use failed: " + e, e);
     }
   }
 
@@ -383,8 +403,8 @@ final class SegmentAllocator implements AutoCloseable {
    */
   private long aheadBytes(ActiveSegment segment) {
     long inEpoch = appendedBytes - earlierEpochsBytes + segment.position();
-    long appended = shared.usableBytes() < options.reserveBytes() ? 0 : inEpoch;
-    long most = shared.roomAhead(options.inFlightBytes(), claimedBytes.get());
+    long appended = maintenance.usableBytes() < options.reserveBytes() ? 0 : inEpoch;
+    long most = maintenance.roomAhead(options.inFlightBytes(), claimedBytes.get());
     return Math.max(leastAheadBytes(), Math.min(appended, most)) + ActiveSegment.OWN_BYTES;
   }
 
@@ -392,20 +412,24 @@ final class SegmentAllocator implements AutoCloseable {
     return Math.min(MIN_AHEAD_BYTES, share.of(MIN_AHEAD_OF_ALL_BYTES));
   }
 
+  /** Sets {@link #claimedBytes}, and updates the total of all logs. */
   private void claim(long bytes) {
-    shared.addAhead(bytes - claimedBytes.getAndSet(bytes));
+    maintenance.addAhead(bytes - claimedBytes.getAndSet(bytes));
   }
 
   private boolean mayPrepare() {
-    return nowOrLater(shared.measureSpace() >= MIN_AHEAD_BYTES);
+    return proceedOrDefer(maintenance.measureSpace() >= MIN_AHEAD_BYTES);
   }
 
   private boolean mayExtend(ActiveSegment segment, long end, long wantedEnd) {
     return end < Math.min(wantedEnd, segment.segmentBytes())
-        && nowOrLater(room.usableBytes() >= bytesToFill());
+        && proceedOrDefer(diskSpace.usableBytes() >= bytesToFill());
   }
 
-  private boolean nowOrLater(boolean hasRoom) {
+  /**
+   * True if the work may go on now. Without free space, it is left for a turn after the next tick.
+   */
+  private boolean proceedOrDefer(boolean hasRoom) {
     if (!hasRoom) {
       isUnfinished = true;
     }
@@ -414,7 +438,7 @@ final class SegmentAllocator implements AutoCloseable {
 
   /** The free space that preallocation needs. */
   private long bytesToFill() {
-    return room.acceptedBytes() + STEP_BYTES;
+    return diskSpace.acceptedBytes() + STEP_BYTES;
   }
 
   /**
@@ -423,7 +447,7 @@ final class SegmentAllocator implements AutoCloseable {
    */
   private void prepareNext() throws IOException {
     if (prepared == null && !DurableFiles.hasWindowsRules() && mayPrepare()) {
-      synchronized (preparing) {
+      synchronized (prepareLock) {
         if (!resting) {
           prepare();
         }
@@ -444,8 +468,8 @@ final class SegmentAllocator implements AutoCloseable {
   @Override
   public void close() {
     closing = true;
-    synchronized (working) {
-      orFail(this::runTasks);
+    synchronized (turnLock) {
+      runOrFailLog(this::runTasks);
     }
     claim(0);
     share.leave();

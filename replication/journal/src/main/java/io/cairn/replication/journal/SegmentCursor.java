@@ -13,6 +13,10 @@ import org.jspecify.annotations.Nullable;
  * searches the file for the next one, so a lost index page costs no record. A record counts only if
  * its bytes match its CRC32C, its epoch is the segment's, and its offset and previous CRC continue
  * the record before it.
+ *
+ * <p>Where the chain ends, the cursor reports what it has found after that point. The caller
+ * compares the {@link #durableMark} with the chain's end to tell a torn tail from corruption; see
+ * docs/internals/log-format.md.
  */
 final class SegmentCursor {
   /** First four bytes of a record: magic, format version and type. */
@@ -35,7 +39,7 @@ final class SegmentCursor {
   private final FileWindow window;
   private final SegmentInfo segment;
   private long limit;
-  private int mostZeros = MAX_ZEROS;
+  private int maxSearchedZeros = MAX_ZEROS;
 
   private long nextOffset;
   private int lastCrc;
@@ -92,7 +96,7 @@ final class SegmentCursor {
    * fsynced.
    */
   void searchBriefly() {
-    mostZeros = FEW_ZEROS;
+    maxSearchedZeros = FEW_ZEROS;
   }
 
   /** Offset after the last record returned. */
@@ -176,7 +180,7 @@ final class SegmentCursor {
       }
       if (!Entry.isMetadata(headerWord)) {
         LogRecord record = intactOrNull(at, payload - Entry.PREFIX_BYTES);
-        return record != null && continues(record) ? take(record, at) : null;
+        return record != null && continues(record) ? advancePast(record, at) : null;
       }
       at = Entry.end(at, payload);
     }
@@ -187,7 +191,7 @@ final class SegmentCursor {
   private @Nullable LogRecord searchOrNull() throws IOException {
     long last = limit - Entry.OVERHEAD_BYTES - LogRecord.HEADER_BYTES;
     long zerosFrom = endPosition;
-    for (long at = endPosition; at <= last && at - zerosFrom <= mostZeros; at += 4) {
+    for (long at = endPosition; at <= last && at - zerosFrom <= maxSearchedZeros; at += 4) {
       if (window.longAt(at + Entry.OVERHEAD_BYTES) == 0) {
         // Preallocated files are mostly zeros, and no record begins with a zero. Subtract
         // the 4 that the loop adds.
@@ -201,11 +205,11 @@ final class SegmentCursor {
       }
       LogRecord record =
           intactOrNull(at, window.intAt(at + Entry.OVERHEAD_BYTES + RECORD_LENGTH_POSITION));
-      if (record == null || record.epoch() != segment.epoch() || !isMarked(at, record)) {
+      if (record == null || record.epoch() != segment.epoch() || !hasValidMark(at, record)) {
         continue;
       }
       if (continues(record)) {
-        return take(record, at);
+        return advancePast(record, at);
       }
       if (record.baseOffset() >= nextOffset) {
         recordsBeyond++;
@@ -226,8 +230,8 @@ final class SegmentCursor {
         && record.previousCrc() == lastCrc;
   }
 
-  private LogRecord take(LogRecord record, long at) throws IOException {
-    if (isMarked(at, record)) {
+  private LogRecord advancePast(LogRecord record, long at) throws IOException {
+    if (hasValidMark(at, record)) {
       durableMark = Math.max(durableMark, mark(at));
     }
     afterGap = null;
@@ -267,11 +271,15 @@ final class SegmentCursor {
     return (int) crc.getValue() == window.intAt(start + crcPosition);
   }
 
+  /** Returns the durable mark of the entry at this position: how far the log was fsynced then. */
   private long mark(long at) throws IOException {
     return window.longAt(at + Entry.HEADER_WORD_BYTES);
   }
 
-  private boolean isMarked(long at, LogRecord record) throws IOException {
+  /**
+   * True if the entry's check matches. It is salted, so bytes within a user's value do not pass.
+   */
+  private boolean hasValidMark(long at, LogRecord record) throws IOException {
     int check = window.intAt(at + Entry.HEADER_WORD_BYTES + Long.BYTES);
     return check == Entry.check(segment.salt(), mark(at), record.crc());
   }

@@ -139,7 +139,7 @@ record SegmentList(long nextNumber, LogStart start, List<Segment> segments) {
     return bytes;
   }
 
-  /** A place in the files of a log. */
+  /** The end of a log at some moment: a segment's number, and a position in its file. */
   record End(long number, long position) {}
 
   End end() {

@@ -27,6 +27,7 @@ final class SegmentSyncer {
   /** All records before this position are on disk, and so are the header words between them. */
   private volatile long fsyncedEnd;
 
+  /** True if zeros were preallocated since the whole file was last fsynced. */
   private volatile boolean hasNewZeros;
 
   /**
@@ -43,8 +44,8 @@ final class SegmentSyncer {
   }
 
   /**
-   * Lets the next fsync take the whole file. Otherwise the file system would place each page of the
-   * zeros only when a record reaches it, and that fsync would wait for its metadata too.
+   * Makes the next fsync cover the whole file. Otherwise the file system would allocate each page
+   * of the zeros only when a record reaches it, and that fsync would wait for its metadata too.
    */
   void onFilledAhead() {
     hasNewZeros = true;

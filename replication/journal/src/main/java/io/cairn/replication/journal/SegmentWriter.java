@@ -22,6 +22,10 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Only the segments in the manifest exist. Only the last one may be open for appends, by the
  * process that created it.
+ *
+ * <p>A segment is <i>sealed</i> by fsyncing it and recording its end in the manifest. A new segment
+ * begins with each epoch, after a truncation (<i>cut</i>), and when a record does not fit. See
+ * docs/internals/log-format.md.
  */
 final class SegmentWriter {
   private static final Logger LOG = LoggerFactory.getLogger(SegmentWriter.class);
@@ -30,7 +34,7 @@ final class SegmentWriter {
   private final Disk disk;
   private final @Nullable SharedJournal journal;
   private final SegmentAllocator allocator;
-  private final LogDiskSpace room;
+  private final LogDiskSpace diskSpace;
   private final DurableMark durableMark;
   private final LogFailure failure;
   private final RecentRecords recent;
@@ -44,7 +48,7 @@ final class SegmentWriter {
   private final AtomicInteger lastCrc = new AtomicInteger();
 
   /** File changes that must wait until the next manifest is on disk. */
-  private final List<SegmentAllocator.Task> onceWritten = new ArrayList<>();
+  private final List<SegmentAllocator.Task> afterNextManifest = new ArrayList<>();
 
   /** The segment that is open for appends. Its {@link Segment} is the last one. */
   private @Nullable ActiveSegment active;
@@ -64,7 +68,7 @@ final class SegmentWriter {
     this.durableMark = durableMark;
     this.failure = failure;
     recent = allocator.recent();
-    room = allocator.room();
+    diskSpace = allocator.room();
     contents = new LogContents(LogContents.RESET, segments);
     durableEndOffset = contents.endOffset();
     lastEpoch = segments.lastEpoch();
@@ -148,7 +152,7 @@ final class SegmentWriter {
         && open.fits(record.lengthBytes())
         && contents.segments().last().info().epoch() == record.epoch()) {
       if (!open.hasReserved(record.lengthBytes())) {
-        room.allocate(() -> {
+        diskSpace.allocate(() -> {
           open.reserve(record.lengthBytes());
           return open;
         });
@@ -199,7 +203,7 @@ final class SegmentWriter {
             null);
     reserveManifest();
     Path target = Segment.directory(directory, info);
-    ActiveSegment next = room.allocate(() -> allocator.takeSegment(first.lengthBytes(), target));
+    ActiveSegment next = diskSpace.allocate(() -> allocator.takeSegment(first.lengthBytes(), target));
     try {
       next.activate(info.salt(), failure);
     } catch (Throwable e) {
@@ -214,9 +218,12 @@ final class SegmentWriter {
     return next;
   }
 
+  /**
+   * Reserves the disk space for the next manifest, so that a full disk shows before it is written.
+   */
   private void reserveManifest() throws IOException {
     try {
-      room.allocate(() -> {
+      diskSpace.allocate(() -> {
         ManifestFile.reserve(directory, contents.segments().manifest(), disk);
         return directory;
       });
@@ -227,8 +234,8 @@ final class SegmentWriter {
 
   private void writeManifest() throws IOException {
     ManifestFile.write(directory, contents.segments().manifest(), disk);
-    onceWritten.forEach(allocator::later);
-    onceWritten.clear();
+    afterNextManifest.forEach(allocator::later);
+    afterNextManifest.clear();
   }
 
   void fsync() {
@@ -257,6 +264,7 @@ final class SegmentWriter {
     durableMark.write(contents.segments().last().info().number(), durableEndOffset);
   }
 
+  /** True if the record can be appended without starting a new segment. */
   boolean isQuick(LogRecord record) {
     ActiveSegment open = active;
     return open != null && open.fits(record.lengthBytes()) && lastEpoch == record.epoch();
@@ -269,7 +277,7 @@ final class SegmentWriter {
     failure.guard(() -> {
       sealActive();
       reserveManifest();
-      goOnWith(newEndOffset, contents.segments().cut(newEndOffset, cut));
+      switchToSegments(newEndOffset, contents.segments().cut(newEndOffset, cut));
     });
   }
 
@@ -290,7 +298,7 @@ final class SegmentWriter {
     failure.guard(() -> {
       sealActive();
       reserveManifest();
-      goOnWith(LogContents.RESET, contents.segments().reset(start));
+      switchToSegments(LogContents.RESET, contents.segments().reset(start));
     });
   }
 
@@ -299,8 +307,8 @@ final class SegmentWriter {
    * the cut before it is durable and before files are deleted. If a write then fails, nobody can
    * read the log anyway.
    */
-  private void goOnWith(long cutOffset, SegmentList kept) throws IOException {
-    deleteOnceWritten(contents.segments().without(kept));
+  private void switchToSegments(long cutOffset, SegmentList kept) throws IOException {
+    deleteAfterNextManifest(contents.segments().without(kept));
     LogContents after = new LogContents(cutOffset, kept);
     recent.clear();
     lastCrc.set(kept.sealedLastCrc());
@@ -312,9 +320,9 @@ final class SegmentWriter {
     writeManifest();
   }
 
-  private void deleteOnceWritten(List<Segment> dropped) {
+  private void deleteAfterNextManifest(List<Segment> dropped) {
     for (Segment segment : dropped) {
-      onceWritten.add(() -> Directories.deleteDropped(segment.directory()));
+      afterNextManifest.add(() -> Directories.deleteDropped(segment.directory()));
     }
   }
 
@@ -324,13 +332,14 @@ final class SegmentWriter {
       SegmentList kept = before.trim(beforeOffset, retentionBytes);
       if (kept.segments().size() < before.segments().size()) {
         reserveManifest();
-        deleteOnceWritten(before.without(kept));
+        deleteAfterNextManifest(before.without(kept));
         contents.segments(kept);
         writeManifest();
       }
     });
   }
 
+  /** Seals the open segment and frees the preallocated space, because the log has become idle. */
   void rest() {
     if (active != null) {
       unlessFull(() -> {

@@ -29,6 +29,9 @@ import org.slf4j.LoggerFactory;
  * The journal of a node: it makes the newest records of all logs durable with one fsync. It is a
  * {@link ChronicleLog} itself, whose records hold copies of the logs' entries.
  *
+ * <p>The log thread appends to the shards' logs, and then calls {@link #write} with all of them
+ * (group commit).
+ *
  * <p>Each log's own file has its entries as well, and is <em>settled</em> (fsynced) before the
  * journal forgets them. So the journal is only read after a crash, by {@link JournalReader}. An
  * error here costs only speed: each log then fsyncs its own file.
@@ -73,9 +76,17 @@ public final class SharedJournal implements AutoCloseable {
   private volatile long settledOffset;
 
   // Used only by the thread that writes
+
+  /** The logs whose new entries the current {@link #write} copies. */
   private final List<ChronicleLog> group = new ArrayList<>();
+
+  /** Collects the value of the journal's next record, in the format of {@link JournalReader}. */
   private final ByteBuffer copies;
+
+  /** The journal's own log; null until it is first needed. */
   private @Nullable ChronicleLog queue;
+
+  /** The journal is not used before this time, because it has found the disk full. */
   private long pausedUntilNanos = System.nanoTime();
 
   /** The segments that were written here since the last settling began. */
@@ -201,7 +212,10 @@ public final class SharedJournal implements AutoCloseable {
     }
   }
 
-  /** A single log fsyncs its own file just as fast, unless earlier records still wait in it. */
+  /**
+   * True if the journal saves time. A single log fsyncs its own file just as fast, unless that file
+   * still has unsettled records, which the fsync would have to write too.
+   */
   private boolean isWorthIt() {
     return group.size() > 1 || (group.size() == 1 && unsettled.contains(group.getFirst().active()));
   }

@@ -25,6 +25,10 @@ import org.slf4j.LoggerFactory;
  * Theory and Practice, 3.10). A leader with a bad disk or link asks a follower to campaign, which
  * needs neither the leader's disk nor a lock of Ratis. It never simply steps down, because no other
  * member may be able to lead.
+ *
+ * <p>{@link RatisMember} calls it. The Raft leader is normally the cluster's <i>controller</i>. A
+ * member <i>stands aside</i> while its disk or its links are bad: it then does not campaign, and
+ * tries to hand the leadership over.
  */
 final class ElectionTrigger {
   private static final Logger LOG = LoggerFactory.getLogger(ElectionTrigger.class);
@@ -32,10 +36,15 @@ final class ElectionTrigger {
   private final RaftServer.Division division;
   private final DivisionInfo info;
   private final BooleanSupplier standsAside;
+
+  /** True while {@link #handOver} runs, so that only one thread asks the followers. */
   private final AtomicBoolean asking = new AtomicBoolean();
 
-  /** The term in which this member stays the controller until another takes over. */
-  private volatile long keptTerm = -1;
+  /**
+   * The term in which this member acts as the controller, even if it stands aside: it was the
+   * controller before, or no follower would take over.
+   */
+  private volatile long controllerTerm = -1;
 
   ElectionTrigger(RaftServer.Division division, BooleanSupplier standsAside) {
     this.division = division;
@@ -43,16 +52,19 @@ final class ElectionTrigger {
     info = division.getInfo();
   }
 
-  /** A member that is elected while it stands aside first offers the role to the others. */
+  /**
+   * True if this member leads and acts as the controller. A member that is elected while it stands
+   * aside first offers the role to the others.
+   */
   boolean isController() {
     long term = info.getCurrentTerm();
     if (!info.isLeaderReady()) {
       return false;
     }
     if (!standsAside.getAsBoolean()) {
-      keptTerm = term;
+      controllerTerm = term;
     }
-    return keptTerm == term;
+    return controllerTerm == term;
   }
 
   boolean needsSuccessor() {
@@ -64,8 +76,8 @@ final class ElectionTrigger {
     if (asking.compareAndSet(false, true)) {
       try {
         long term = info.getCurrentTerm();
-        if (successors().stream().noneMatch(peer -> needsSuccessor() && campaigns(peer, term))) {
-          keptTerm = term;
+        if (successors().stream().noneMatch(peer -> needsSuccessor() && askToCampaign(peer, term))) {
+          controllerTerm = term;
         }
       } finally {
         asking.set(false);
@@ -91,7 +103,8 @@ final class ElectionTrigger {
     return 2 * answering.size() > followers.size() + 1 ? answering : List.of();
   }
 
-  private boolean campaigns(RaftPeerId follower, long term) {
+  /** Asks a follower to start an election at once. Returns true if it agrees. */
+  private boolean askToCampaign(RaftPeerId follower, long term) {
     try {
       return division
           .getRaftServer()
@@ -105,7 +118,9 @@ final class ElectionTrigger {
     }
   }
 
-  /** Campaigns as if the known leader had asked for it. Waits until the own vote is on disk. */
+  /**
+   * Campaigns as if the known leader had asked for it. Waits until its vote for itself is on disk.
+   */
   void campaign() {
     TermIndex lastEntry = division.getRaftLog().getLastEntryTermIndex();
     RaftPeerId self = division.getId();

@@ -18,9 +18,13 @@ import org.apache.ratis.server.raftlog.segmented.LogSegmentPath;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedInputStream;
 
 /**
- * The intact entries of Ratis' log. Ratis' own reader stops at the first damage, and misses a file
- * that is cut short. A segment has a header, then entries, then zeros. An entry has its length as a
- * varint, its message, and the CRC32C of both.
+ * Reads the Raft log of a quorum member directly from its files, and can rewrite it so that Ratis
+ * starts on it. Ratis' own reader stops at the first damage, and misses a file that is cut short.
+ * This class collects all intact entries, and reports the damage, for {@link MemberInspection} to
+ * judge.
+ *
+ * <p>A segment file has a header, then entries, then zeros. An entry has its length as a varint,
+ * its message, and the CRC32C of both.
  */
 final class LogFiles {
   private static final byte[] HEADER = "RaftLog1".getBytes(StandardCharsets.US_ASCII);
@@ -28,6 +32,8 @@ final class LogFiles {
 
   private final Path folder;
   private final List<Path> segments;
+
+  /** The intact entries by index. Of two entries with one index, the later term wins. */
   private final NavigableMap<Long, LogEntryProto> entries = new TreeMap<>();
 
   /** True if the segments are intact, adjoin each other, and contain what their names say. */
@@ -135,7 +141,7 @@ final class LogFiles {
         && !mayBeUnsynced
         && !entries.isEmpty()
         && entries.lastKey() == snapshotIndex + kept.size()) {
-      DurableFiles.fsync(segments.getLast()); // a killed process may not have
+      DurableFiles.fsync(segments.getLast()); // a killed process may not have done so
       return List.of();
     }
     List<Path> replaced = new ArrayList<>(segments);

@@ -16,10 +16,14 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A read-only check of all Raft files of a quorum member. The member is <i>whole</i> if the intact
- * parts contain everything that its {@link RaftHardState} record. The rest can then be dropped,
- * whether it is torn or damaged. If that record is missing, as after an earlier release, no part of
- * the log may be dropped.
+ * Checks all Raft files of a quorum member without changing them. Before each start of Ratis,
+ * {@link RatisSupervisor} asks it whether the member may take part, and then lets it {@link
+ * #prepare} the files.
+ *
+ * <p>The member is <i>whole</i> if the intact parts of its snapshots and log contain everything
+ * that its {@link RaftHardState} says it has acknowledged. The rest can then be dropped, whether it
+ * is torn or damaged. If the hard state is missing, as after an earlier release, no part of the log
+ * may be dropped.
  */
 final class MemberInspection {
   private static final Pattern VOTE = Pattern.compile("(?m)^term=([0-9]{1,18})\r?\n");
@@ -28,9 +32,15 @@ final class MemberInspection {
   private final DamageReport findings = new DamageReport();
   private final SnapshotFiles snapshots;
   private final LogFiles log;
+
+  /** The Raft configuration with which Ratis must start; null if none was found. */
   private final @Nullable LogEntryProto members;
-  private final Mark found;
+
+  /** The newest term in any of the files, and the last index that is readable without a gap. */
+  private final Mark recoveredMark;
   private final boolean isWhole;
+
+  /** True if the log has entries beyond the last one that is known to have been fsynced. */
   private final boolean mayBeUnsynced;
   private final boolean hasPromises;
 
@@ -73,7 +83,7 @@ final class MemberInspection {
     }
     mayBeUnsynced = mark != null && lastIndex > mark.lastIndex();
     isWhole = hasEntries && hasTerm && (members != null || snapshotIndex < 0);
-    found =
+    recoveredMark =
         new Mark(Math.max(Math.max(votedTerm, logTerm), mark == null ? 0 : mark.term()), lastIndex);
   }
 
@@ -121,7 +131,9 @@ final class MemberInspection {
   }
 
   /**
-   * A later configuration differs in more than its index. An earlier release makes no copy of it.
+   * True if the first entry is a later configuration, which differs in more than its index. Our
+   * checksummed copy can be behind Ratis' file, because an earlier release does not update the
+   * copy.
    */
   private static boolean follows(LogEntryProto later, LogEntryProto earlier) {
     return later.getIndex() > earlier.getIndex()
@@ -143,8 +155,8 @@ final class MemberInspection {
   }
 
   /**
-   * False for a new member and after an earlier release. Some files are then expected to be
-   * missing.
+   * True if the member has a {@link RaftHardState} that is not blank, even a damaged one. False for
+   * a new member and after an earlier release, when some files are expected to be missing.
    */
   boolean hasPromises() {
     return hasPromises;
@@ -165,7 +177,7 @@ final class MemberInspection {
    */
   void prepare(int nodeId, RaftHardState hardState) throws IOException {
     DurableFiles.createDirectory(folder.log());
-    DurableFiles.write(folder.vote(), "term=" + found.term() + "\nvotedFor=" + nodeId + "\n");
+    DurableFiles.write(folder.vote(), "term=" + recoveredMark.term() + "\nvotedFor=" + nodeId + "\n");
     if (members == null) {
       DurableFiles.delete(folder.members());
     } else {
@@ -173,7 +185,7 @@ final class MemberInspection {
     }
     List<Path> unusable = new ArrayList<>(snapshots.prepare());
     unusable.addAll(log.prepare(snapshotIndex(), mayBeUnsynced));
-    hardState.reset(found, members);
+    hardState.reset(recoveredMark, members);
     folder.setAside(unusable);
   }
 }

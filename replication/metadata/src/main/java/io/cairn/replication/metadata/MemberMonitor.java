@@ -6,7 +6,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Watches the connections to one other member, by probing one of them each second in turn.
+ * Finds out whether one other member of the metadata quorum is reachable, and replaces dead
+ * connections to it. It probes one of the connections each second, in turn. {@link QuorumMonitor}
+ * calls {@link #tick}.
  *
  * <p>A timeout cannot tell a dead connection from a slow member, and replacing the connections to a
  * slow member would lose its votes. So while a probe is overdue, a <i>scout</i> repeats it each
@@ -21,6 +23,7 @@ final class MemberMonitor implements AutoCloseable {
   /** The longest round trip that extends the waits. It is assumed until the first answer. */
   private static final int SLOWEST_TICKS = 6;
 
+  /** The least time that a probe still gets after a scout has overtaken it. */
   private static final int GRACE_TICKS = 2;
   private static final long NEVER = Long.MAX_VALUE;
 
@@ -42,12 +45,22 @@ final class MemberMonitor implements AutoCloseable {
 
   private final Connections connections;
   private final List<Scout> scouts = new ArrayList<>();
+
+  /** The probe that has not been answered yet; null if there is none. */
   private @Nullable CompletableFuture<Boolean> probe;
+
+  /** Selects the connection of the next probe, so a connection is probed until it answers. */
   private long answeredProbes;
   private long roundTripTicks = SLOWEST_TICKS;
-  private long now;
+  private long nowTick;
+
+  /** When the first probe since the last answered one was sent. */
   private long askedTick;
+
+  /** When the member last answered a probe or a scout. */
   private long heardTick;
+
+  /** When the connections are replaced, unless the probe is answered first. */
   private long replaceTick = NEVER;
 
   MemberMonitor(Connections connections) {
@@ -55,34 +68,34 @@ final class MemberMonitor implements AutoCloseable {
   }
 
   boolean isUnreached() {
-    return now - heardTick > UNREACHED_TICKS + 2 * roundTripTicks;
+    return nowTick - heardTick > UNREACHED_TICKS + 2 * roundTripTicks;
   }
 
   void tick() {
     if (probe != null && probe.getNow(false)) {
-      heardTick = now;
-      roundTripTicks = Math.min(SLOWEST_TICKS, now - askedTick - 1);
+      heardTick = nowTick;
+      roundTripTicks = Math.min(SLOWEST_TICKS, nowTick - askedTick - 1);
       answeredProbes++;
       endCalls();
     }
     collectScouts();
-    if (now >= replaceTick) {
+    if (nowTick >= replaceTick) {
       endCalls();
       connections.replace();
     }
-    if (now % TICKS_PER_SECOND == 0) {
+    if (nowTick % TICKS_PER_SECOND == 0) {
       ask();
     }
-    now++;
+    nowTick++;
   }
 
   private void collectScouts() {
     for (Scout scout : scouts.stream().filter(sent -> sent.answer().isDone()).toList()) {
       scouts.remove(scout);
       if (scout.answer().join()) {
-        heardTick = now;
+        heardTick = nowTick;
         // A member that resumes after a pause answers in any order.
-        replaceTick = Math.min(replaceTick, now + Math.max(GRACE_TICKS, now - scout.sentTick()));
+        replaceTick = Math.min(replaceTick, nowTick + Math.max(GRACE_TICKS, nowTick - scout.sentTick()));
       }
     }
   }
@@ -90,9 +103,9 @@ final class MemberMonitor implements AutoCloseable {
   private void ask() {
     connections.connect();
     if (probe == null) {
-      askedTick = now;
-    } else if (now - askedTick >= 2 * roundTripTicks) {
-      scouts.add(new Scout(now, connections.scout()));
+      askedTick = nowTick;
+    } else if (nowTick - askedTick >= 2 * roundTripTicks) {
+      scouts.add(new Scout(nowTick, connections.scout()));
     }
     if (probe == null || !probe.getNow(true)) {
       probe = connections.probe(answeredProbes);

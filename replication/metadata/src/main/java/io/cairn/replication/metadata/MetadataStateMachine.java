@@ -35,6 +35,9 @@ import org.jspecify.annotations.Nullable;
  * The metadata that results from the quorum's log. It applies {@link MetadataChange}s in the log's
  * order by the rules in {@code replication/core}, which are deterministic. Ratis changes it from
  * one thread only.
+ *
+ * <p>It also uses the callbacks of Ratis to keep the {@link RaftHardState} up to date with the
+ * term, the members, and the last index that is on disk.
  */
 final class MetadataStateMachine extends BaseStateMachine {
 
@@ -59,13 +62,16 @@ final class MetadataStateMachine extends BaseStateMachine {
   private final Replies replies = new Replies(() -> metadata);
   private volatile @Nullable SingleFileSnapshotInfo latestSnapshot;
 
-  /** See {@link FirstRules#wereOverruled}. */
+  /**
+   * True if the changes that release 0.1 has logged are judged by the current rules, not by its
+   * own; see {@link FirstRules#wereOverruled}.
+   */
   private boolean firstRulesOverruled;
 
   /** The truncations that Ratis has made in memory, but not yet on disk. */
-  private int queuedTruncations; // guarded by promises
+  private int queuedTruncations; // guarded by hardState
 
-  private volatile long fsyncedLimit = Long.MAX_VALUE; // written under the lock of promises
+  private volatile long fsyncedLimit = Long.MAX_VALUE; // written under the lock of hardState
 
   MetadataStateMachine(Owner owner, RaftHardState hardState) {
     this.hardState = hardState;

@@ -21,8 +21,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This member's proposals that wait for an answer. Each is sent to the known leader, and again if
- * the leader changes or an attempt fails, until an answer comes or the time limit expires.
+ * The changes of the metadata that this quorum member has proposed, and that wait for an answer.
+ * Each is sent to the known leader, and again if the leader changes or an attempt fails, until an
+ * answer comes or the time limit expires.
  *
  * <p>All attempts of a proposal have the same call id. Every member remembers the call ids that it
  * has applied, for longer than a proposal lasts. So a leader that has applied the call, even as a
@@ -37,8 +38,9 @@ import org.slf4j.LoggerFactory;
  * <p>One case remains: an operator's change (CancelAdd, RemoveReplica, ChangeSetting) is repeated
  * after another operator has done the opposite within those few seconds.
  *
- * <p>A Failed is not sent to the next leader. A controller that is cut off finds all others silent,
- * and they must not count as failed when it is back.
+ * <p>A {@code NodeChange.Failed}, which declares a node dead, is not sent to the next leader. A
+ * controller that is cut off finds all others silent, and they must not count as failed when it is
+ * back.
  */
 final class Proposals {
 
@@ -116,18 +118,21 @@ final class Proposals {
     @SuppressWarnings("FutureReturnValueIgnored") // the step reports to the result
     void later(Runnable step, long millis) {
       try {
-        thread.schedule(() -> take(step), millis, TimeUnit.MILLISECONDS);
+        thread.schedule(() -> runStep(step), millis, TimeUnit.MILLISECONDS);
       } catch (RejectedExecutionException e) {
         pending.close();
       }
     }
 
-    /** The executor would hide a step's failure, and the time limit would blame the quorum. */
-    private void take(Runnable step) {
+    /**
+     * Runs a step, and fails the proposal if it throws. The executor would hide the exception, and
+     * the time limit would blame the quorum.
+     */
+    private void runStep(Runnable step) {
       try {
         step.run();
       } catch (RuntimeException | Error failed) {
-        if (!thread.isShutdown()) { // else it has met a part that is closed
+        if (!thread.isShutdown()) { // else the cause is only the shutdown
           LOG.error("A proposal to change the cluster's metadata failed on this node", failed);
         }
         PendingProposals.fail(

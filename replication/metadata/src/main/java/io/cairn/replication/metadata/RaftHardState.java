@@ -12,8 +12,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A checksummed copy of the Raft state that a member must never lose. Ratis' own files cannot show
- * that they are complete, and a full disk empties some of them. Each note is on disk before another
- * member can rely on it. Thread-safe.
+ * that they are complete, and a full disk empties some of them. {@link MetadataStateMachine}
+ * records each change with a {@code note} method, which returns once the change is on disk, before
+ * another member can rely on it. At a start, {@link MemberInspection} compares Ratis' files with
+ * this copy. Thread-safe.
+ *
+ * <p>It has two files:
  *
  * <pre>
  *   promises   the newest term, and the last index that may have been acknowledged
@@ -25,6 +29,8 @@ final class RaftHardState {
   static final String MEMBERS = "members";
 
   /**
+   * The content of the file {@code promises}.
+   *
    * @param term this member has neither voted nor followed a leader in a later term
    * @param lastIndex no later entry was acknowledged; -1 if none was
    */
@@ -75,14 +81,14 @@ final class RaftHardState {
   void noteTerm(long term) throws IOException {
     if (term > mark.term) { // a heartbeat must not wait for the lock
       synchronized (this) {
-        note(new Mark(Math.max(term, mark.term), mark.lastIndex));
+        writeMark(new Mark(Math.max(term, mark.term), mark.lastIndex));
       }
     }
   }
 
   /** Call it after the entry is fsynced, and before it is acknowledged. */
   synchronized void noteFsynced(long index) throws IOException {
-    note(new Mark(mark.term, index));
+    writeMark(new Mark(mark.term, index));
   }
 
   /** Call it after the leader's snapshot is fsynced. */
@@ -92,11 +98,11 @@ final class RaftHardState {
 
   /** Call it before the entries from this index on are removed. */
   synchronized void noteTruncation(long index) throws IOException {
-    note(new Mark(mark.term, Math.min(mark.lastIndex, index - 1)));
+    writeMark(new Mark(mark.term, Math.min(mark.lastIndex, index - 1)));
   }
 
   /** Overwrites one sector, which is atomic and needs no free space. */
-  private void note(Mark newer) throws IOException {
+  private void writeMark(Mark newer) throws IOException {
     try (FileChannel file =
         DurableFiles.open(
             directory.resolve(MARK), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {

@@ -15,8 +15,9 @@ import org.apache.ratis.thirdparty.io.netty.handler.codec.http2.Http2ConnectionH
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the connections of the metadata port. The node has a similar class for its other ports,
- * but Ratis has its own copy of Netty.
+ * Limits the connections of the metadata port. It is a Netty handler on the listening channel,
+ * which passes each accepted connection to a {@link ConnectionTable}. The node has a similar class
+ * for its other ports, but Ratis has its own copy of Netty.
  */
 final class RatisConnectionLimit extends ChannelInboundHandlerAdapter {
   /** Each other member needs three, and one more while it looks for a fault. */
@@ -88,8 +89,9 @@ final class RatisConnectionLimit extends ChannelInboundHandlerAdapter {
   }
 
   /**
-   * Limits a server that uses the shared event loops of gRPC. Its builder takes another channel
-   * only together with other loops, so private fields are used to wrap all three.
+   * Adds the limit to a server that uses the shared event loops of gRPC. The builder accepts a
+   * custom channel factory only together with custom pools of boss and worker loops. So all three
+   * defaults are read from its private fields, and wrapped.
    */
   @SuppressWarnings("unchecked")
   static NettyServerBuilder addTo(NettyServerBuilder server) {
@@ -113,6 +115,7 @@ final class RatisConnectionLimit extends ChannelInboundHandlerAdapter {
     return field;
   }
 
+  /** Wraps a default pool of event loops, so that the builder takes it for a custom one. */
   private record SamePool(ObjectPool<Object> shared) implements ObjectPool<Object> {
     @Override
     public Object getObject() {

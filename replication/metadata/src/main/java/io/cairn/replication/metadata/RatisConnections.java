@@ -33,8 +33,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The three connections that Ratis has to another member: for entries and votes, for heartbeats,
- * and for proposals. Ratis has no setting for keepalives and does not expose its channels, so they
- * are read from its private fields. {@code RatisConnectionsTest} fails if those change.
+ * and for proposals. {@link MemberMonitor} probes and replaces them through this class. Ratis has
+ * no setting for keepalives and does not expose its channels, so they are read from its private
+ * fields. {@code RatisConnectionsTest} fails if those change.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // the callbacks only release calls and channels
 final class RatisConnections implements MemberMonitor.Connections {
@@ -45,9 +46,9 @@ final class RatisConnections implements MemberMonitor.Connections {
 
   private final Peer member;
   private final RaftPeerId id;
-  private final RequestVoteRequestProto question;
-  private final PeerProxyMap<?> ofServer;
-  private final PeerProxyMap<?> ofProposals;
+  private final RequestVoteRequestProto probeRequest;
+  private final PeerProxyMap<?> serverProxies;
+  private final PeerProxyMap<?> proposalProxies;
   private final @Nullable SslContext tls;
   private final Executor blocking;
 
@@ -64,11 +65,11 @@ final class RatisConnections implements MemberMonitor.Connections {
     this.tls = tls == null ? null : GrpcUtil.buildSslContextForClient(tls);
     this.blocking = blocking;
     id = RatisSettings.peerId(member.nodeId());
-    question = RecipientCheck.probe(division.getMemberId());
-    ofServer = ((GrpcServicesImpl) division.getRaftServer().getServerRpc()).getProxies();
-    ofProposals = ((GrpcClientRpc) proposals).getProxies();
-    ofServer.addRaftPeers(RatisSettings.peers(List.of(member)));
-    ofProposals.addRaftPeers(RatisSettings.peers(List.of(member)));
+    probeRequest = RecipientCheck.probe(division.getMemberId());
+    serverProxies = ((GrpcServicesImpl) division.getRaftServer().getServerRpc()).getProxies();
+    proposalProxies = ((GrpcClientRpc) proposals).getProxies();
+    serverProxies.addRaftPeers(RatisSettings.peers(List.of(member)));
+    proposalProxies.addRaftPeers(RatisSettings.peers(List.of(member)));
   }
 
   @Override
@@ -127,7 +128,7 @@ final class RatisConnections implements MemberMonitor.Connections {
         },
         new Metadata());
     call.request(1);
-    call.sendMessage(question);
+    call.sendMessage(probeRequest);
     call.halfClose();
     answer.thenAccept(answered -> {
       if (!answered) {
@@ -141,18 +142,18 @@ final class RatisConnections implements MemberMonitor.Connections {
     LOG.info("node {} answers on its metadata port only on a new connection: reconnecting", id);
     // Ratis would wait 3 s for each channel's calls to end.
     channels().forEach(ManagedChannel::shutdownNow);
-    blocking.execute(() -> ofServer.resetProxy(id));
-    blocking.execute(() -> ofProposals.resetProxy(id));
+    blocking.execute(() -> serverProxies.resetProxy(id));
+    blocking.execute(() -> proposalProxies.resetProxy(id));
   }
 
   /** Returns no channels while Ratis closes or replaces them. */
   private List<ManagedChannel> channels() {
     try {
-      Object server = ofServer.getProxy(id);
+      Object server = serverProxies.getProxy(id);
       return List.of(
           channel(server, "channel"),
           channel(server, "hbChannel"),
-          channel(ofProposals.getProxy(id), "clientChannel"));
+          channel(proposalProxies.getProxy(id), "clientChannel"));
     } catch (IOException closed) {
       return List.of();
     }

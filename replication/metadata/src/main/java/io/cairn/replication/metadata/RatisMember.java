@@ -44,7 +44,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One run of Ratis on the member's directory: its server, and its connections to other members. */
+/**
+ * One run of Ratis on the member's directory: its server, and its connections to other members.
+ * {@link RatisSupervisor} creates a new instance for each restart, and {@link RatisMetadata} sends
+ * its proposals and queries to the current one.
+ *
+ * <p>Once a second it checks whether an election needs help ({@link ElectionTrigger}).
+ */
 final class RatisMember implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RatisMember.class);
   private static final long TICK_MILLIS = 1_000;
@@ -55,19 +61,21 @@ final class RatisMember implements AutoCloseable {
   private final RaftGroup group;
   private final RaftServer server;
   private final RaftServer.Division division;
+
+  /** The client that sends proposals to a leader on another node. */
   private final RaftClientRpc rpc;
   private final ElectionTrigger electionTrigger;
-  private final QuorumMonitor watch;
+  private final QuorumMonitor monitor;
   private final @Nullable GrpcTlsConfig tls;
 
   /**
    * The members' addresses that this Ratis server uses, by node id. A member without an entry has
    * the address in Raft's configuration.
    */
-  private final Map<Integer, Peer> places = new ConcurrentHashMap<>();
+  private final Map<Integer, Peer> addresses = new ConcurrentHashMap<>();
 
   /** Runs tasks that wait for the network or the disk. One thread per task; usually none runs. */
-  private final ExecutorService aside =
+  private final ExecutorService blockingTasks =
       Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("cairn-metadata-aside").factory());
 
   /** The last entry of the newest candidate that has asked for a vote since the last tick. */
@@ -94,8 +102,8 @@ final class RatisMember implements AutoCloseable {
     group = RatisSettings.group(options);
     RaftProperties properties = RatisSettings.properties(options);
     DurableAcks acks = new DurableAcks(() -> fsyncedIndex(machine), this::term);
-    watch = new QuorumMonitor(options.self().nodeId());
-    BooleanSupplier declinesRole = () -> standsAside.getAsBoolean() || watch.isCutOff();
+    monitor = new QuorumMonitor(options.self().nodeId());
+    BooleanSupplier declinesRole = () -> standsAside.getAsBoolean() || monitor.isCutOff();
     Parameters parameters =
         RatisSettings.parameters(options, declinesRole, machine::onTerm, candidate::set, acks);
     tls = GrpcConfigKeys.TLS.conf(parameters);
@@ -118,7 +126,7 @@ final class RatisMember implements AutoCloseable {
     rpc =
         new GrpcFactory(parameters)
             .newRaftClientRpc(clientId, RatisSettings.clientProperties(options));
-    known.forEach(peer -> places.put(peer.nodeId(), peer));
+    known.forEach(peer -> addresses.put(peer.nodeId(), peer));
     // Must happen before the server reads its disk, because Ratis keeps the first address that it
     // learns for a member.
     server.getServerRpc().addRaftPeers(RatisSettings.peers(List.copyOf(known)));
@@ -129,7 +137,7 @@ final class RatisMember implements AutoCloseable {
    */
   void start(ScheduledExecutorService timer, Runnable restart) throws IOException {
     server.start();
-    watch.start(this::members, member -> new RatisConnections(member, division, rpc, tls, aside));
+    monitor.start(this::members, member -> new RatisConnections(member, division, rpc, tls, blockingTasks));
     ticking =
         timer.scheduleWithFixedDelay(
             () -> tick(restart), TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
@@ -155,12 +163,12 @@ final class RatisMember implements AutoCloseable {
   }
 
   QuorumMonitor watch() {
-    return watch;
+    return monitor;
   }
 
   @SuppressWarnings("FutureReturnValueIgnored") // it logs its failure
   void reconnect(int nodeId) {
-    aside(() -> reconnect(RatisSettings.peerId(nodeId), "it was started again"))
+    runBlocking(() -> reconnect(RatisSettings.peerId(nodeId), "it was started again"))
         .exceptionally(RatisMember::logged);
   }
 
@@ -182,22 +190,22 @@ final class RatisMember implements AutoCloseable {
   void campaign() {
     // This election has no pre-vote, so even one that cannot be won would depose the current
     // leader.
-    if (!watch.isCutOff()) {
-      aside(electionTrigger::campaign).exceptionally(RatisMember::notElected);
+    if (!monitor.isCutOff()) {
+      runBlocking(electionTrigger::campaign).exceptionally(RatisMember::notElected);
     }
   }
 
   @SuppressWarnings("FutureReturnValueIgnored") // it logs its failure
   void maybeHandOver() {
     if (electionTrigger.needsSuccessor()) {
-      aside(electionTrigger::handOver).exceptionally(RatisMember::notElected);
+      runBlocking(electionTrigger::handOver).exceptionally(RatisMember::notElected);
     }
   }
 
   @SuppressWarnings("FutureReturnValueIgnored") // it logs its failure
   private void maybeOutbid(@Nullable TermIndex lastOfCandidate) {
     if (lastOfCandidate != null) {
-      aside(() -> electionTrigger.maybeOutbid(lastOfCandidate))
+      runBlocking(() -> electionTrigger.maybeOutbid(lastOfCandidate))
           .exceptionally(RatisMember::notElected);
     }
   }
@@ -208,7 +216,7 @@ final class RatisMember implements AutoCloseable {
   }
 
   List<Peer> members() {
-    return division.getRaftConf().getCurrentPeers().stream().map(this::located).toList();
+    return division.getRaftConf().getCurrentPeers().stream().map(this::withKnownAddress).toList();
   }
 
   /** Parses no address, because each heartbeat asks for the members. */
@@ -229,13 +237,13 @@ final class RatisMember implements AutoCloseable {
     }
     RaftPeer agreed = division.getRaftConf().getPeer(peerId);
     Peer place =
-        places.computeIfAbsent(found.nodeId(), nodeId -> agreed == null ? found : peer(agreed));
+        addresses.computeIfAbsent(found.nodeId(), nodeId -> agreed == null ? found : peer(agreed));
     server.getServerRpc().addRaftPeers(RatisSettings.peers(List.of(place)));
     return place.equals(found);
   }
 
-  private Peer located(RaftPeer agreed) {
-    return places.getOrDefault(RatisSettings.nodeId(agreed.getId()), peer(agreed));
+  private Peer withKnownAddress(RaftPeer agreed) {
+    return addresses.getOrDefault(RatisSettings.nodeId(agreed.getId()), peer(agreed));
   }
 
   private static Peer peer(RaftPeer peer) {
@@ -259,7 +267,7 @@ final class RatisMember implements AutoCloseable {
                 .setServersInNewConf(RatisSettings.peers(members))
                 .build());
     // Closing a connection may take seconds. The caller must not wait for that.
-    return aside(() -> reconnect(added))
+    return runBlocking(() -> reconnect(added))
         .thenCompose(reconnected -> {
           try {
             return server.setConfigurationAsync(request);
@@ -298,7 +306,7 @@ final class RatisMember implements AutoCloseable {
       }
       rpc.addRaftPeers(
           RatisSettings.peers(
-              division.getRaftConf().getAllPeers().stream().map(this::located).toList()));
+              division.getRaftConf().getAllPeers().stream().map(this::withKnownAddress).toList()));
       return rpc.sendRequestAsyncUnordered(request)
           .whenComplete((reply, failure) -> maybeReconnect(leader, failure));
     } catch (IOException | RuntimeException e) {
@@ -319,7 +327,7 @@ final class RatisMember implements AutoCloseable {
         && !(cause instanceof TimeoutIOException)
         && !(cause instanceof NotLeaderException)
         && !(cause instanceof LeaderNotReadyException)) {
-      aside(() -> rpc.handleException(leader, cause, true)).exceptionally(RatisMember::logged);
+      runBlocking(() -> rpc.handleException(leader, cause, true)).exceptionally(RatisMember::logged);
     }
   }
 
@@ -329,9 +337,9 @@ final class RatisMember implements AutoCloseable {
   }
 
   /** Runs a blocking task. Avoids the JVM's common pool, which may have only one thread. */
-  private CompletableFuture<Void> aside(Runnable waits) {
+  private CompletableFuture<Void> runBlocking(Runnable waits) {
     try {
-      return CompletableFuture.runAsync(waits, aside);
+      return CompletableFuture.runAsync(waits, blockingTasks);
     } catch (RejectedExecutionException closed) {
       return CompletableFuture.failedFuture(closed);
     }
@@ -340,7 +348,7 @@ final class RatisMember implements AutoCloseable {
   @Override
   public void close() {
     closing = true;
-    watch.close();
+    monitor.close();
     if (ticking != null) {
       ticking.cancel(false);
     }
@@ -350,7 +358,7 @@ final class RatisMember implements AutoCloseable {
     } catch (IOException e) {
       LOG.warn("the metadata quorum was not closed cleanly", e);
     }
-    aside.shutdownNow();
+    blockingTasks.shutdownNow();
     awaitClosed();
   }
 

@@ -24,6 +24,10 @@ import org.jspecify.annotations.Nullable;
  * A member of the metadata quorum: this node's part of a Raft group, run by Apache Ratis. Members
  * use a separate port.
  *
+ * <p>This class is the node's interface to it. {@link RatisSupervisor} starts and restarts Ratis,
+ * {@link Proposals} sends changes to the Raft leader, and {@link MetadataStateMachine} applies the
+ * agreed ones.
+ *
  * <p>Ratis logs a lot at INFO, and its transport warns about each attempt while a member is away.
  * Set the logger {@code org.apache.ratis} to WARN and {@code org.apache.ratis.grpc} to ERROR.
  */
@@ -48,7 +52,7 @@ public final class RatisMetadata implements MetadataQuorum {
    * Creates a member that waits for {@link #begin} or {@link #join}. Until then it has no metadata,
    * and proposals wait.
    *
-   * @param lacksInodes true if the disk takes no more files, which passes like a full disk
+   * @param lacksInodes true if the disk takes no more files, which is treated like a full disk
    */
   public static RatisMetadata waiting(RatisOptions options, BooleanSupplier lacksInodes) {
     long needed = 2L * options.storage().segmentBytes();

@@ -51,7 +51,7 @@ final class RatisSupervisor implements AutoCloseable {
    * The members' addresses as this node knows them. Those in Raft's configuration may be out of
    * date.
    */
-  private final Map<Integer, Peer> places = new HashMap<>(); // guarded by this
+  private final Map<Integer, Peer> addresses = new HashMap<>(); // guarded by this
 
   /** Null before the start, and while a full disk keeps the member from running. */
   private volatile @Nullable RatisMember member;
@@ -62,10 +62,13 @@ final class RatisSupervisor implements AutoCloseable {
   private volatile boolean standsAside;
 
   /** The options with the cluster's random id, once it is known. */
-  private volatile RatisOptions identified;
+  private volatile RatisOptions currentOptions;
 
+  /** True if the member starts as one that waits to be added, rather than as a founder. */
   private boolean joining; // guarded by this
-  private volatile @Nullable MemberRun run; // of the member
+
+  /** The state machine and the folder of {@link #member}, or of the last member that ran. */
+  private volatile @Nullable MemberRun run;
 
   /**
    * @param stoppedByFullDisk decides from a failure whether only a full disk stopped the member
@@ -77,12 +80,12 @@ final class RatisSupervisor implements AutoCloseable {
       AtomicLong callIds,
       MetadataStateMachine.Owner owner) {
     this.options = options;
-    identified = options;
+    currentOptions = options;
     this.stoppedByFullDisk = stoppedByFullDisk;
     this.callIds = callIds;
     this.owner = owner;
     hardState = new RaftHardState(options.directory());
-    options.founders().forEach(founder -> places.put(founder.nodeId(), founder));
+    options.founders().forEach(founder -> addresses.put(founder.nodeId(), founder));
   }
 
   static ThreadFactory daemon(String name) {
@@ -141,7 +144,7 @@ final class RatisSupervisor implements AutoCloseable {
     }
     stop();
     joining = joins;
-    RatisOptions used = identified;
+    RatisOptions used = currentOptions;
     try {
       if (!prepare(MemberFolder.of(used))) {
         return;
@@ -149,8 +152,8 @@ final class RatisSupervisor implements AutoCloseable {
       MemberRun begun = new MemberRun(MemberFolder.of(used), hardState, owner, this::onStopped);
       RatisMember started =
           new RatisMember(
-              joining ? used.joining() : used.at(places),
-              places.values(),
+              joining ? used.joining() : used.at(addresses),
+              addresses.values(),
               clientId,
               callIds,
               this::standsAside,
@@ -165,7 +168,7 @@ final class RatisSupervisor implements AutoCloseable {
       member = started;
       run = begun;
     } catch (IOException | RuntimeException e) {
-      if (isOfThePort(e) || !isFullDisk(e)) {
+      if (isPortTaken(e) || !isFullDisk(e)) {
         throw new IOException(notStarted(e), e);
       }
       LOG.warn("{}; it waits for free space", notStarted(e));
@@ -202,20 +205,20 @@ final class RatisSupervisor implements AutoCloseable {
   private String notStarted(Throwable failure) {
     Throwable cause = innermost(failure);
     String where =
-        isOfThePort(failure)
+        isPortTaken(failure)
             ? "cannot listen on " + options.self().host() + ":" + options.self().port()
             : "cannot be started in " + options.directory();
     String why =
         cause instanceof OverlappingFileLockException ? "it is in use" : cause.getMessage();
     String cure =
-        isOfThePort(failure)
+        isPortTaken(failure)
             ? ". Stop what uses the port, or choose another metadata port in cluster.members"
             : "";
     return "the metadata quorum " + where + ": " + (why == null ? cause.toString() : why) + cure;
   }
 
   /** True if the port is taken. Ratis tries to end the process only then. */
-  private static boolean isOfThePort(Throwable failure) {
+  private static boolean isPortTaken(Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof ExitUtils.ExitException) {
         return true;
@@ -248,6 +251,9 @@ final class RatisSupervisor implements AutoCloseable {
     return findings;
   }
 
+  /**
+   * Repairs damaged files: stops Ratis, saves the metadata in memory as a snapshot, and restarts.
+   */
   private synchronized void rewrite(MemberRun current) {
     RatisMember running = member;
     if (running != null && !current.ended.get()) {
@@ -284,15 +290,15 @@ final class RatisSupervisor implements AutoCloseable {
 
   /** See {@link RatisMetadata#useId}. */
   void useId(String randomId) {
-    if (!randomId.equals(identified.cluster())) {
-      identified = options.inCluster(randomId);
+    if (!randomId.equals(currentOptions.cluster())) {
+      currentOptions = options.inCluster(randomId);
       later(this::maybeChangeGroup, 0);
     }
   }
 
   private synchronized void maybeChangeGroup() {
     MemberRun current = run;
-    if (member != null && current != null && !current.folder.equals(MemberFolder.of(identified))) {
+    if (member != null && current != null && !current.folder.equals(MemberFolder.of(currentOptions))) {
       LOG.info("the cluster has an id now: restarting this node's part in the metadata quorum");
       restart();
     }
@@ -304,7 +310,7 @@ final class RatisSupervisor implements AutoCloseable {
   }
 
   private synchronized void maybeRestart(Peer found) {
-    places.put(found.nodeId(), found);
+    addresses.put(found.nodeId(), found);
     RatisMember running = member;
     MemberRun current = run;
     if (running != null && current != null && !running.calls(found)) {
@@ -353,7 +359,10 @@ final class RatisSupervisor implements AutoCloseable {
     }
   }
 
-  /** A restart that ends halfway would leave the node without its member, and nobody would know. */
+  /**
+   * Runs a task, and reports the member as stopped if it throws. Otherwise a restart that ends
+   * halfway would leave the node without its member, and nobody would know.
+   */
   private void runOrStop(Runnable task) {
     try {
       task.run();
@@ -370,7 +379,7 @@ final class RatisSupervisor implements AutoCloseable {
   synchronized void discard() throws IOException {
     joining = true; // a restart that is due must not found a quorum
     stop();
-    MemberFolder.of(identified).discard();
+    MemberFolder.of(currentOptions).discard();
     hardState.reset(RaftHardState.Mark.NONE, null);
   }
 

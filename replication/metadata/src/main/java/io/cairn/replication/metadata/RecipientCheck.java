@@ -22,10 +22,10 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses messages meant for another member that used to have this member's address. Ratis does not
- * check this: a leader would mistake this member for the other, and count one disk as two. Also
- * refuses members of another cluster, in plainer words than Ratis would, and the call to campaign
- * while this member stands aside.
+ * Intercepts the requests to Ratis' gRPC server. It refuses messages meant for another member that
+ * used to have this member's address. Ratis does not check this: a leader would mistake this member
+ * for the other, and count one disk as two. Also refuses members of another cluster, in plainer
+ * words than Ratis would, and the call to campaign while this member stands aside.
  *
  * @param onTerm gets the term of each accepted request before Ratis does
  * @param onCandidate gets the last entry of each candidate that asks for a real vote

@@ -19,10 +19,16 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * The leader role of a replica, for one epoch. Decides what is committed, and which followers may
- * join. The rest is the work of its parts: {@link LeaderWrites}, {@link LeaderReads}, {@link
- * Followers}, {@link InSyncReplicas}, {@link IncomingOffer}, {@link KeyHandoff}, {@link
- * IncomingCopy} and {@link CutPause}. Checks invariant I3 of docs/internals/replica-protocol.md.
+ * The leader role of a replica, for one epoch. {@link Replica} creates it when the metadata names
+ * this node as the leader, and passes it the inputs. This class decides what is committed, and
+ * which followers may join. Checks invariant I3 of docs/internals/replica-protocol.md.
+ *
+ * <p>Its parts do the rest. {@link LeaderWrites} orders the writes, and {@link LeaderReads} makes
+ * reads linearizable. {@link Followers} replicates the log, and {@link InSyncReplicas} proposes
+ * changes of the in-sync replicas (ISR). {@link IncomingOffer} redoes writes that a failover has
+ * truncated from a replica's log. {@link KeyHandoff} gives keys away in a split or merge, and
+ * {@link IncomingCopy} receives the keys of a merge. {@link CutPause} pauses writes for a
+ * <i>cut</i>, a consistent point across shards.
  */
 final class Leader {
   private final ReplicaContext context;
@@ -42,8 +48,8 @@ final class Leader {
   private final long epochStartOffset;
 
   /**
-   * Holds no shards once it is applied, to save memory: each leader of a node may keep a different
-   * version.
+   * The newest cluster metadata. {@link #applyMetadata} drops its shards to save memory, because
+   * each leader of a node may keep a different version.
    */
   private ClusterMetadata metadata;
 
@@ -79,7 +85,7 @@ final class Leader {
       writes.onEarlierLeasesExpired();
     }
     applyMetadata();
-    maybePropose(effects);
+    maybeProposeIsr(effects);
   }
 
   // What the cluster agrees on
@@ -97,8 +103,8 @@ final class Leader {
     isr.onMetadata(shard);
     followers.onMetadata(shard);
     applyMetadata();
-    maybePropose(effects);
-    advance(effects);
+    maybeProposeIsr(effects);
+    advanceCommit(effects);
     maybeReshape(false, effects);
   }
 
@@ -109,10 +115,10 @@ final class Leader {
   private void maybeReshape(boolean isTick, Consumer<Effect> effects) {
     ShardMetadata agreed = isr.agreed();
     keyHandoff.onTick(agreed, isTick, effects);
-    pause(effects);
+    updatePause(effects);
     MetadataChange next = keyHandoff.nextOrNull(agreed, isAtRest());
     if (next != null) {
-      pause(effects); // before anybody else can hear of the change
+      updatePause(effects); // before anybody else can hear of the change
       effects.accept(new Effect.ProposeKeys(next));
     }
   }
@@ -121,20 +127,22 @@ final class Leader {
    * Pauses or resumes writes. Once a merge is proposed it stops reads too, because the keys may get
    * new values in the other shard.
    */
-  private void pause(Consumer<Effect> effects) {
+  private void updatePause(Consumer<Effect> effects) {
     writes.pause(isPausing(), keyHandoff.isSealed() || cut.isSealed(), effects);
     reads.seal(keyHandoff.isSealed() && isr.agreed().keys().mergePlan() != null);
   }
 
+  /** Pauses new writes for a moment, because the leadership is about to be moved. */
   void onMoving(Consumer<Effect> effects) {
     cut.pauseWithoutCut();
-    pause(effects);
+    updatePause(effects);
   }
 
   private boolean isPausing() {
     return keyHandoff.isPausing() || cut.isPausing();
   }
 
+  /** True if no write, transaction or offer is in flight, so the shard can be split or merged. */
   private boolean isAtRest() {
     return status.role() == Role.LEADER
         && !cut.isPausing()
@@ -145,6 +153,7 @@ final class Leader {
         && !incomingOffer.isUnderWay();
   }
 
+  /** Passes the new metadata on to the parts, and keeps only what is needed later. */
   private void applyMetadata() {
     ShardMetadata shard = isr.agreed();
     int needed = metadata.minInsyncReplicas(shard.replicas().size());
@@ -170,7 +179,7 @@ final class Leader {
    * LeaderWrites#mayConfirm} is true: the newcomer could lead next, and would not wait for an
    * earlier leader's read lease to expire ({@link LeasePromises}).
    */
-  private void maybePropose(Consumer<Effect> effects) {
+  private void maybeProposeIsr(Consumer<Effect> effects) {
     IsrChange.AlterIsr change = isr.nextProposalOrNull(metadata, writes.mayConfirm(), isAwaited());
     if (change != null) {
       reads.onMaximalIsr(); // before anybody else can hear of the change
@@ -193,7 +202,7 @@ final class Leader {
    * Raises the high watermark as far as the {@linkplain InSyncReplicas#maximal maximal ISR} has
    * acknowledged, and answers the requests that waited for the commit.
    */
-  private void advance(Consumer<Effect> effects) {
+  private void advanceCommit(Consumer<Effect> effects) {
     if (!writes.mayConfirm()) {
       return;
     }
@@ -210,7 +219,7 @@ final class Leader {
 
   void onLogDurable(Consumer<Effect> effects) {
     writes.maybeAppend(effects);
-    advance(effects);
+    advanceCommit(effects);
     completeEventualWrites(effects);
   }
 
@@ -220,10 +229,13 @@ final class Leader {
     }
   }
 
-  private void maybeConfirm(Consumer<Effect> effects) {
+  /**
+   * Begins to commit and to acknowledge writes, once no earlier leader's read lease can be valid.
+   */
+  private void maybeEndLeaseWait(Consumer<Effect> effects) {
     if (!writes.mayConfirm() && earlierLeasesHaveExpired()) {
       writes.onEarlierLeasesExpired();
-      advance(effects);
+      advanceCommit(effects);
       completeEventualWrites(effects);
     }
   }
@@ -269,7 +281,7 @@ final class Leader {
     writes.onPropose(propose, effects);
     maybeRelease(effects);
     if (cut.maybeAnswer(effects)) {
-      pause(effects);
+      updatePause(effects);
     }
   }
 
@@ -287,14 +299,14 @@ final class Leader {
         case COMMITTED, APPLIED -> reads.add(barrier, effects);
         case PAUSE -> {
           cut.onPause(barrier, effects);
-          pause(effects);
+          updatePause(effects);
         }
         case RESUME -> {
           ReadBarrier proof = cut.onResumeOrNull(barrier, effects);
           if (proof != null) {
             reads.add(proof, effects);
           }
-          pause(effects);
+          updatePause(effects);
         }
       }
     }
@@ -303,6 +315,10 @@ final class Leader {
 
   // Followers
 
+  /**
+   * Handles a follower's request to join this epoch. Tells the follower up to where its log matches
+   * this one, or that it needs a snapshot, and begins to replicate to it.
+   */
   void onJoin(ProcessId from, PeerMessage.Join join, Consumer<Effect> effects) {
     // Acknowledgements of a replaced process must not count: its records are not on the disk of the
     // new process, which may be elected.
@@ -331,13 +347,13 @@ final class Leader {
     }
     if (commonEnd < log.logStartOffset()) {
       follower.onSnapshotNeeded();
-      answer(from, join, 0, true, effects);
+      answerJoin(from, join, 0, true, effects);
       return;
     }
-    answer(from, join, commonEnd, false, effects);
+    answerJoin(from, join, commonEnd, false, effects);
     follower.onJoin(from, join, commonEnd);
     context.promises().release(from);
-    maybeConfirm(effects);
+    maybeEndLeaseWait(effects);
     followers.serve(follower, effects);
   }
 
@@ -352,7 +368,7 @@ final class Leader {
         && join.metadataVersion() < pending.sinceVersion();
   }
 
-  private void answer(
+  private void answerJoin(
       ProcessId from,
       PeerMessage.Join join,
       long commonEndOffset,
@@ -371,7 +387,7 @@ final class Leader {
 
   /**
    * True if an operator has forced a leader after the last epoch in the follower's log. The shard
-   * then continues without the records that only the follower has, whatever that knows of them.
+   * then continues without the records that only the follower has, even if they were committed.
    */
   private boolean isForcedAfter(PeerMessage.Join join) {
     List<EpochStart> history = join.history();
@@ -393,14 +409,14 @@ final class Leader {
           new Effect.Resign(
               new IsrChange.Resign(context.shard(), context.self().nodeId(), status.epoch())));
     } else if (metadata.level() >= FeatureLevel.DIVERGED_FOLLOWER) {
-      answer(from, join, commonEndOffset, false, effects);
+      answerJoin(from, join, commonEndOffset, false, effects);
     }
   }
 
   void onAck(ProcessId from, PeerMessage.Ack ack, Consumer<Effect> effects) {
     if (followers.onAck(from, ack, effects)) {
       reads.onAck();
-      advance(effects);
+      advanceCommit(effects);
       if (keyHandoff.isPausing()) {
         maybeReshape(false, effects); // writes are paused, so do not wait for the next tick
       }
@@ -409,8 +425,8 @@ final class Leader {
 
   void onConnectionLost(ProcessId peer, Consumer<Effect> effects) {
     if (followers.onConnectionLost(peer)) {
-      maybePropose(effects);
-      advance(effects);
+      maybeProposeIsr(effects);
+      advanceCommit(effects);
     }
   }
 
@@ -463,7 +479,7 @@ final class Leader {
     boolean roundBegins =
         followers.maybeBeginRound(isr.maximal(), metadata.readLease().nanos() > 0, effects);
     reads.onTick(nowNanos, roundBegins);
-    maybeConfirm(effects);
+    maybeEndLeaseWait(effects);
     PeerMessage.Offer own = context.cutOff().nextOfferOrNull(status.epoch());
     if (own != null) {
       onOffer(context.self(), own, effects);
@@ -479,8 +495,8 @@ final class Leader {
       incomingCopy.onTick(effects);
     }
     followers.onTick(effects);
-    maybePropose(effects);
-    advance(effects);
+    maybeProposeIsr(effects);
+    advanceCommit(effects);
     maybeReshape(true, effects);
   }
 

@@ -27,10 +27,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>In the first and the last case most reads do not come here at all ({@link ReadRule}). Nor does
  * one that has waited for the disk during a whole round.
+ *
+ * <p>{@link Leader} passes each read as a {@link ReadBarrier}, which stays in {@link
+ * WaitingRequests} until it may answer. This class also maintains the read lease, and measures how
+ * fresh the data is for reads with a staleness limit ({@link SessionRead}).
  */
 final class LeaderReads {
 
-  /** A round that began with a tick. */
+  /** A heartbeat round that a tick has begun, with the time of that tick. */
   private record TimedRound(long number, long startNanos) {}
 
   /** A read that waits until these transactions have ended in this shard. */
@@ -41,6 +45,8 @@ final class LeaderReads {
   private final List<Locked> locked = new ArrayList<>();
   private final RetryWindow retryWindow;
   private final int maxWaitingReads;
+
+  /** True while all reads are refused; see {@link #seal}. */
   private boolean sealed;
   private final InSyncReplicas isr;
   private final Followers followers;
@@ -52,6 +58,7 @@ final class LeaderReads {
    */
   private final Deque<TimedRound> rounds = new ArrayDeque<>();
 
+  /** The duration of a read lease; 0 if leases are switched off. */
   private long leaseNanos;
 
   /**
@@ -71,7 +78,10 @@ final class LeaderReads {
     this.waiting = waiting;
   }
 
-  /** Call it after {@link #add}, once for all reads that came together. */
+  /**
+   * Begins a heartbeat round if reads wait for one and none is under way. Call it after {@link
+   * #add}, once for all reads that came together.
+   */
   void maybeBeginRound(Consumer<Effect> effects) {
     if (waiting.hasUnconfirmedReads() && ackedRound() >= followers.round()) {
       followers.beginRound(effects);
@@ -92,6 +102,10 @@ final class LeaderReads {
     }
   }
 
+  /**
+   * Completes a read, refuses it, or lets it wait: first for the transactions that lock its keys,
+   * then for a heartbeat round, and then until its offset is committed or applied.
+   */
   void add(ReadBarrier barrier, Consumer<Effect> effects) {
     if (sealed) {
       effects.accept(new Effect.FailRead(barrier, WriteResult.Refusal.NOT_SERVING));
@@ -143,8 +157,9 @@ final class LeaderReads {
   }
 
   /**
-   * A write from before the last tick may have renewed a key that is due now. So a read of the
-   * store waits for it, even if a stalled log has not taken it yet.
+   * Returns the offset up to which the store must be applied before a read of it may answer. A
+   * write from before the last tick may have renewed a key that would expire now. So the read waits
+   * for that write, even if a stalled log has not taken it yet.
    */
   private long snapshotEndOffset() {
     ReplicaStatus.Due tick = status.dueOrNull();
@@ -200,7 +215,7 @@ final class LeaderReads {
     }
   }
 
-  // What readers may do without asking
+  // The read lease and the freshness, which let readers answer without a heartbeat round
 
   void onLease(ReadLease lease) {
     leaseNanos = lease.nanos();
@@ -237,7 +252,7 @@ final class LeaderReads {
 
   void onAck() {
     maybeExtendLease();
-    maybeTellFreshness();
+    maybeRecordFreshness();
   }
 
   /**
@@ -245,7 +260,7 @@ final class LeaderReads {
    * before that round, so everything committed before it is below the high watermark. In a new
    * epoch this holds only once the epoch's first record is committed.
    */
-  private void maybeTellFreshness() {
+  private void maybeRecordFreshness() {
     TimedRound asked = freshnessRound;
     if (asked != null && status.role() == Role.LEADER && ackedRound() >= asked.number()) {
       freshnessRound = null;

@@ -16,11 +16,16 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Orders the writes of a leader. A write that is accepted gets its offset at once. While the log is
- * busy, accepted operations gather; then they become a record. Checks invariant I8 of
+ * Orders the writes of a {@link Leader}. For each proposed write it recognises a retry, evaluates
+ * the conditions, and then refuses, blocks or accepts the write. Checks invariant I8 of
  * docs/internals/replica-protocol.md.
  *
- * <p>Holds at all times: log end + gathered operations = end of the retry window.
+ * <p>An accepted write gets its offset at once, and waits for its answer in {@link
+ * WaitingRequests}. While the log is busy, the accepted operations are <i>gathered</i> in a batch,
+ * which then becomes a record. A <i>blocked</i> write has no offset yet: it waits for a locked key,
+ * or for the end of a pause.
+ *
+ * <p>Holds at all times: log end + gathered operations = end of the {@code RetryWindow}.
  */
 final class LeaderWrites {
   private final ReplicaOptions options;
@@ -51,10 +56,18 @@ final class LeaderWrites {
   private boolean logsReads;
 
   private LogSpace space = LogSpace.AVAILABLE;
+
+  /** True while new writes must wait, except for operations that end a transaction. */
   private boolean paused;
+
+  /** True while all writes must wait, without that exception. */
   private boolean sealed;
   private boolean mayConfirm;
+
+  /** The wall clock time that new records get as their timestamp. */
   private long nowMillis;
+
+  /** The end of the last accepted operation that is not part of expiring keys. */
   private long awaitedEndOffset;
 
   /** Now, on the shard's clock. */
@@ -152,8 +165,8 @@ final class LeaderWrites {
       refuse(proposal, WriteResult.Refusal.MOVED, effects);
       return;
     }
-    boolean identified = proposal.clientId() != Operation.NO_CLIENT;
-    if (identified) {
+    boolean hasWriteId = proposal.clientId() != Operation.NO_CLIENT;
+    if (hasWriteId) {
       long offset = log.retryWindow.find(proposal.clientId(), proposal.sequence());
       if (offset >= 0) {
         onRetry(proposal, offset, effects);
@@ -175,7 +188,7 @@ final class LeaderWrites {
         return;
       }
     }
-    WriteResult.Refusal refusal = refusalOrNull(proposal, identified);
+    WriteResult.Refusal refusal = refusalOrNull(proposal, hasWriteId);
     if (refusal != null) {
       refuse(proposal, refusal, effects);
     } else if (isBlocked(proposal) || mustPause(proposal)) {
@@ -185,7 +198,7 @@ final class LeaderWrites {
         blocked.add(new BlockedWrites.Blocked(proposal, untilTick));
       }
     } else if (proposal.guard() != null) {
-      judge(proposal, proposal.guard(), effects);
+      evaluateGuard(proposal, proposal.guard(), effects);
     } else {
       long offset = accept(proposal.operation(), proposal.clientId(), proposal.sequence());
       waiting.addWrite(offset, proposal);
@@ -213,8 +226,9 @@ final class LeaderWrites {
   }
 
   /**
-   * True if the write has to wait, because of a cut or because the shard is about to give keys
-   * away. The operation that ends a prepared transaction is not paused, because both wait for it.
+   * True if the write has to wait, because of a {@link CutPause} or because the shard is about to
+   * give keys away. The operation that ends a prepared transaction is not paused, because both wait
+   * for it.
    */
   private boolean mustPause(Proposal proposal) {
     return sealed || (paused && !Operation.isSystemDelete(proposal.operation()));
@@ -306,7 +320,7 @@ final class LeaderWrites {
    * Lets the {@link WriteGuard} decide what to write. If there is nothing to write, the proposal
    * gets its result here.
    */
-  private void judge(Proposal proposal, WriteGuard guard, Consumer<Effect> effects) {
+  private void evaluateGuard(Proposal proposal, WriteGuard guard, Consumer<Effect> effects) {
     KeyLookup lookup = guard.look();
     if (lookup.epoch() != status.epoch()
         || log.pendingTail.storedEndOffset() > lookup.endOffset()) {
@@ -373,6 +387,7 @@ final class LeaderWrites {
     return newestOffset;
   }
 
+  /** Answers that the write's condition is not met, as of the operation at this offset. */
   private void onNotMet(Proposal proposal, long offset, Consumer<Effect> effects) {
     effects.accept(
         new Effect.CompleteWrite(proposal, new WriteResult.NotMet(status.epoch(), offset)));
@@ -395,14 +410,14 @@ final class LeaderWrites {
    * Returns the reason to refuse a write, or null to accept it. Only for a write that is known not
    * to be a duplicate.
    */
-  private WriteResult.@Nullable Refusal refusalOrNull(Proposal proposal, boolean identified) {
+  private WriteResult.@Nullable Refusal refusalOrNull(Proposal proposal, boolean hasWriteId) {
     if (Operation.isSystemDelete(proposal.operation())) { // admitted when it was prepared
       return space == LogSpace.EXHAUSTED ? WriteResult.Refusal.DISK_FULL : null;
     }
     if (proposal.guard() != null && !proposal.guard().writes()) {
       return hasMemoryFor(proposal) ? null : WriteResult.Refusal.OVERLOADED;
     }
-    if (identified
+    if (hasWriteId
         && (proposal.seenOffset() < log.retryWindow.startOffset()
             || proposal.seenOffset() > log.retryWindow.endOffset()
             || mergedKeys.lackedAnyOf(proposal, proposal.seenOffset()))) {
@@ -427,8 +442,9 @@ final class LeaderWrites {
   }
 
   /**
-   * A transaction that holds locks may use the followers' room on an idle shard, because its own
-   * prepared parts may be what fills the node's budget.
+   * True if the write fits the {@link NodeBudget}. On an idle shard, a transaction that holds locks
+   * may go up to the higher limit of followers, because its own prepared parts may be what fills
+   * the node's budget.
    */
   private boolean hasMemoryFor(Proposal proposal) {
     long ownBytes = heapBytes();
@@ -441,6 +457,7 @@ final class LeaderWrites {
     return log.pendingTail.heapBytes() + bytesBesideLog();
   }
 
+  /** Returns the heap of the writes that are not in the log, such as gathered and blocked ones. */
   private long bytesBesideLog() {
     return gathered.memoryBytes()
         + waiting.retryBytes()
@@ -544,6 +561,7 @@ final class LeaderWrites {
 
   // Writes cut off from a replica's log, and keys copied for a merge: no client waits for them
 
+  /** True if there is disk space and memory for this many bytes of such writes. */
   boolean canTakeOffered(long bytes, LogSpace spaceNow) {
     long used = log.unappliedBytes() + bytesBesideLog();
     return spaceNow == LogSpace.AVAILABLE

@@ -18,6 +18,10 @@ import java.util.function.Consumer;
  * The state of a replica's log, in any role: the records that are not yet durable, committed or
  * applied, the pending tail, the retry window, and the end offsets.
  *
+ * <p>{@link Replica} and its roles make every change of the log through this class. It performs no
+ * I/O: it emits the effects that append, truncate (<i>cut</i>), trim and apply records, and is told
+ * when the log and the store have caught up.
+ *
  * <p>Holds at all times: flushed, applied offset &lt;= handed to the store &lt;= high watermark
  * &lt;= durable end &lt;= log end. Checks invariants I2, I4, I5, I6 and I9 of
  * docs/internals/replica-protocol.md.
@@ -46,6 +50,7 @@ final class LogState {
   /** The records that are not in the store yet; {@link #unappliedBytes} is their size in memory. */
   private final OffsetQueue<LogRecord> unapplied = new OffsetQueue<>();
 
+  /** The records that the log keeps so that a restart can rebuild the retry window. */
   private final KeptRecords kept;
 
   /** The offset up to which {@link #transactions} was loaded from the store. */
@@ -57,8 +62,12 @@ final class LogState {
 
   private long handedToStoreEndOffset;
   private long logStartOffset;
+
+  /** The two offsets of the last {@link Effect.TrimLog}. */
   private long trimmedOffset;
   private long trimmedIfShortOffset;
+
+  /** The number of truncations so far. It reveals a report of the log from before the last one. */
   private int cuts;
 
   LogState(ReplicaOptions options, RecoveredState start, ReplicaStatus status, ShardClock clock) {
@@ -123,8 +132,10 @@ final class LogState {
   }
 
   /**
-   * Resizes the {@link RetryWindow}. That copies it, so a small change is ignored. Uncommitted
-   * operations may double it, because the writes that wait for them name an offset before them.
+   * Resizes the {@link RetryWindow} to this replica's share of the node's budget. Resizing copies
+   * the window, so a small change is ignored. Uncommitted operations may double the size: the
+   * clients that wait for them have only seen an offset before them, which the window must still
+   * cover.
    */
   void fitWindow(ReplicaOptions options, NodeBudget.Account account) {
     int share = account.windowOperations(options.retryWindowOperations());
@@ -151,7 +162,7 @@ final class LogState {
   // Recovery
 
   /**
-   * Adopts the {@link RetryWindow} of the shard from which this one was divided, if both windows
+   * Adopts the {@link RetryWindow} of the shard from which this one was split, if both windows
    * end at the same offset.
    */
   void maybeTake(RetryWindow other) {
@@ -178,7 +189,7 @@ final class LogState {
    */
   void recovered(
       LogRecord record, boolean isNewToStore, boolean isCommitted, Consumer<Effect> effects) {
-    take(record);
+    noteOperations(record);
     transactions.onVisible(record.endOffset());
     if (isCommitted) {
       transactions.onCommitted(record.endOffset());
@@ -209,7 +220,7 @@ final class LogState {
 
   /** Appends a record from the leader. */
   void appendReceived(LogRecord record, Consumer<Effect> effects) {
-    take(record);
+    noteOperations(record);
     append(record, effects);
   }
 
@@ -217,7 +228,7 @@ final class LogState {
    * Adds a record's write ids, {@link ShardClock} times and transaction entries to this state. A
    * leader skips this for its own records, because it knows them already.
    */
-  private void take(LogRecord record) {
+  private void noteOperations(LogRecord record) {
     OperationCursor cursor = new OperationCursor().wrap(record);
     while (cursor.next()) {
       if (cursor.kind() == Operation.Kind.NO_OP && cursor.clientId() != Operation.NO_CLIENT) {

@@ -7,12 +7,19 @@ import java.util.function.LongSupplier;
 /**
  * The memory budget that all replicas of a node share, in addition to the limits in each replica's
  * {@link ReplicaOptions}. The rules are in docs/internals/replica-protocol.md. Thread-safe.
+ *
+ * <p>It limits the heap of the writes that are not in a store yet, and divides the memory for retry
+ * windows among the replicas. Each replica opens an {@link Account}, reports its usage there, and
+ * asks the account before it takes more writes.
  */
 public final class NodeBudget {
-  /** The most heap for a write in a retry window, with its entry in the kept records. */
+  /**
+   * The maximum heap per write in a {@code RetryWindow}, including its entry in {@code
+   * KeptRecords}.
+   */
   public static final int WINDOW_ENTRY_BYTES = 80;
 
-  /** A retry window does not fall below this while there is memory. */
+  /** A retry window keeps at least this many operations, unless memory is short. */
   private static final int AMPLE_WINDOW = 10_000;
 
   private static final long MIN_IN_FLIGHT_BYTES = 1 << 20;
@@ -21,7 +28,7 @@ public final class NodeBudget {
    * Within a step, a replica updates the shared counter once its usage has grown by this many
    * bytes.
    */
-  private static final long UNTOLD_BYTES = 64 << 10;
+  private static final long MAX_UNREPORTED_BYTES = 64 << 10;
 
   /**
    * @param pendingBytes heap of the writes that are not in a store; beyond it leaders refuse writes
@@ -92,7 +99,9 @@ public final class NodeBudget {
   /** The part of one replica. Only for the thread that steps it. */
   public final class Account implements AutoCloseable {
     private final ShardQuotas.Share share = shares.join();
-    private long toldBytes;
+
+    /** The heap of pending writes that this account has added to the node's counter. */
+    private long reportedBytes;
     private long cutOffBytes;
     private boolean closed;
 
@@ -100,9 +109,9 @@ public final class NodeBudget {
 
     /** Sets the heap that the replica's pending writes take. */
     void use(long ownBytes) {
-      if (ownBytes != toldBytes && !closed) {
-        usedBytes.addAndGet(ownBytes - toldBytes);
-        toldBytes = ownBytes;
+      if (ownBytes != reportedBytes && !closed) {
+        usedBytes.addAndGet(ownBytes - reportedBytes);
+        reportedBytes = ownBytes;
       }
     }
 
@@ -115,14 +124,18 @@ public final class NodeBudget {
       }
     }
 
+    /** Returns the usage of the whole node, given this replica's current usage. */
     private long nodeBytes(long ownBytes) {
-      if (ownBytes - toldBytes > UNTOLD_BYTES) {
+      if (ownBytes - reportedBytes > MAX_UNREPORTED_BYTES) {
         use(ownBytes);
       }
-      return usedBytes.get() - toldBytes + ownBytes;
+      return usedBytes.get() - reportedBytes + ownBytes;
     }
 
-    /** True if a leader may accept a write. An idle one takes any size while anything is free. */
+    /**
+     * True if a leader whose pending writes take {@code ownBytes} may accept {@code bytes} more. A
+     * leader without pending writes accepts any size while any memory is free.
+     */
     boolean mayAccept(long ownBytes, long bytes) {
       long most = pendingBytes();
       long free = most - nodeBytes(ownBytes);
@@ -130,7 +143,8 @@ public final class NodeBudget {
     }
 
     /**
-     * True if a follower may append a record, or a leader writes that no client waits for.
+     * True if a follower may append a record, or if a leader may accept writes that no client waits
+     * for.
      *
      * @param waitsForStore true if it has committed records, so that it frees memory without help
      */
@@ -144,8 +158,9 @@ public final class NodeBudget {
     }
 
     /**
-     * A replica takes at most twice what it leaves free, so that a stuck one does not starve the
-     * others. The reserve is only for replicas that have less than an equal part of it.
+     * True if a replica may use more memory. It takes at most twice what it leaves free, so that a
+     * stuck one does not starve the others. The reserve is only for replicas that have less than an
+     * equal part of it.
      */
     private boolean mayGrow(long ownBytes, long freeBytes, long reserveBytes) {
       return freeBytes >= 0
@@ -160,15 +175,20 @@ public final class NodeBudget {
       return !mayGrow(2 * ownBytes, most - nodeBytes(ownBytes) - ownBytes, most / 4);
     }
 
+    /** Reports the replica's recent work, by which its share of the limits grows. */
     void onTick(long newOperations) {
       share.onTick(newOperations);
     }
 
+    /** Returns this replica's share of the operations in retry windows, up to the given maximum. */
     int windowOperations(int most) {
       long wanted = Math.max(most, 2L * AMPLE_WINDOW * shares.count());
       return (int) Math.max(1, Math.min(most, share.of(Math.min(wanted, limits.windowOperations))));
     }
 
+    /**
+     * Returns its share of the log that is kept to rebuild retry windows, up to the given maximum.
+     */
     long windowLogBytes(long most) {
       return Math.min(most, share.of(limits.windowLogBytes));
     }

@@ -10,7 +10,11 @@ import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Accepted operations that are not in a record yet, in the order of their offsets. */
+/**
+ * The operations that {@link LeaderWrites} has accepted and not yet put into a record, in the order
+ * of their offsets. Conditional writes look up their keys here, because these operations are newer
+ * than the pending tail.
+ */
 final class OperationBatch {
   private static final int FREE = -1;
 
@@ -24,7 +28,7 @@ final class OperationBatch {
    * its keys here; with a tree, those lookups took a tenth of the write's time. The upper half of a
    * slot is the key's hash, the lower half the index.
    */
-  private long @Nullable [] newest;
+  private long @Nullable [] lastIndexByKey;
 
   /** The offsets at which a record must end, in rising order. */
   private final List<Long> recordEnds = new ArrayList<>();
@@ -34,16 +38,16 @@ final class OperationBatch {
 
   void add(byte[] operation) {
     operations.add(operation);
-    if (newest != null) {
-      note(newest, operations.size() - 1);
+    if (lastIndexByKey != null) {
+      addToTable(lastIndexByKey, operations.size() - 1);
     }
     rangeDeletes += Operation.isRangeDelete(operation) ? 1 : 0;
     memoryBytes += Operation.memoryBytes(operation);
   }
 
-  private void note(long[] table, int index) {
+  private void addToTable(long[] table, int index) {
     if (2 * operations.size() > table.length) {
-      newest = null; // the next lookup builds a larger table
+      lastIndexByKey = null; // the next lookup builds a larger table
     } else if (Operation.changesOneKey(operations.get(index))) {
       Key key = Operation.key(operations.get(index));
       int hash = key.hashCode();
@@ -66,9 +70,9 @@ final class OperationBatch {
   private long[] newTable() {
     long[] table = new long[Integer.highestOneBit(Math.max(16, operations.size())) << 2];
     Arrays.fill(table, FREE);
-    newest = table;
+    lastIndexByKey = table;
     for (int i = 0; i < operations.size(); i++) {
-      note(table, i);
+      addToTable(table, i);
     }
     return table;
   }
@@ -83,7 +87,7 @@ final class OperationBatch {
     if (operations.isEmpty()) {
       return null;
     }
-    long[] table = newest == null ? newTable() : newest;
+    long[] table = lastIndexByKey == null ? newTable() : lastIndexByKey;
     int last = (int) table[slotOf(table, key, key.hashCode())];
     for (int i = operations.size() - 1; rangeDeletes > 0 && i > last; i--) {
       if (Operation.deletesRangeWith(operations.get(i), key)) {
@@ -125,7 +129,7 @@ final class OperationBatch {
     return Collections.unmodifiableList(operations);
   }
 
-  /** Keeps later operations out of the records of these, which end at this offset. */
+  /** Forces a record boundary at this offset, which is the end of the operations added so far. */
   void endRecordAt(long endOffset) {
     if (!operations.isEmpty() && !recordEnds.contains(endOffset)) {
       recordEnds.add(endOffset);
@@ -139,20 +143,20 @@ final class OperationBatch {
    */
   LogRecord takeRecord(
       int maxRecordBytes, long epoch, long baseOffset, int previousCrc, long nowMillis) {
-    int whole = 0;
+    int takenCount = 0;
     long bytes = LogRecord.HEADER_BYTES;
-    long most = recordEnds.isEmpty() ? operations.size() : recordEnds.getFirst() - baseOffset;
-    for (int i = 0; i < most; i++) {
+    long maxCount = recordEnds.isEmpty() ? operations.size() : recordEnds.getFirst() - baseOffset;
+    for (int i = 0; i < maxCount; i++) {
       bytes += operations.get(i).length;
-      if (whole > 0 && bytes > maxRecordBytes) {
+      if (takenCount > 0 && bytes > maxRecordBytes) {
         break;
       }
-      whole = Operation.isJoined(operations.get(i)) ? whole : i + 1;
+      takenCount = Operation.isJoined(operations.get(i)) ? takenCount : i + 1;
     }
-    if (whole == most && !recordEnds.isEmpty()) {
+    if (takenCount == maxCount && !recordEnds.isEmpty()) {
       recordEnds.remove(0);
     }
-    List<byte[]> taken = operations.subList(0, whole);
+    List<byte[]> taken = operations.subList(0, takenCount);
     for (byte[] operation : taken) {
       rangeDeletes -= Operation.isRangeDelete(operation) ? 1 : 0;
       memoryBytes -= Operation.memoryBytes(operation);
@@ -160,7 +164,7 @@ final class OperationBatch {
     LogRecord record =
         LogRecord.of(LogRecord.Type.DATA, epoch, baseOffset, previousCrc, nowMillis, taken);
     taken.clear();
-    newest = null;
+    lastIndexByKey = null;
     return record;
   }
 }

@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  * Before a merge, sends this shard's keys to the leader of the adjacent shard (the neighbour), one
  * slice at a time. The shard keeps serving requests meanwhile. The copy shows the state at one
  * offset, so a write makes it invalid.
+ *
+ * <p>{@link KeyHandoff} drives it. For each slice it reads keys from the store, sends them, and
+ * waits until the neighbour has committed them. A read or a slice that gets no answer is repeated.
  */
 final class OutgoingCopy {
   /** The receiving shard accepts one slice per tick, so a copy runs at 20 MiB a second at most. */
@@ -36,8 +39,13 @@ final class OutgoingCopy {
   /** The slice that was sent and is not acknowledged yet; null while the next one is read. */
   private PeerMessage.@Nullable Slice sent;
 
+  /** False if the last slice is a NO_OP, which stands in for the keys of an empty shard. */
   private boolean hasKeys;
+
+  /** The number of slices made so far, which is also the last slice's number. */
   private long slices;
+
+  /** The reads and sends of the current slice. */
   private int attempts;
   private int ticksUntilAttempt;
 
@@ -96,9 +104,8 @@ final class OutgoingCopy {
       rest = null;
       return;
     }
-    // Without keys, a NO_OP must be committed instead. Only that proves that the first record of
-    // the
-    // neighbour's epoch is committed too, which drops what it still has of these keys.
+    // An empty shard sends a NO_OP instead. Its commit proves that the first record of the
+    // neighbour's epoch is committed too, and that record drops any old copy of this key range.
     hasKeys = !operations.isEmpty();
     sent =
         new PeerMessage.Slice(

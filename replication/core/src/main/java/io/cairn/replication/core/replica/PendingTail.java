@@ -75,15 +75,19 @@ public final class PendingTail {
    */
   private volatile ConcurrentHashMap<Key, Entry> entries = new ConcurrentHashMap<>();
 
+  /** The pending range deletes, oldest first. The list is immutable, and replaced as a whole. */
   private volatile List<DeletedRange> ranges = List.of();
 
   /** Everything below is in the store. */
   private volatile long storedEndOffset;
 
+  /** True if a scan has copied the entries; see {@link #takeWasCopied}. */
   private final AtomicBoolean wasCopied = new AtomicBoolean();
 
   private long heapBytes;
   private long peakBytes;
+
+  /** The records that the entries come from, oldest first. */
   private ArrayDeque<LogRecord> records = new ArrayDeque<>();
   private final OperationCursor cursor = new OperationCursor();
 

@@ -32,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Replica {
 
+  /** The ticks between two attempts to free the memory that a burst has left. */
   private static final int SHRINK_TICKS = 100;
 
   private final ProcessId self;
@@ -40,10 +41,10 @@ public final class Replica {
   private final NodeBudget.Account account;
   private final ReplicaStatus status = new ReplicaStatus();
   private final ShardClock clock;
-  private final ExpiryHorizon overdue;
+  private final ExpiryHorizon expiryHorizon;
   private final LogState log;
   private final ReplicaContext context;
-  private final TruncatedWrites cutOff;
+  private final TruncatedWrites truncatedWrites;
   private final LeasePromises promises = new LeasePromises();
   private final Recovery recovery;
 
@@ -53,9 +54,17 @@ public final class Replica {
   private @Nullable Follower follower;
 
   private long metadataVersion;
+
+  /** The newest epoch in which this replica has led. It never leads twice in one epoch. */
   private long lastLedEpoch;
+
+  /**
+   * The counter of {@link PeerMessage.Join}s, which each {@link Follower} takes over from the last.
+   */
   private long joinNumber;
   private long ticks;
+
+  /** The operations below this offset were reported to the {@link #account} as recent work. */
   private long countedEndOffset;
 
   /** Creates a replica that shares no memory with others. */
@@ -78,14 +87,14 @@ public final class Replica {
     this.shard = shard;
     this.options = options;
     clock = new ShardClock(start.clock());
-    overdue = new ExpiryHorizon(self.nodeId(), status, clock);
+    expiryHorizon = new ExpiryHorizon(self.nodeId(), status, clock);
     log = new LogState(options, start, status, clock);
     log.fitWindow(options, account);
     countedEndOffset = start.logEndOffset();
     joinNumber = (long) start.reopened() << PeerMessage.Join.NUMBER_BITS;
-    cutOff = new TruncatedWrites(options, clock, joinNumber);
+    truncatedWrites = new TruncatedWrites(options, clock, joinNumber);
     context =
-        new ReplicaContext(self, shard, options, account, status, log, clock, cutOff, promises);
+        new ReplicaContext(self, shard, options, account, status, log, clock, truncatedWrites, promises);
     recovery = new Recovery(start);
     status.epoch(start.lastEpoch());
   }
@@ -151,7 +160,7 @@ public final class Replica {
       onInput(input, effects);
     }
     account.use(leader == null ? log.pendingTail.heapBytes() : leader.heapBytes());
-    account.useForCutOff(cutOff.heapBytes());
+    account.useForCutOff(truncatedWrites.heapBytes());
   }
 
   /** A type switch tests its cases in order, so the most frequent inputs come first. */
@@ -164,7 +173,7 @@ public final class Replica {
       case Input.Received(ProcessId from, PeerMessage message, long nowNanos) -> {
         clock.onInput(nowNanos);
         onReceived(from, message, effects);
-        makeRoomFor(0);
+        maybeGrowRetryWindow(0);
       }
       case Input.Tick(long nowNanos) -> onTick(nowNanos, effects);
       case Input.Flushed(long flushedOffset) -> {
@@ -292,9 +301,9 @@ public final class Replica {
     if (agreed.epoch() < status.epoch()) {
       return; // a message has already named a newer epoch
     }
-    cutOff.onKeys(metadata.keysOf(agreed), effects);
+    truncatedWrites.onKeys(metadata.keysOf(agreed), effects);
     status.leader = agreed.leader();
-    status.holdsShard = agreed.replicas().contains(self.nodeId()) && hasBegun(agreed);
+    status.holdsShard = agreed.replicas().contains(self.nodeId()) && hasInitialData(agreed);
     status.isr = metadata.nodesInSync(agreed);
     if (leader != null) {
       if (agreed.leader() == self.nodeId()) {
@@ -329,7 +338,7 @@ public final class Replica {
   /**
    * False if the shard was split from another one and its data has not reached this replica yet.
    */
-  private boolean hasBegun(ShardMetadata agreed) {
+  private boolean hasInitialData(ShardMetadata agreed) {
     ShardKeys.Origin origin = agreed.keys().origin();
     return origin == null || origin.isReachedBy(status.logEpoch(), status.logEndOffset());
   }
@@ -440,26 +449,26 @@ public final class Replica {
     } else if (follower != null) {
       follower.onTick(nowNanos, effects);
     }
-    overdue.onTick(nowNanos, log.retryWindow.endOffset(), status.isWritable());
+    expiryHorizon.onTick(nowNanos, log.retryWindow.endOffset(), status.isWritable());
     maybeTrim(effects);
   }
 
   /** Lets a quiet shard's retry window grow with a burst, which would overrun it within a tick. */
-  private void makeRoomFor(int operations) {
+  private void maybeGrowRetryWindow(int operations) {
     long endOffset = log.retryWindow.endOffset() + operations;
     if (endOffset - countedEndOffset > log.retryWindow.capacity() / 4) {
-      fitWindow(endOffset);
+      resizeRetryWindow(endOffset);
     }
   }
 
-  private void fitWindow(long endOffset) {
+  private void resizeRetryWindow(long endOffset) {
     account.onTick(endOffset - countedEndOffset);
     countedEndOffset = endOffset;
     log.fitWindow(options, account);
   }
 
   private void fitMemory() {
-    fitWindow(log.retryWindow.endOffset());
+    resizeRetryWindow(log.retryWindow.endOffset());
     if (++ticks % SHRINK_TICKS == 0) {
       log.shrink(account.windowLogBytes(options.retryWindowBytes()));
       if (leader != null) {
@@ -473,7 +482,7 @@ public final class Replica {
   private void onPropose(Input.Propose propose, Consumer<Effect> effects) {
     clock.onInput(propose.nowNanos());
     if (leader != null) {
-      makeRoomFor(propose.proposals().size());
+      maybeGrowRetryWindow(propose.proposals().size());
       leader.onPropose(propose, log.space(), effects);
     } else {
       refuse(propose, effects);

@@ -97,8 +97,9 @@ public final class ReplicaStatus {
   public record Missing(int nodeId, long endOffset) {}
 
   /**
-   * The time of the last tick: keys that expire by then are due. The leader's store can list them
-   * once it has everything below {@code endOffset}, because no later write expires so early.
+   * The time of the leader's last tick. Keys that expire by then are <i>due</i> for deletion. The
+   * leader's store can list them once it has everything below {@code endOffset}, because no later
+   * write expires so early.
    *
    * @param epoch the epoch in which this replica leads
    * @param millis on the {@link ShardClock}
@@ -115,9 +116,15 @@ public final class ReplicaStatus {
   private volatile long epoch;
   volatile int leader = NodeMetadata.NONE;
   volatile boolean leadsAlone;
+
+  /**
+   * The number of heartbeat rounds begun, and the newest that all electable replicas have answered.
+   */
   private final AtomicLong round = new AtomicLong();
   private volatile long confirmedRound;
   private volatile long leaseEndNanos = NO_LEASE;
+
+  /** The replica has all writes that were committed before this time; see {@link #isFresh}. */
   private volatile long freshSinceNanos = NEVER_FRESH;
   volatile boolean holdsShard;
   volatile boolean lacksInSync;

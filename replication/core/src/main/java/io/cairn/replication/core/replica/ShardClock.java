@@ -40,9 +40,14 @@ public final class ShardClock {
   /** A pair of simultaneous readings of this clock and of this process's monotonic clock. */
   private record Moment(long millis, long nanos) {}
 
+  /** The reading from which {@link #at} extrapolates; null until the clock is started. */
   private volatile @Nullable Moment known;
+
+  /** The time of the last tick on this clock, and on the monotonic clock. */
   private long tickMillis;
   private long tickNanos;
+
+  /** The newest mark that was recovered from disk or received from a leader. */
   private Mark mark;
   private volatile boolean isGuess = true;
 
@@ -105,8 +110,8 @@ public final class ShardClock {
   }
 
   /**
-   * Notes the time of the input that is being handled. With only the times of ticks, every failover
-   * would set the clock back by up to two of them.
+   * Notes the time of the input that is being handled. If only ticks told the time, every failover
+   * would set the clock back by up to two ticks.
    */
   void onInput(long nanos) {
     inputNanos = nanos;
@@ -150,13 +155,13 @@ public final class ShardClock {
   }
 
   void onTick(long nanos) {
-    takeHeard(nanos);
+    adoptHeardTime(nanos);
     inputNanos = UNTIMED;
     tickMillis = at(nanos);
     tickNanos = nanos;
   }
 
-  private void takeHeard(long nanos) {
+  private void adoptHeardTime(long nanos) {
     if (heardMillis != 0) {
       set(heardMillis, heardNanos == UNTIMED ? nanos : heardNanos);
       heardMillis = 0;

@@ -20,6 +20,10 @@ import org.jspecify.annotations.Nullable;
  * to the new leader to be written again. Only the newest write of each key is kept. They survive a
  * change of role, but not a restart. {@link InDoubtWrites} are offered first.
  *
+ * <p>{@link Follower} adds the writes when it truncates (<i>cuts</i>) its log. They are then sent
+ * in batches, one {@link PeerMessage.Offer} at a time, which is repeated until the leader answers.
+ * The leader <i>places</i> a write, that is, appends it again, unless its key has a newer value.
+ *
  * <p>They take at most {@link ReplicaOptions#maxUnappliedBytes}. Writes beyond that are not
  * offered.
  */
@@ -32,7 +36,9 @@ final class TruncatedWrites {
 
   private final ReplicaOptions options;
   private final ShardClock clock;
-  private final TreeMap<Key, Cut> waiting = new TreeMap<>();
+
+  /** The newest truncated write of each key, until the leader has answered its offer. */
+  private final TreeMap<Key, Cut> waitingByKey = new TreeMap<>();
 
   /**
    * The keys of the shard. Cut-off writes of other keys are saved to a file by the node, but are
@@ -40,20 +46,24 @@ final class TruncatedWrites {
    */
   private KeySelection keys = KeySelection.ALL;
 
-  /** The part of {@link #waiting} that is offered now; empty for none. */
+  /** The part of {@link #waitingByKey} that is offered now; empty for none. */
   private List<OfferedWrite> offered = List.of();
 
-  /** The oldest first. While there are any, {@link #offered} is a part of the first. */
-  private final Deque<InDoubtWrites> doubtful = new ArrayDeque<>();
+  /**
+   * The truncated writes that may have been acknowledged, one element per truncation, oldest first.
+   * While there are any, {@link #offered} is a part of the first.
+   */
+  private final Deque<InDoubtWrites> inDoubt = new ArrayDeque<>();
 
   /** The cut offset of all writes in {@link #offered}. */
   private long offeredCutOffset;
 
+  /** The number of the newest offer. */
   private long number;
-  private int ticksUntilSent;
+  private int ticksUntilResend;
 
   /** The average heap of a waiting write. */
-  private long writeBytes;
+  private long averageWriteBytes;
 
   /**
    * @param number the first offer gets this number plus one
@@ -64,11 +74,11 @@ final class TruncatedWrites {
     this.number = number;
   }
 
-  /** The shard has these keys now. */
+  /** Sets the shard's key range, and drops the writes outside of it. */
   void onKeys(KeySelection newKeys, Consumer<Effect> effects) {
     keys = newKeys;
-    boolean hasShrunk = waiting.keySet().removeIf(key -> !keys.contains(key));
-    for (InDoubtWrites writes : doubtful) {
+    boolean hasShrunk = waitingByKey.keySet().removeIf(key -> !keys.contains(key));
+    for (InDoubtWrites writes : inDoubt) {
       hasShrunk |= writes.retain(keys);
     }
     if (hasShrunk) {
@@ -78,6 +88,8 @@ final class TruncatedWrites {
   }
 
   /**
+   * Adds the writes of truncated records.
+   *
    * @param endOffset where the log was cut
    * @param lost the records that were cut off, oldest first
    */
@@ -89,10 +101,10 @@ final class TruncatedWrites {
     OperationCursor cursor = new OperationCursor();
     for (LogRecord record : lost) {
       cursor.wrap(record);
-      for (WriteOrigin noted = null; cursor.next(); noted = WriteOrigin.ofNoteOrNull(cursor)) {
+      for (WriteOrigin earlierOrigin = null; cursor.next(); earlierOrigin = WriteOrigin.ofNoteOrNull(cursor)) {
         // A write that was already written again is still offered by the replica that lost it
         // first.
-        if (cursor.isOfferable() && noted == null) {
+        if (cursor.isOfferable() && earlierOrigin == null) {
           add(toOffer(record, cursor), endOffset);
         }
       }
@@ -122,16 +134,16 @@ final class TruncatedWrites {
     if (writes.report().writes() > 0) {
       effects.accept(writes.report());
       if (!writes.isSettled()) {
-        doubtful.add(writes);
+        inDoubt.add(writes);
       }
     }
   }
 
   private void onCut(long endOffset) {
-    waiting.replaceAll((key, cut) -> new Cut(cut.write, Math.min(cut.cutOffset, endOffset)));
-    doubtful.forEach(writes -> writes.onCut(endOffset));
+    waitingByKey.replaceAll((key, cut) -> new Cut(cut.write, Math.min(cut.cutOffset, endOffset)));
+    inDoubt.forEach(writes -> writes.onCut(endOffset));
     offered = List.of(); // another offer replaces the one under way, with the new offset
-    ticksUntilSent = 0;
+    ticksUntilResend = 0;
   }
 
   /**
@@ -152,24 +164,24 @@ final class TruncatedWrites {
    * by now it would delete different keys.
    */
   private void add(OfferedWrite write, long cutOffset) {
-    Operation.removeChanged(waiting, write.operation());
+    Operation.removeChanged(waitingByKey, write.operation());
     if (!Operation.isRangeDelete(write.operation()) && keys.contains(write.key())) {
-      waiting.put(write.key(), new Cut(write, cutOffset));
+      waitingByKey.put(write.key(), new Cut(write, cutOffset));
     }
   }
 
   private void forgetBeyondLimit() {
-    long bytes = waiting.values().stream().mapToLong(cut -> cut.write.memoryBytes()).sum();
+    long bytes = waitingByKey.values().stream().mapToLong(cut -> cut.write.memoryBytes()).sum();
     while (bytes > options.maxUnappliedBytes()) {
-      bytes -= waiting.pollLastEntry().getValue().write.memoryBytes();
+      bytes -= waitingByKey.pollLastEntry().getValue().write.memoryBytes();
     }
-    writeBytes = bytes / Math.max(1, waiting.size());
+    averageWriteBytes = bytes / Math.max(1, waitingByKey.size());
   }
 
   long heapBytes() {
-    long bytes = waiting.size() * writeBytes;
-    if (!doubtful.isEmpty()) { // each step of the replica asks, so the usual case allocates nothing
-      bytes += doubtful.stream().mapToLong(InDoubtWrites::heapBytes).sum();
+    long bytes = waitingByKey.size() * averageWriteBytes;
+    if (!inDoubt.isEmpty()) { // each step of the replica asks, so the usual case allocates nothing
+      bytes += inDoubt.stream().mapToLong(InDoubtWrites::heapBytes).sum();
     }
     return bytes;
   }
@@ -179,17 +191,17 @@ final class TruncatedWrites {
    * the leader has answered an offer.
    */
   PeerMessage.@Nullable Offer nextOfferOrNull(long epoch) {
-    if ((waiting.isEmpty() && doubtful.isEmpty()) || ticksUntilSent-- > 0) {
+    if ((waitingByKey.isEmpty() && inDoubt.isEmpty()) || ticksUntilResend-- > 0) {
       return null;
     }
     if (offered.isEmpty()) {
       number++;
-      InDoubtWrites first = doubtful.peek();
+      InDoubtWrites first = inDoubt.peek();
       offeredCutOffset =
-          first == null ? waiting.firstEntry().getValue().cutOffset : first.cutOffset();
-      offered = first == null ? first() : first.next(options.replication().readBytes());
+          first == null ? waitingByKey.firstEntry().getValue().cutOffset : first.cutOffset();
+      offered = first == null ? nextBatch() : first.next(options.replication().readBytes());
     }
-    ticksUntilSent = options.replication().silenceTicks();
+    ticksUntilResend = options.replication().silenceTicks();
     return new PeerMessage.Offer(epoch, number, offeredCutOffset, offered);
   }
 
@@ -197,11 +209,11 @@ final class TruncatedWrites {
    * Returns the next writes to offer. Their offsets must differ, because the answer identifies them
    * by offset. Writes of two epochs may have the same offset.
    */
-  private List<OfferedWrite> first() {
+  private List<OfferedWrite> nextBatch() {
     List<OfferedWrite> first = new ArrayList<>();
     Set<Long> offsets = new TreeSet<>();
     long bytes = 0;
-    for (Cut cut : waiting.values()) {
+    for (Cut cut : waitingByKey.values()) {
       OfferedWrite write = cut.write;
       if (cut.cutOffset != offeredCutOffset || !offsets.add(write.offset())) {
         continue;
@@ -222,30 +234,30 @@ final class TruncatedWrites {
     Set<Long> placedOffsets = new TreeSet<>(answer.placedOffsets());
     List<OfferedWrite> placed = new ArrayList<>();
     List<OfferedWrite> superseded = new ArrayList<>();
-    if (!doubtful.isEmpty()) {
-      effects.accept(doubtful.element().onAnswer(offered, answer));
+    if (!inDoubt.isEmpty()) {
+      effects.accept(inDoubt.element().onAnswer(offered, answer));
       reportSettled(effects);
     } else if (answer.outOfReach()) {
       List<OfferedWrite> outOfReach =
-          waiting.values().stream()
+          waitingByKey.values().stream()
               .filter(cut -> cut.cutOffset <= offeredCutOffset)
               .map(Cut::write)
               .toList();
-      outOfReach.forEach(write -> waiting.remove(write.key()));
+      outOfReach.forEach(write -> waitingByKey.remove(write.key()));
       effects.accept(new Effect.OfferSettled(placed, superseded, outOfReach));
     } else {
       for (OfferedWrite write : offered) {
-        waiting.remove(write.key());
+        waitingByKey.remove(write.key());
         (placedOffsets.contains(write.offset()) ? placed : superseded).add(write);
       }
       effects.accept(new Effect.OfferSettled(placed, superseded, List.of()));
     }
     offered = List.of();
-    ticksUntilSent = 0;
+    ticksUntilResend = 0;
   }
 
   private void reportSettled(Consumer<Effect> effects) {
-    doubtful.stream().filter(InDoubtWrites::isSettled).map(InDoubtWrites::report).forEach(effects);
-    doubtful.removeIf(InDoubtWrites::isSettled);
+    inDoubt.stream().filter(InDoubtWrites::isSettled).map(InDoubtWrites::report).forEach(effects);
+    inDoubt.removeIf(InDoubtWrites::isSettled);
   }
 }

@@ -13,9 +13,9 @@ import java.util.function.LongFunction;
  *
  * <pre>
  *   EVENTUAL write   its offset is below the leader's durable end
- *   STRONG write     its offset is below the high watermark; while the store lags, the applied offset
- *   COMMITTED read   its offset is below the high watermark
- *   APPLIED read     everything is applied that was in the log when it came
+ *   STRONG write     its offset is below the high watermark; while the store lags, the applied
+ *   offset COMMITTED read   its offset is below the high watermark APPLIED read     everything is
+ *   applied that was in the log when it came
  * </pre>
  *
  * Before that, a read may have to wait for a heartbeat round ({@link LeaderReads}).
@@ -49,8 +49,12 @@ final class WaitingRequests {
   private final PriorityQueue<Late<ReadBarrier>> committedReads = new PriorityQueue<>(Late.ORDER);
   private final OffsetQueue<ReadBarrier> appliedReads = new OffsetQueue<>();
   private final ReplicaStatus status;
+
+  /** Counts the {@link Late} requests, to give each its place among equal offsets. */
   private long arrivals;
   private long retryBytes;
+
+  /** While this is true, STRONG writes are answered with {@link WriteResult.BelowLevel}. */
   private boolean isIsrTooSmall;
 
   WaitingRequests(ReplicaStatus status) {
@@ -175,6 +179,7 @@ final class WaitingRequests {
     }
   }
 
+  /** True if a read, or a STRONG write that is committed already, waits for the store. */
   boolean waitForStore() {
     return appliedReads.size() > 0 || strongWrites.hasBelow(status.highWatermark());
   }

@@ -24,10 +24,15 @@ import org.jspecify.annotations.Nullable;
  * yet. Their entries are in the shard's internal key space ({@link Operation.Kind#SYSTEM_PUT}), so
  * every replica has them before it leads.
  *
+ * <p>This is the shard's lock table for two-phase commit. The leader asks it whether a read or a
+ * write must wait. An operation changes it before that operation is committed, so each change has
+ * an undo record, in case the log is truncated.
+ *
  * <p>Only the thread that runs the replica's state machine changes this object. Any thread may call
  * the public methods that say so.
  */
 public final class OpenTransactions {
+  // The first byte of an entry's key, which the transaction's id follows
   private static final byte PREPARED = 1;
   private static final byte DECIDED = 2;
 
@@ -62,22 +67,26 @@ public final class OpenTransactions {
    */
   private final Map<TransactionId, TransactionPart> locking = new ConcurrentSkipListMap<>();
 
+  /** The write locks: for each key, the transaction that may write it. */
   private final Map<Key, TransactionId> writers = new ConcurrentSkipListMap<>();
 
   /** The key ranges that transaction parts will delete; few parts have any. */
-  private final Map<TransactionId, KeySelection> clearing = new ConcurrentSkipListMap<>();
+  private final Map<TransactionId, KeySelection> deletedRanges = new ConcurrentSkipListMap<>();
 
   /** The key ranges that prepared transaction parts have read; few parts have any. */
-  private final Map<TransactionId, KeySelection> watching = new TreeMap<>();
+  private final Map<TransactionId, KeySelection> readRanges = new TreeMap<>();
 
   /** For each key, the number of prepared transactions that have read it. */
   private final Map<Key, Integer> readers = new TreeMap<>();
 
-  private final ArrayDeque<Change> uncommitted = new ArrayDeque<>();
+  /** The undo records of the operations that are not committed yet, oldest first. */
+  private final ArrayDeque<Change> undoLog = new ArrayDeque<>();
+
+  /** The parts that have ended, but keep their locks until {@link #onVisible}. */
   private final ArrayDeque<Ended> ending = new ArrayDeque<>();
   private long preparedBytes;
   private boolean released;
-  private volatile boolean none = true;
+  private volatile boolean noLocks = true;
 
   /** The offset of the operation that last ended a part; -1 for none. */
   private volatile long lastEndOffset = -1;
@@ -146,27 +155,27 @@ public final class OpenTransactions {
 
   /** True if no key is locked. */
   public boolean lockNothing() {
-    return none;
+    return noLocks;
   }
 
   /** True if no key is locked, and every part has ended in a record below this offset. */
   public boolean haveEndedBelow(long offset) {
-    return none && lastEndOffset < offset; // in this order: a part ends before it unlocks
+    return noLocks && lastEndOffset < offset; // in this order: a part ends before it unlocks
   }
 
   /** True if a prepared transaction may write the key. */
   public boolean mayWrite(Key key) {
-    return !none && (writers.containsKey(key) || isClearing(key));
+    return !noLocks && (writers.containsKey(key) || isClearing(key));
   }
 
   private boolean isClearing(Key key) {
-    return !clearing.isEmpty()
-        && clearing.values().stream().anyMatch(ranges -> ranges.contains(key));
+    return !deletedRanges.isEmpty()
+        && deletedRanges.values().stream().anyMatch(ranges -> ranges.contains(key));
   }
 
   /** Returns the transactions that are prepared and may write one of the keys. */
   public Set<TransactionId> writersOf(KeySelection keys) {
-    return none || keys.ranges().isEmpty()
+    return noLocks || keys.ranges().isEmpty()
         ? Set.of()
         : locking.entrySet().stream()
             .filter(each -> each.getValue().writesAnyOf(keys))
@@ -208,7 +217,7 @@ public final class OpenTransactions {
    * True if an operation must wait, because it conflicts with the locks of a prepared transaction.
    */
   public boolean block(byte[] operation) {
-    if (none) {
+    if (noLocks) {
       return false;
     }
     if (Operation.isRangeDelete(operation)) {
@@ -239,21 +248,21 @@ public final class OpenTransactions {
 
   /** True if nothing is prepared or decided. May be called from any thread. */
   public boolean areNone() {
-    return none && prepared.isEmpty() && decided.isEmpty();
+    return noLocks && prepared.isEmpty() && decided.isEmpty();
   }
 
   /** True if a prepared transaction has read the key, or may write it. */
   public boolean lock(Key key) {
-    return !none
+    return !noLocks
         && (mayWrite(key)
             || readers.containsKey(key)
-            || watching.values().stream().anyMatch(ranges -> ranges.contains(key)));
+            || readRanges.values().stream().anyMatch(ranges -> ranges.contains(key)));
   }
 
   private boolean lockAnyOf(KeySelection keys) {
     return !writersOf(keys).isEmpty()
         || readers.keySet().stream().anyMatch(keys::contains)
-        || watching.values().stream().anyMatch(ranges -> ranges.overlaps(keys));
+        || readRanges.values().stream().anyMatch(ranges -> ranges.overlaps(keys));
   }
 
   /**
@@ -278,7 +287,7 @@ public final class OpenTransactions {
     for (Entry entry : entries) {
       put(0, entry.key(), entry.value());
     }
-    uncommitted.clear();
+    undoLog.clear();
   }
 
   /**
@@ -305,10 +314,10 @@ public final class OpenTransactions {
           prepared.put(id, part) == null, "a part is prepared once; transaction", id, offset);
       preparedBytes += part.memoryBytes();
       lock(id, part);
-      uncommitted.add(new Change(offset, () -> undoPrepare(id, part)));
+      undoLog.add(new Change(offset, () -> undoPrepare(id, part)));
     } else {
       decided.put(id, shardsOf(value));
-      uncommitted.add(new Change(offset, () -> decided.remove(id)));
+      undoLog.add(new Change(offset, () -> decided.remove(id)));
     }
   }
 
@@ -326,12 +335,12 @@ public final class OpenTransactions {
         preparedBytes -= part.memoryBytes();
         lastEndOffset = offset;
         ending.add(new Ended(offset, id, part));
-        uncommitted.add(new Change(offset, () -> undoEnd(id, part)));
+        undoLog.add(new Change(offset, () -> undoEnd(id, part)));
       }
     } else {
       List<Integer> shards = decided.remove(id);
       if (shards != null) {
-        uncommitted.add(new Change(offset, () -> decided.put(id, shards)));
+        undoLog.add(new Change(offset, () -> decided.put(id, shards)));
       }
     }
   }
@@ -350,25 +359,25 @@ public final class OpenTransactions {
         .forEach(write -> writers.put(Operation.key(write), id));
     KeySelection cleared = part.cleared();
     if (!cleared.ranges().isEmpty()) {
-      clearing.put(id, cleared);
+      deletedRanges.put(id, cleared);
     }
     if (!part.unchanged().ranges().isEmpty()) {
-      watching.put(id, part.unchanged());
+      readRanges.put(id, part.unchanged());
     }
     part.reads().forEach(read -> readers.merge(read, 1, Integer::sum));
     locking.put(id, part);
-    none = false;
+    noLocks = false;
   }
 
   private void release(TransactionId id, TransactionPart part) {
     part.writes().stream()
         .filter(Operation::changesOneKey)
         .forEach(write -> writers.remove(Operation.key(write), id));
-    clearing.remove(id);
-    watching.remove(id);
+    deletedRanges.remove(id);
+    readRanges.remove(id);
     part.reads().forEach(read -> readers.computeIfPresent(read, (key, n) -> n == 1 ? null : n - 1));
     locking.remove(id);
-    none = locking.isEmpty();
+    noLocks = locking.isEmpty();
     released = true;
   }
 
@@ -382,15 +391,15 @@ public final class OpenTransactions {
 
   /** Everything below this offset is committed, and is never cut off. */
   public void onCommitted(long endOffset) {
-    while (!uncommitted.isEmpty() && uncommitted.getFirst().offset < endOffset) {
-      uncommitted.removeFirst();
+    while (!undoLog.isEmpty() && undoLog.getFirst().offset < endOffset) {
+      undoLog.removeFirst();
     }
   }
 
   /** Everything from this offset on was cut off, or never reached the log. */
   public void cut(long endOffset) {
-    while (!uncommitted.isEmpty() && uncommitted.getLast().offset >= endOffset) {
-      uncommitted.removeLast().undo.run();
+    while (!undoLog.isEmpty() && undoLog.getLast().offset >= endOffset) {
+      undoLog.removeLast().undo.run();
     }
   }
 }
