@@ -27,22 +27,28 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Restores one restore point (<i>cut</i>), in two steps. {@link #plan} chooses the cut, checks its
- * files, counts its keys, and changes no key. {@link #write} then reads the files again, shard by
- * shard, and changes the cluster.
+ * Restores one restore point (<i>cut</i>) into a running cluster, for {@code cairn restore}. It
+ * works in two steps. {@link #plan} chooses the cut, verifies its files and counts its keys,
+ * without changing any key. {@link #write} then reads the files again, shard by shard, and changes
+ * the cluster.
+ *
+ * <p>The cluster records each unfinished restore ({@link RestoreNote}). If an interrupted restore
+ * is repeated with {@code --replace}, it takes the same cut and skips the keys that are already in
+ * place.
  */
 public final class Restore implements AutoCloseable {
 
   /**
    * The operator's choices.
    *
-   * @param time the cut is the newest at or before it; null for the newest of all
-   * @param keys as the backup has them
+   * @param time selects the newest cut at or before this time; null for the newest of all
+   * @param keys the range to restore, before any prefix is replaced
    * @param replace true to delete first the keys that the cluster has in the range
    * @param keepExpired true to give each key the time to live that it had left at the cut
    * @param lowerVersions true to allow lower versions than in the backup
-   * @param oldPrefix begins all of {@code keys}, and is replaced by {@code newPrefix}
-   * @param newPrefix empty to restore the keys in their place
+   * @param oldPrefix a common prefix of {@code keys}, which {@code newPrefix} replaces
+   * @param newPrefix empty to restore the keys under their original names
+   * @param scratch the directory for temporary files
    */
   public record Request(
       @Nullable Instant time,
@@ -112,13 +118,19 @@ public final class Restore implements AutoCloseable {
   private final Request request;
   private final BackupClock clock;
   private final BackupListener listener;
+
+  /** The identity of the destination cluster when the restore was planned. */
   private final BackupOrigin cluster;
+
   private final RestoreNote note;
   private final CutSelection selection;
   private final Destination destination;
   private final CutKeys cutKeys;
   private final RestoreTransfer transfer;
+
+  /** Keeps the backup from being deleted while this restore reads it. */
   private final Hold hold;
+
   private final boolean continues;
   private long keysToDelete;
   private long keysToWrite;
@@ -285,11 +297,16 @@ public final class Restore implements AutoCloseable {
     }
   }
 
-  /** In the salvaged cluster itself, keys of a missing range would undo its deletes. */
+  /**
+   * True if keys that a salvage found in a {@code MISSING} range are written where the cluster
+   * lacks them. They may be outdated, so restoring them in place into the salvaged cluster itself
+   * would undo that cluster's deletes.
+   */
   private boolean fillsGaps() {
     return request.isMoved() || !cluster.continues(cut().origin());
   }
 
+  /** Returns the time from which each key's remaining TTL is calculated. */
   private long expiryClockMillis() {
     return request.keepExpired ? cut().timeMillis() : clock.millis();
   }
@@ -345,7 +362,10 @@ public final class Restore implements AutoCloseable {
     return keysToWrite;
   }
 
-  /** Returns advice that also holds for a cluster that keeps no note of the restore. */
+  /**
+   * Returns advice for after a failure. It names the cut's time, so it also works for a cluster
+   * that keeps no record of unfinished restores.
+   */
   public String howToRepeat() {
     return "Repeat it with --replace --to-time " + Times.text(cut().timeMillis()) + ".";
   }
@@ -365,13 +385,13 @@ public final class Restore implements AutoCloseable {
     checkEmpty(); // again, because an earlier restore could write until now
     if (request.replace && !continues) {
       for (Range range : destination.ranges()) {
-        newReplay().clear(range);
+        newWriter().clear(range);
       }
     }
     split();
     long written;
     try (Meter meter = listener.begin(Stage.RESTORE, keysToWrite)) {
-      written = transfer.write(continues, this::newReplay, meter);
+      written = transfer.write(continues, this::newWriter, meter);
     }
     if (continues) {
       listener.say(
@@ -384,7 +404,7 @@ public final class Restore implements AutoCloseable {
     return written;
   }
 
-  private RestoreWriter newReplay() {
+  private RestoreWriter newWriter() {
     return new RestoreWriter(
         client,
         note,
@@ -397,6 +417,7 @@ public final class Restore implements AutoCloseable {
     return BackupOrigin.of(client.describe()).continues(cluster);
   }
 
+  /** Pre-splits the cluster at the backup's shard boundaries, to spread the writes. */
   private void split() throws InterruptedException {
     if (!request.isMoved() && destination.canSpread()) {
       List<Span> spans = selection.spans();

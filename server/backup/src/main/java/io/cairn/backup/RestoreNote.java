@@ -17,11 +17,12 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The cluster's note that a restore is unfinished. It is kept there because the directory may be
- * read-only, and the restore may be repeated from another machine.
+ * Creates, checks and removes the cluster's record of an unfinished {@link Restore}, called its
+ * <i>note</i>. The cluster keeps the note because the backup directory may be read-only, and the
+ * restore may be repeated from another machine.
  *
- * <p>The note is also a lease on the keys. Every write of the restore names it, and the nodes
- * refuse those writes once another restore of any of the keys has begun.
+ * <p>The note is also a lease on the restored keys. Every write of the restore carries the lease's
+ * id, and the nodes refuse those writes once another restore of any of the keys has begun.
  */
 final class RestoreNote {
 
@@ -29,10 +30,14 @@ final class RestoreNote {
 
   private final CairnClient client;
   private final Restore.Request request;
+
+  /** The range that the restore writes in the cluster. */
   private final KeyRange keys;
+
+  /** The random id of this restore's lease; never 0. */
   private final long lease = new SecureRandom().nextLong() | 1;
 
-  /** The notes when the restore was planned. */
+  /** The notes of all unfinished restores at the time when this one was planned. */
   private final BackupStatus planned;
 
   RestoreNote(CairnClient client, Restore.Request request) {
@@ -42,7 +47,11 @@ final class RestoreNote {
     planned = client.backups(BackupsRequest.getDefaultInstance());
   }
 
-  /** Returns the unfinished restore that includes all these keys, unless the time differs. */
+  /**
+   * Returns the unfinished restore that this one repeats: the newest whose range includes all of
+   * this restore's keys. Returns nothing if this restore has a {@code --to-time} that the
+   * unfinished one did not have.
+   */
   Optional<UnfinishedRestore> repeated() {
     Range written = rangeOf(keys);
     return planned.getUnfinishedRestoresList().stream()
@@ -111,6 +120,7 @@ final class RestoreNote {
     client.backups(BackupsRequest.newBuilder().setEndRestore(keys).setLease(lease()).build());
   }
 
+  /** Returns the command-line options with which an operator can repeat this restore. */
   private String options() {
     Key start = request.keys().start();
     Key end = request.keys().end();

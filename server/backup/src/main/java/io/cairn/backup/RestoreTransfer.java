@@ -20,8 +20,9 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the keys of a verified restore point, and writes them to the cluster under their new
- * names, several shards at once.
+ * Moves the data for a {@link Restore}. Counts the keys of a verified restore point (<i>cut</i>),
+ * and writes them to the cluster, with their prefix replaced if the restore asks for that. Several
+ * threads work at once, each on one shard of the backup at a time.
  */
 final class RestoreTransfer {
 
@@ -36,7 +37,11 @@ final class RestoreTransfer {
   private final LongSupplier clockMillis;
   private final boolean fillsGaps;
   private final List<Span> shards;
+
+  /** The keys that an interrupted restore had already written. */
   private final LongAdder keysInPlace = new LongAdder();
+
+  /** The keys that were written or already in place. The threads update it under this lock. */
   private long restoredKeys;
 
   /**
@@ -80,7 +85,9 @@ final class RestoreTransfer {
     return new Count(keys.sum(), expired.sum(), longestKey.intValue(), longestValue.intValue());
   }
 
-  /** Saves the count from sorting values. */
+  /**
+   * Replaces a put's value with its length, so that counting does not have to sort whole values.
+   */
   private static StoredChange withLengthAsValue(StoredChange change) {
     return change.kind() == StoredChange.Kind.PUT
         ? StoredChange.entry(
@@ -94,10 +101,10 @@ final class RestoreTransfer {
    * @param continues true if the range has not been cleared, and has the keys of an interrupted
    *     restore
    */
-  long write(boolean continues, Supplier<RestoreWriter> replays, Meter meter)
+  long write(boolean continues, Supplier<RestoreWriter> writers, Meter meter)
       throws IOException, InterruptedException {
     cut.inLanes(left -> {
-      try (RestoreWriter restoreWriter = replays.get()) {
+      try (RestoreWriter restoreWriter = writers.get()) {
         for (Integer shard = left.poll(); shard != null; shard = left.poll()) {
           write(
               shard,
@@ -149,8 +156,8 @@ final class RestoreTransfer {
   }
 
   /**
-   * Passes on a shard's keys to write, under their new names. A salvage may have found some keys of
-   * a missing range. These may be outdated, so they replace no live key.
+   * Passes on a shard's keys to write, under their new names. A salvage may have found some keys in
+   * a range that it could not read in full. These may be outdated, so they replace no live key.
    *
    * @return the number of keys that have expired
    */

@@ -21,7 +21,11 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The cluster that a command backs up. Detects if another cluster takes over its address. */
+/**
+ * The cluster that a single or continuous backup reads. Takes restore points (<i>cuts</i>) from it,
+ * and reports the stored ones back to it. Detects if another cluster takes over its address, so
+ * that one directory never mixes the backups of two clusters.
+ */
 final class SourceCluster {
 
   /** A cut that is taken, but not yet stored. */
@@ -30,6 +34,8 @@ final class SourceCluster {
   private final CairnClient client;
   private final CutCoordinator cutCoordinator;
   private final BackupDirectory directory;
+
+  /** The cluster's identity as last seen; null before the first {@link #describe}. */
   private @Nullable BackupOrigin known;
 
   SourceCluster(CairnClient client, CutCoordinator cutCoordinator, BackupDirectory directory) {
@@ -43,7 +49,10 @@ final class SourceCluster {
   }
 
   /**
-   * @throws BackupException if it is another cluster than before, or than the directory's
+   * Returns the cluster's description, after checking its identity.
+   *
+   * @throws BackupException if it is not the cluster seen before, or not the one whose backups the
+   *     directory holds
    */
   DescribeResponse describe() throws IOException {
     DescribeResponse cluster = ask();
@@ -64,7 +73,7 @@ final class SourceCluster {
     return cluster;
   }
 
-  /** A client of several nodes itself refuses the description of another cluster. */
+  /** Fetches the description. A client of several nodes detects a replaced cluster by itself. */
   private DescribeResponse ask() {
     try {
       return client.describe();
@@ -80,9 +89,12 @@ final class SourceCluster {
             + " are unchanged: restore them, and give the new cluster a directory of its own.");
   }
 
-  /** The cuts of the first release name no stores, so the cluster is asked what it grew from. */
+  /**
+   * True if the present cluster is the earlier one, or has grown from it. Cuts of the first release
+   * with backups have no store ids to compare, so this also asks the cluster for its former id.
+   */
   boolean continues(BackupOrigin present, BackupOrigin earlier) {
-    return present.continues(earlier) || notes().getFormerClusterId().equals(earlier.clusterId());
+    return present.continues(earlier) || backupStatus().getFormerClusterId().equals(earlier.clusterId());
   }
 
   Draft takeCut(DescribeResponse cluster) throws CutDroppedException, InterruptedException {
@@ -92,14 +104,15 @@ final class SourceCluster {
     return new Draft(cut, clock.millis(), clock.nanos(), BackupOrigin.of(cluster), restoreGaps());
   }
 
+  /** Returns the ranges that an unfinished restore may have left half written. */
   private List<Gap> restoreGaps() {
     List<Range> ranges = new ArrayList<>();
     try {
-      for (UnfinishedRestore restore : notes().getUnfinishedRestoresList()) {
+      for (UnfinishedRestore restore : backupStatus().getUnfinishedRestoresList()) {
         ranges.add(Positions.range(restore.getKeys().getStart(), restore.getKeys().getEnd()));
       }
     } catch (CairnException unknown) {
-      // The leaders' answers to the cut decide.
+      // Fall back on whether a shard's leader reported a restore when the cut was taken.
     }
     return (ranges.isEmpty() && cutCoordinator.sawRestore() ? KeySelection.ALL.ranges() : ranges)
         .stream().map(keys -> new Gap(Gap.Kind.RESTORING, keys)).toList();
@@ -107,7 +120,7 @@ final class SourceCluster {
 
   /** Returns the names of the runs that unfinished restores need. */
   List<String> runsBeingRestored() {
-    return notes().getUnfinishedRestoresList().stream().map(UnfinishedRestore::getRun).toList();
+    return backupStatus().getUnfinishedRestoresList().stream().map(UnfinishedRestore::getRun).toList();
   }
 
   /** Tells the cluster of a stored cut, for its status and metrics. */
@@ -127,7 +140,7 @@ final class SourceCluster {
     }
   }
 
-  private BackupStatus notes() {
+  private BackupStatus backupStatus() {
     return client.backups(BackupsRequest.getDefaultInstance());
   }
 }

@@ -45,8 +45,8 @@ import software.amazon.awssdk.services.s3.S3ClientBuilder;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /**
- * Builds the SDK's client for a bucket. Each setting comes from the address, then the environment,
- * then the profile in {@code ~/.aws}, then the defaults of the SDK.
+ * Builds the AWS SDK's S3 client for a {@code BucketTarget}. Each setting comes from the bucket's
+ * address, then the environment, then the profile in {@code ~/.aws}, then the defaults of the SDK.
  */
 final class BucketClient {
 
@@ -178,7 +178,10 @@ final class BucketClient {
     return factory.getTrustManagers();
   }
 
-  /** A conflict means that an earlier attempt of the same write is still under way. */
+  /**
+   * Also retries HTTP 409 (conflict), which means that an earlier attempt of the same write is
+   * still under way.
+   */
   private static RetryStrategy retries() {
     BackoffStrategy backoff =
         BackoffStrategy.exponentialDelay(Duration.ofMillis(50), Duration.ofSeconds(5));

@@ -23,10 +23,17 @@ import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** Backups in a directory. Only their owner may read the files, because they hold all data. */
+/**
+ * Stores backup files in a local directory, with one folder for each run. A file gets its name only
+ * after it is complete and fsynced. Only their owner may read the files, because they hold all
+ * data.
+ */
 public final class DirectoryTarget implements Target {
 
-  /** The JDK copies each write to a native buffer of the same size, and keeps that buffer. */
+  /**
+   * The largest single write. The JDK copies each write to a native buffer of the same size, and
+   * keeps that buffer.
+   */
   private static final int WRITE_BYTES = 256 << 10;
 
   private final Path directory;
@@ -97,7 +104,10 @@ public final class DirectoryTarget implements Target {
     }
   }
 
-  /** A link fails atomically if the name is taken. Some file systems have no links. */
+  /**
+   * Gives the temporary file its final name. Uses a hard link, which fails atomically if the name
+   * is taken, or a move on file systems without links.
+   */
   private static void publish(Path temporary, Path file) throws IOException {
     try {
       Files.createLink(file, temporary);

@@ -12,7 +12,9 @@ import java.nio.file.NoSuchFileException;
 import java.util.Arrays;
 
 /**
- * The frame around each file of a run. It stays the same in all formats. Numbers are big-endian.
+ * The header and checksum around the body of each backup file. {@link #seal} builds a file, and
+ * {@link #read} checks one. This layout is the same in all format versions. Numbers are big-endian,
+ * and sizes are in bytes.
  *
  * <pre>
  *   "CAIRNBAK"  format (4)  length of the file (4)  name of the file  body  CRC32C of all before (4)

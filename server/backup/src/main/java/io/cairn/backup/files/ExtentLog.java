@@ -11,9 +11,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The extents of all shards in an append-only scratch file, where each points to its shard's
- * previous extent. The end of the log is in memory, and grows there if the file cannot be written.
- * One thread appends; afterwards any may read.
+ * The storage of a {@code RunIndex}: the {@link Extent}s of all shards, in an append-only scratch
+ * file. Each record points to its shard's previous record, so memory holds only one position per
+ * shard. The log can also hold a copy of a small extent's changes, which saves a read from the
+ * backup.
+ *
+ * <p>The log's tail is buffered in memory, and grows there if the file cannot be written. One
+ * thread appends; afterwards any may read.
  */
 final class ExtentLog implements AutoCloseable {
   private static final int TAIL_BYTES = 1 << 20;
@@ -21,12 +25,19 @@ final class ExtentLog implements AutoCloseable {
   /** Limits the scratch space for copies of changes. */
   private static final long COPY_BYTES = 256 << 20;
 
+  /**
+   * A record is the position of the shard's previous record, the extent, and a CRC of those two.
+   */
   private static final int CHECKED_BYTES = Long.BYTES + Extent.BYTES;
+
   private static final int RECORD_BYTES = CHECKED_BYTES + Integer.BYTES;
   private static final long NONE = -1;
 
   private final Path scratch;
+
+  /** By shard, the position of its newest record, or {@link #NONE}. */
   private final long[] lastPositions;
+
   private ByteBuffer tail = ByteBuffer.allocate(TAIL_BYTES);
   private @Nullable FileChannel file;
   private long fileBytes;
@@ -98,6 +109,7 @@ final class ExtentLog implements AutoCloseable {
     return extents.reversed();
   }
 
+  /** Returns the changes that {@link #addCopy} has stored, encoded as one block. */
   byte[] blocks(Extent copy) throws IOException {
     byte[] blocks = read(copy.position(), copy.length());
     check(blocks, blocks.length, copy.crc());

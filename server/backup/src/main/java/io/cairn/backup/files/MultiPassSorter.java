@@ -12,12 +12,15 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * Gives the same keys as {@link SortedChanges}, but without scratch files. Each pass reads the
+ * Reduces a backup's changes to the last put of each surviving key, in key order. It is the
+ * fallback for {@link SortedChanges} when no scratch files can be written. Each pass reads the
  * run's parts again, and keeps as many of the next keys as fit into memory. Only one thread may use
  * it.
  *
- * <p>A pass skips the parts that have none of its keys. The full copy at the start of a run is in
- * key order, so only the changes after it are read many times.
+ * <p>The caller first reads all parts once, calling {@link #note} for each change and {@link
+ * #endPart} after each part. That records each part's key range, so a pass can skip the parts that
+ * have none of its keys. The full copy at the start of a run is in key order, so only the changes
+ * after it are read many times.
  */
 public final class MultiPassSorter {
 
@@ -32,6 +35,7 @@ public final class MultiPassSorter {
   private final Parts parts;
   private final long memoryBytes;
   private final List<Extent> extents = new ArrayList<>();
+  // The part that is being noted, and the range of the keys that it has changed so far.
   private int part = 1;
   private boolean partHasChanges;
   private byte[] lowest = {};

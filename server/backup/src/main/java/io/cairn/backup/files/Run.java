@@ -20,7 +20,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files of one run, which is a full backup and the changes after it. Runs share no files.
+ * A listing of the files of one <i>run</i>, which is a full backup and the changes after it. Runs
+ * share no files. A run's folder has three kinds of file: numbered <i>parts</i> contain the
+ * changes, a <i>cut</i> defines a restore point, and a <i>hold</i> protects the run from deletion.
+ * This class builds and parses their names, and never reads their content.
  *
  * <pre>
  *   20261226T074500.123Z-3fa91c0b/000001.part                        the first changes that arrived
@@ -210,7 +213,10 @@ public final class Run {
     }
   }
 
-  /** Deletes the run from its end, cuts first. So what a kill leaves of it is valid. */
+  /**
+   * Deletes the cuts first, and the parts from the last to the first. If the process is killed
+   * meanwhile, the remaining files are still a valid run.
+   */
   public void delete(Target target) throws IOException {
     deleteCuts(target);
     for (String file : holds.keySet()) {

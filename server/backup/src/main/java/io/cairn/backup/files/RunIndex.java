@@ -19,22 +19,26 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the changes of each shard in a run, so that a shard can be read without the others. The
- * index is built while the parts are checked, so it also serves runs of earlier releases, and
- * shards that were split or merged during the run.
+ * Records where each shard's changes are in the parts of a run, so that a restore can read one
+ * shard without the others. Each location is an {@link Extent}, a sequence of compressed blocks in
+ * one part. An extent is <i>ordered</i> if it has only puts with rising keys, as the full copy at
+ * the start of a run does, and then needs no sorting.
  *
- * <p>One thread adds the parts; afterwards any may read.
+ * <p>The index is built while the parts are checked, so it also serves runs of earlier releases,
+ * and shards that were split or merged during the run. One thread adds the parts; afterwards any
+ * may read.
  */
 public final class RunIndex implements AutoCloseable {
-  /** Fewer bytes of changes are not worth a read of their own, and are copied instead. */
+  /** A smaller extent is not worth a read of its own, and is copied to the scratch file instead. */
   private static final int SMALL_EXTENT_BYTES = 32 << 10;
 
   /** An extent is read at once, so it ends at this size. */
   private static final int LARGE_EXTENT_BYTES = 1 << 20;
 
   /**
-   * The most changes between rising and unordered keys. In a sorted run, a shard's changes come
-   * before or after its full copy. More changes would cause many short reads.
+   * The most consecutive extents that may end because the keys switch between ordered and
+   * unordered. Two suffice for a sorted run, where a shard's other changes come before or after its
+   * full copy. More would cause many short reads.
    */
   private static final int MAX_TURNS = 2;
 
@@ -92,6 +96,7 @@ public final class RunIndex implements AutoCloseable {
     /** No change so far concerns a key above this one. Null after a range delete without an end. */
     private byte @Nullable [] highest = {};
 
+    // The growing extent. Its changes are kept in firstChanges only while it is small.
     private final List<StoredChange> firstChanges = new ArrayList<>();
     private int changes;
     private long bytes;

@@ -11,7 +11,8 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
- * Reads and checks the files of one run. Their bodies in the {@link Envelope}:
+ * Reads and checks the files of one {@link Run}: the parts, which contain its changes, and the
+ * cuts, which define its restore points. Inside the {@link Envelope}, their bodies are:
  *
  * <pre>
  *   part   checksum of the part before (4)  cursor  number of changes (8)  an LZ4 frame of {@link StoredChange}s
@@ -23,7 +24,7 @@ import java.util.function.LongConsumer;
 public record RunReader(Target target, Run run) {
 
   /**
-   * @param cursor the feed's place after the part; empty if the run is not to be continued
+   * @param cursor where the change feed resumes after the part; empty if the run is not to be continued
    * @param frameStart the position of the compressed changes in the file
    */
   public record Part(

@@ -15,9 +15,13 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the files of one run; {@link RunReader} has their fields. It works in three stages at
- * once: the caller fills a buffer, while other threads compress the previous buffer and store the
- * previous part. After a failure it must not be used again.
+ * Writes one backup run: its changes into numbered files (<i>parts</i>) of a few MiB, and its
+ * restore points into <i>cut</i> files. {@link RunReader} describes their format. During a
+ * continuous backup it also checks that the stored parts are still intact.
+ *
+ * <p>Writing is a pipeline of three stages: the caller fills a buffer, while other threads compress
+ * the previous buffer and store the previous part. After a failure the writer must not be used
+ * again.
  */
 public final class RunWriter {
 
@@ -47,16 +51,25 @@ public final class RunWriter {
   private SortBuffer draining = new SortBuffer();
   private long changesInPart;
   private int lastPart;
+
+  /** The checksum of the last part, which the next part or cut repeats. */
   private int lastCrc;
+
+  /** The part that a check has read last. Successive checks cycle through all parts. */
   private int lastCheckedPart;
+
+  /** The file after which {@link #checkInTurn} continues its listing; empty to start over. */
   private String lastListed = "";
+
   private long storedBytes;
 
   /**
-   * Until it is done, it owns the draining and the compressed buffer, the checksum and the sizes.
+   * The latest compression task. Until it is done, only it may use {@link #draining}, {@link
+   * #compressed}, {@link #lastCrc}, {@link #partSizes} and {@link #storedBytes}.
    */
   private Future<?> compressing = CompletableFuture.completedFuture(true);
 
+  /** The task that stores the latest part in the target. */
   private Future<?> storing = CompletableFuture.completedFuture(true);
 
   private RunWriter(Target target, String name, int lastPart, int lastCrc) {
@@ -102,7 +115,7 @@ public final class RunWriter {
   /**
    * Begins to store the part if it is full. A later call reports a failure of that.
    *
-   * @param cursor the feed's place after all changes that were added
+   * @param cursor where the change feed resumes after all changes that were added
    */
   public void maybeEndPart(byte[] cursor) throws IOException {
     if (filling.isFull()) {
@@ -117,10 +130,11 @@ public final class RunWriter {
   /**
    * Stores all changes that were added, and waits for that.
    *
-   * @param cursor the feed's place after all changes that were added
+   * @param cursor where the change feed resumes after all changes that were added
    */
   public void flush(byte[] cursor) throws IOException {
-    endPart(cursor).run(); // also an empty one: a second writer stops at its name
+    // Even an empty part is stored, so that a second writer of this run fails on its name.
+    endPart(cursor).run();
     await(storing);
   }
 

@@ -14,8 +14,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reduces any number of changes to the keys that are left after them, by an external merge sort.
- * Only one thread may use it.
+ * Reduces any number of a backup's changes to the last put of each surviving key, in key order, so
+ * that a restore writes each key once. It is an external merge sort. Only one thread may use it.
  *
  * <p>The changes lie in layers: the newest in memory, and each older one in a {@link ScratchFile}.
  * A layer is sorted, and has the last put or delete of each of its keys. Its range deletes apply
@@ -38,6 +38,8 @@ public final class SortedChanges implements AutoCloseable {
   private record Layer(ScratchFile file, int merges) {}
 
   private static final long MEMORY_BYTES = 16 << 20;
+
+  /** The fan-in: the number of files of one size that are merged into a larger one. */
   private static final int MERGED_FILES = 80;
 
   /** The approximate memory of a change besides its key and value. */
@@ -52,6 +54,8 @@ public final class SortedChanges implements AutoCloseable {
 
   private final NavigableMap<Key, StoredChange> newest = new TreeMap<>();
   private final List<StoredChange> rangeDeletes = new ArrayList<>();
+
+  /** The approximate memory of the newest layer: {@link #newest} and {@link #rangeDeletes}. */
   private long bytes;
 
   /**
@@ -97,7 +101,10 @@ public final class SortedChanges implements AutoCloseable {
     return change == null ? 0 : CHANGE_BYTES + change.bytes();
   }
 
-  /** Moves the newest layer to a file, together with each full set of files of one size. */
+  /**
+   * Writes the newest layer to a file. Whenever {@link #mergedFiles} files have been merged equally
+   * often, they are merged into the new file too, which bounds the number of files.
+   */
   private void spill() throws IOException, InterruptedException {
     int first = layers.size();
     int merges = 0;

@@ -12,12 +12,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A restore point in the form in which a backup stores it.
+ * A restore point (<i>cut</i>) in the form in which a backup stores it. It contains no data, but
+ * selects those changes of its run whose versions are below its bounds.
  *
  * @param timeMillis since 1970. No write that began later is in the cut.
- * @param bounds cover every key
+ * @param bounds a version bound for each key range. The ranges cover every key.
  * @param number above that of each cut that the directory had before; 0 from a release that did not
  *     number its cuts
+ * @param gaps the key ranges in which the cut is known to be incomplete
  */
 public record StoredCut(
     long timeMillis, BackupOrigin origin, Frontier bounds, long number, List<Gap> gaps) {

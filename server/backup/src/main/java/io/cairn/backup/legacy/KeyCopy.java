@@ -12,15 +12,16 @@ import java.io.IOException;
 import java.util.function.LongConsumer;
 
 /**
- * Copies the keys of several stores into one, with their versions and times, and verifies the
- * result. It keeps a sum of hashes, which does not depend on the order of the keys.
+ * Copies the keys of several stores into one for a {@code Migration}, with their versions and
+ * times. To verify the result, it keeps the count of the copied keys and the sum of their hashes,
+ * which does not depend on the order of the keys.
  */
 final class KeyCopy {
   private static final long BATCH_BYTES = 4 << 20;
 
   private final long appliedOffset;
   private long keys;
-  private long hashes;
+  private long hashSum;
 
   /**
    * @param appliedOffset of the new store; above all versions
@@ -46,7 +47,7 @@ final class KeyCopy {
         StoredRecord replaced = mayReplace ? to.get(key) : null;
         if (replaced != null) {
           keys--;
-          hashes -= hash(key, replaced);
+          hashSum -= hash(key, replaced);
           long version = Math.max(record.version(), replaced.version() + 1);
           record =
               new StoredRecord(
@@ -75,7 +76,7 @@ final class KeyCopy {
         record.modifiedMillis(),
         record.expiryMillis());
     keys++;
-    hashes += hash(key, record);
+    hashSum += hash(key, record);
   }
 
   /**
@@ -85,14 +86,14 @@ final class KeyCopy {
    */
   void verify(KeyValueStore store, LongConsumer onKey) throws IOException {
     long found = 0;
-    long foundHashes = 0;
+    long foundHashSum = 0;
     try (StoreCursor cursor = store.scan(ScanRange.all())) {
       while (cursor.next()) {
-        foundHashes += hash(cursor.key(), cursor.record());
+        foundHashSum += hash(cursor.key(), cursor.record());
         onKey.accept(++found);
       }
     }
-    if (found != keys || foundHashes != hashes || store.appliedOffset() != appliedOffset) {
+    if (found != keys || foundHashSum != hashSum || store.appliedOffset() != appliedOffset) {
       throw new IOException(
           "The new store differs from the old ones; it has " + found + " keys of " + keys);
     }

@@ -36,8 +36,9 @@ import java.util.Set;
 import java.util.concurrent.CompletionException;
 
 /**
- * Copies the hashed shards of release 0.1 into the directory of a standalone node with one shard.
- * That node can be the first of a cluster, and splits its shard as usual.
+ * Implements {@code cairn migrate}, which copies the hash-partitioned shards of release 0.1 into
+ * the data directory of a standalone node with one shard. That node can be the first of a cluster,
+ * and splits its shard as usual. A restore uses {@link #createEmpty} to prepare an empty directory.
  *
  * <p>The old directories are only read. Keys keep their versions and times, and the new log begins
  * above every old one, so no version falls.
@@ -77,7 +78,9 @@ public final class Migration {
   /** The newest replica of each shard. */
   private final List<StoppedReplica> sources = new ArrayList<>();
 
+  /** The first offset of the new log, which is above every old version. */
   private long startOffset;
+
   private long lastEpoch = 1; // a node counts as having data only with an epoch
 
   private Migration(Listener listener) {
@@ -159,7 +162,7 @@ public final class Migration {
     startOffset += anyLost ? LOST_VERSIONS : 0;
   }
 
-  /** Refuses at once what would fail much later. Compactions may need more. */
+  /** Fails early if the old stores would not fit on the new disk. Compactions may need more. */
   private void checkSpace(Path to) throws IOException {
     long needed = 0;
     for (StoppedReplica source : sources) {
@@ -230,7 +233,10 @@ public final class Migration {
     }
   }
 
-  /** Without metadata, the setting split-keys would hide most keys in a first shard. */
+  /**
+   * Writes metadata with a single shard for all keys. Otherwise the node would create its shards
+   * from the setting {@code split-keys}, and most of the keys in shard 0 would be unreachable.
+   */
   private void writeMetadata(DataDirectory directory) throws IOException {
     ProcessId self = directory.process();
     List<MetadataChange> changes =

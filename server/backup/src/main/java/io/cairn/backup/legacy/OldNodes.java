@@ -14,8 +14,9 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The stopped nodes of one cluster with hashed shards, or a standalone one. Checks that none is
- * missing, because any of them may be the only one with an acknowledged write.
+ * The input of a {@code Migration}: the stopped nodes of one cluster with hash-partitioned shards,
+ * or one standalone node. Checks that they belong together and that none is missing, because any of
+ * them may be the only one with an acknowledged write.
  */
 final class OldNodes {
   private final List<StoppedNode> nodes;

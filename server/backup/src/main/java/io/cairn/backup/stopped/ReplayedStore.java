@@ -23,8 +23,9 @@ import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A damaged store with the shard's log replayed on top of it. A damaged store takes no writes, so
- * the log's changes go into a scratch store, and scans merge the two.
+ * A view of a possibly damaged store with the shard's log replayed on top of it, from which a
+ * salvage reads the keys. A damaged store takes no writes, so the log's changes go into a scratch
+ * store, and scans merge the two.
  */
 final class ReplayedStore {
   /** The version of a key in {@link #changes} that the history deletes. */
@@ -34,8 +35,13 @@ final class ReplayedStore {
 
   private final @Nullable SalvageReader base;
   private final KeyValueStore changes;
+
+  /** The ranges that the log deletes. They hide the keys of {@link #base}. */
   private final List<Range> cleared = new ArrayList<>();
+
+  /** The store's system entries after the replay, which include the open transactions. */
   private final Map<Key, Key> system = new TreeMap<>();
+
   private @Nullable ClockMark clock;
 
   /**
@@ -50,7 +56,8 @@ final class ReplayedStore {
     if (base != null) {
       clock = base.clockMarkOrNull();
       base.systemEntries().forEach(entry -> system.put(Key.of(entry.key()), Key.of(entry.value())));
-      // Operations may be applied again, but only if all later ones of the store follow them.
+      // A damaged store may have lost applied operations, so replay those too. That is safe only
+      // from an offset after which the log has no gap up to the store's applied offset.
       long applied = base.appliedOffset();
       from = base.isIntact() ? applied : history.unbrokenStartOffset(applied);
     }
@@ -157,6 +164,9 @@ final class ReplayedStore {
         ranges.stream().map(keys -> new Range(Key.of(keys.start()), Key.of(keys.end()))).toList());
   }
 
+  /**
+   * Merges the log's changes into a scan of the base store. A change overrides the stored record.
+   */
   private static final class Merge implements SalvageReader.Visitor {
     private final StoreCursor newer;
     private final KeySelection gone;

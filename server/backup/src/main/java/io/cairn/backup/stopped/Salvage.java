@@ -19,9 +19,14 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Reads all keys that the data directories of stopped nodes still have, without a quorum. Each key
- * is either correct, or lies in a gap that the {@link Result} reports. {@link ShardSalvage} reads
- * each shard.
+ * Reads all keys that the data directories of stopped nodes still have, for {@code cairn backup
+ * salvage}. It needs no quorum. Each key is either correct, or lies in a gap that the {@link
+ * Result} reports.
+ *
+ * <p>Splits and merges move keys between shards, so several shards may have the same key. {@link
+ * SalvageSources} puts a key's latest owner first, and {@link ShardSalvage} reads from each shard
+ * only the keys that are still unread. {@link PreparedParts} finally resolves the open cross-shard
+ * transactions.
  */
 public final class Salvage {
 
@@ -75,12 +80,18 @@ public final class Salvage {
   private final SalvageSources sources;
   private final Sink sink;
   private final PreparedParts parts = new PreparedParts();
+
+  /** The key ranges read so far, each with a bound above its versions. */
   private final List<Span> spans = new ArrayList<>();
+
   private KeySelection unread = KeySelection.ALL;
   private KeySelection missing = KeySelection.of(List.of());
   private KeySelection behind = KeySelection.of(List.of());
 
-  /** A shard whose range is unknown may have taken keys from any that ends by this offset. */
+  /**
+   * The highest end offset of a shard whose key range is unknown; -1 if there is none. Such a shard
+   * may have taken over keys from any shard whose log ends at or before this offset.
+   */
   private long unknownOwnerOffset = -1;
 
   private Salvage(SalvageSources sources, Sink sink) {

@@ -24,20 +24,24 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The shards that a {@link Salvage} can read, and the keys of each. The logs decide, because the
- * metadata of a survivor may be older than they are, or missing.
+ * Finds the shards that a {@link Salvage} can read in the data directories of stopped nodes, which
+ * keys each shard owned, and whether it may lack acknowledged writes. The logs take precedence over
+ * the metadata, because a surviving node's metadata may be older than its logs, or missing.
  */
 final class SalvageSources {
 
   private static final long NEWEST_EPOCH = Long.MAX_VALUE / 2;
 
   private final List<StoppedNode> nodes;
+
+  /** The newest metadata that any of the nodes has. */
   private final ClusterMetadata metadata;
+
   private final ShardLineage lineage;
 
   /**
-   * The disks of the members whose metadata can be read, with the size of the quorum that each
-   * knew.
+   * By store id, the members whose metadata can be read, each with the size of the metadata quorum
+   * that it knew.
    */
   private final Map<UUID, Integer> members = new HashMap<>();
 
@@ -95,7 +99,8 @@ final class SalvageSources {
   }
 
   /**
-   * Returns the shards, the later owner of a key first: it has had the key since a higher offset.
+   * Returns the shards in the order in which to read them. Of two shards that have owned a key, the
+   * later owner comes first, which is the one that has had its range since a higher offset.
    */
   List<ShardHistory> shards() {
     return replicas.values().stream()
@@ -171,7 +176,10 @@ final class SalvageSources {
             .toList());
   }
 
-  /** True if an in-sync replica of a new shard was not made yet, so that nothing is committed. */
+  /**
+   * True if the child was split off the parent, but one of its in-sync replicas had not been
+   * created yet. The child then cannot have committed anything.
+   */
   private boolean awaitsSplit(ShardMetadata child, ShardHistory parent) {
     ShardKeys.Origin origin = child.keys().origin();
     return origin != null

@@ -22,8 +22,8 @@ import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one shard for a {@link Salvage}. Each key comes from the first of these that has it, with
- * the shard's history replayed on top:
+ * Reads one shard for a {@link Salvage}. Each key comes from the first of these sources that has
+ * it, with the shard's <i>history</i> (the log, pieced together from all replicas) replayed on top:
  *
  * <ol>
  *   <li>a store that the history continues, or no store if the history has every operation;
@@ -60,7 +60,11 @@ final class ShardSalvage implements Closeable {
 
   private KeySelection missing = NONE;
   private KeySelection behind = NONE;
+
+  /** Above the version of every key that was copied, and at least the history's end offset. */
   private long endVersion;
+
+  /** The smallest range around the keys that {@link #storedKeys} has seen. */
   private @Nullable Range stored;
 
   ShardSalvage(ShardHistory history, Path scratch, Salvage.Sink sink) {
@@ -172,15 +176,20 @@ final class ShardSalvage implements Closeable {
     return sources.getFirst().isCurrent;
   }
 
+  /** Returns the keys that no source has in full. Records that were found there may be old. */
   KeySelection missing() {
     return missing;
   }
 
+  /** Returns the keys that came from a store that may lack acknowledged writes. */
   KeySelection behind() {
     return behind;
   }
 
-  /** The bound leaves room for one more version: that of the parts that commit. */
+  /**
+   * Returns a bound above all versions of this shard. It leaves room for one more version, which
+   * the writes of prepared transactions get if they commit.
+   */
   Bound bound() {
     return new Bound(history.shard(), history.lastEpoch(), endVersion + 1);
   }

@@ -19,8 +19,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The data directory of a node that does not run, of any release. No node can start on it until
- * this is closed. It needs only read access. The messages of its exceptions are for people.
+ * Read-only access to the data directory of a stopped node of any release, for a salvage or a
+ * migration. It holds a shared lock on the directory, so no node can start there until this is
+ * closed. The messages of its exceptions are written for the operator.
  */
 public final class StoppedNode implements Closeable {
   private final Path path;

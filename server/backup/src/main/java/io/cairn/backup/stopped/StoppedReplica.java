@@ -19,7 +19,8 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * The log and the store of a shard on a {@link StoppedNode}, for a migration, which refuses damage.
+ * The log and the store of one shard on a {@link StoppedNode}, as the source of a migration. Unlike
+ * a salvage, a migration fails if data that it needs is damaged.
  *
  * @param lastEpoch the epoch of the log's last record
  * @param logEndOffset above every version that the replica has

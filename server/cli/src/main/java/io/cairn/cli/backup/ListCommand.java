@@ -80,7 +80,7 @@ final class ListCommand extends BaseCommand {
       Catalog catalog = backups.catalog();
       Set<String> problems = new LinkedHashSet<>(backups.problems(catalog.runs(), verify));
       List<String> warnings = new ArrayList<>();
-      judge(catalog, problems, warnings);
+      checkCuts(catalog, problems, warnings);
       if (form == OutputForm.JSON) {
         println(Json.object(json -> write(json, catalog, problems, warnings)));
       } else if (all) {
@@ -100,7 +100,11 @@ final class ListCommand extends BaseCommand {
     }
   }
 
-  private void judge(Catalog catalog, Set<String> problems, List<String> warnings)
+  /**
+   * Adds findings about clocks, gaps and age. A gap is a problem, which sets the exit code, only in
+   * the newest restore point. In an older one it is a warning.
+   */
+  private void checkCuts(Catalog catalog, Set<String> problems, List<String> warnings)
       throws IOException {
     for (CutFile last : catalog.lastCuts()) {
       last.run().cuts().stream()

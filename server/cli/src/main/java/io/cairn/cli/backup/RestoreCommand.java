@@ -23,7 +23,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code cairn restore}. */
+/**
+ * {@code cairn restore}. Checks the options and asks for confirmation; {@link Restore} plans and
+ * writes.
+ */
 @Command(
     name = "restore",
     description = {
@@ -198,7 +201,11 @@ public final class RestoreCommand extends BulkCommand {
     return scratch == null ? request : request.scratch(scratch);
   }
 
-  /** Asks only where the question is seen. A script that captures stderr would wait for ever. */
+  /**
+   * True if the restore may delete the existing keys. Prompts only if stdin and stderr are
+   * terminals, because a script that captures stderr would wait for ever. A script must instead
+   * give {@code --yes} or {@code --to-time}, or repeat an unfinished restore.
+   */
   private boolean isConfirmed(Restore restore) throws IOException {
     if (yes || restore.keysToDelete() == 0) {
       return true;

@@ -27,7 +27,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code cairn bench}. */
+/**
+ * {@code cairn bench}. Optionally loads the keys, lets a {@link BenchRun} generate the load, and
+ * prints its result as a {@link BenchReport}.
+ */
 @Command(
     name = "bench",
     description = {
@@ -134,7 +137,7 @@ public final class BenchCommand extends ClientCommand {
     try (ClientTarget target = new ClientTarget(clients, keys, data.scanLength)) {
       BenchRun run =
           new BenchRun(pace.plan(), data.workload(consistency.level), target, LoopClock.real());
-      Interruption interruption = new Interruption(run::stop, patience());
+      Interruption interruption = new Interruption(run::stop, reportTimeout());
       try {
         BenchResult result = measure(run);
         report(result);
@@ -182,7 +185,7 @@ public final class BenchCommand extends ClientCommand {
   }
 
   /** Returns how long Ctrl-C waits for the report. All answers come within the timeout. */
-  private Duration patience() {
+  private Duration reportTimeout() {
     return (timeout == null ? defaultTimeout() : timeout).multipliedBy(2).plusSeconds(5);
   }
 

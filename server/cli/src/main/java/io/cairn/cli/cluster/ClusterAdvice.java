@@ -18,7 +18,8 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * The things that an operator should know or correct, but not urgently.
+ * Builds the advice of {@code cairn cluster status}: things that an operator should know or
+ * correct, but not urgently. Unlike a problem, advice does not affect the exit code.
  *
  * <p>An outdated cluster.members is advice and not a problem. It is corrected by restarting the
  * nodes one after the other, and an operator must be able to wait for "no problems" between two
@@ -130,7 +131,10 @@ final class ClusterAdvice {
         Units.millis(network.getPauseMillis()));
   }
 
-  /** Nodes differ for a while when a file is replaced on one after the other. */
+  /**
+   * Adds advice if the nodes differ in a security setting. It is no problem, because they differ
+   * for a while whenever a file is replaced on one node after the other.
+   */
   private static void compare(
       ClusterView view,
       List<String> advice,

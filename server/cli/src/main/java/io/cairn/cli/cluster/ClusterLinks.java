@@ -10,7 +10,11 @@ import java.util.Locale;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The links between the nodes, put together from the status of each node that answers. */
+/**
+ * Rates the network links between the nodes for {@code cairn cluster status}, from the measurements
+ * in the status of each node that answers. Also tells which nodes <i>stand aside</i>: they keep
+ * replicating, but lead no shards and are not in sync, because of a bad link or disk.
+ */
 record ClusterLinks(ClusterView view) {
 
   /** Every network loses a packet now and then. This many losses in 15 s are a problem. */
@@ -91,7 +95,10 @@ record ClusterLinks(ClusterView view) {
         .toList();
   }
 
-  /** The nodes decide what is slow, because that depends on the other links and on settings. */
+  /**
+   * Rates one link. It counts as slow only if one of its ends stands aside for a slow link: the
+   * nodes decide what is slow, because that depends on the other links and on settings.
+   */
   private Quality quality(int from, NodeLink link) {
     if (link.getState() != LinkState.LINK_STATE_UP) {
       return runs(from) && runs(link.getPeer()) ? Quality.BROKEN : Quality.DOWN;
@@ -103,6 +110,7 @@ record ClusterLinks(ClusterView view) {
     return link.getLosses() >= (hasSlowEnd ? 1 : MANY_LOSSES) ? Quality.LOSSY : Quality.UP;
   }
 
+  /** True if the node stands aside for a slow link, and not as an intended asynchronous replica. */
   private boolean isSlowByAccident(int nodeId) {
     return asideOrNull(nodeId) == AsideReason.ASIDE_REASON_SLOW_LINK && !isAsynchronous(nodeId);
   }

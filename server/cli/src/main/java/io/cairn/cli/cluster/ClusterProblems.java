@@ -20,15 +20,19 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the problems of a cluster in what its nodes report now. If there are none, all nodes serve,
- * every shard has a leader, and all replicas are in sync.
+ * Derives a {@link Diagnosis} from what a cluster's nodes report now, for the status commands and
+ * {@code cairn ui}. If it has no problems, all nodes serve, every shard has a leader, and all
+ * replicas are in sync.
  *
- * <p>The nodes are checked first. If a node's problem explains a later finding, the finding is
- * listed as an effect of that problem.
+ * <p>Findings are grouped by root cause, so that one dead node is one problem. The nodes are
+ * checked first. A later finding names a <i>suspect</i>, the node that may explain it. If the
+ * suspect already has a problem, the finding is listed as an effect of that problem.
  */
 final class ClusterProblems {
 
-  /** A problem that may get more effects. */
+  /**
+   * A problem while it is being built. Its first sentence is the cause, and the others are effects.
+   */
   private static final class Cause {
     final Kind kind;
     final List<String> sentences = new ArrayList<>();
@@ -55,8 +59,14 @@ final class ClusterProblems {
   private final boolean hasController;
   private final LinkProblems links;
   private final List<Cause> causes = new ArrayList<>();
-  private final Map<Integer, Cause> ofNode = new HashMap<>();
+
+  /** By node id, the problem that collects the findings in which that node is the suspect. */
+  private final Map<Integer, Cause> causeByNode = new HashMap<>();
+
+  /** The shards without a working leader. */
   private final Set<Integer> unserved = new TreeSet<>();
+
+  /** The shards that have a leader, but refuse or stall writes. */
   private final Set<Integer> unwritable = new TreeSet<>();
 
   private ClusterProblems(ClusterView view) {
@@ -82,13 +92,13 @@ final class ClusterProblems {
    */
   private Diagnosis find(Function<Integer, String> prefix) {
     Map<Integer, StatusResponse> statuses = new TreeMap<>(view.statuses());
-    statuses.forEach((nodeId, status) -> lookAtOwn(nodeId, status, prefix.apply(nodeId)));
+    statuses.forEach((nodeId, status) -> reportOwnProblems(nodeId, status, prefix.apply(nodeId)));
     links.findings().forEach(this::report);
-    agreed.getNodesList().forEach(this::look);
-    lookAtMembers();
-    statuses.forEach((nodeId, status) -> lookAtLinks(nodeId, status, prefix.apply(nodeId)));
-    lookAtController();
-    lookAtShards();
+    agreed.getNodesList().forEach(this::checkNode);
+    checkMembers();
+    statuses.forEach((nodeId, status) -> checkLinks(nodeId, status, prefix.apply(nodeId)));
+    checkController();
+    checkShards();
     statuses.forEach((nodeId, status) ->
         status.getRisksList().forEach(risk -> report(0, prefix.apply(nodeId) + risk)));
     List<Diagnosis.Problem> problems =
@@ -111,17 +121,17 @@ final class ClusterProblems {
     Cause cause = new Cause(finding.kind());
     cause.sentences.addAll(finding.sentences());
     causes.add(cause);
-    ofNode.putIfAbsent(finding.nodeId(), cause);
+    causeByNode.putIfAbsent(finding.nodeId(), cause);
   }
 
   /** Adds the sentence to the problem of the suspect, if it has one. Else it is a new problem. */
   private Cause report(int suspect, Kind kind, String sentence) {
-    Cause cause = ofNode.get(suspect);
+    Cause cause = causeByNode.get(suspect);
     if (cause == null) {
       cause = new Cause(kind);
       causes.add(cause);
       if (suspect != 0) {
-        ofNode.put(suspect, cause);
+        causeByNode.put(suspect, cause);
       }
     }
     cause.sentences.add(sentence);
@@ -131,21 +141,21 @@ final class ClusterProblems {
   /** Returns the node that explains most: one that is gone, else a troubled one, else 0. */
   private int suspect(List<Integer> nodeIds) {
     return nodeIds.stream()
-        .filter(ofNode::containsKey)
+        .filter(causeByNode::containsKey)
         .sorted()
         .min(Comparator.comparing(view.statuses()::containsKey))
         .orElse(0);
   }
 
-  private void lookAtOwn(int nodeId, StatusResponse status, String prefix) {
+  private void reportOwnProblems(int nodeId, StatusResponse status, String prefix) {
     for (String problem : status.getProblemsList()) {
       if (!status.containsUnreachable(problem) && !status.getRisksList().contains(problem)) {
-        ofNode.putIfAbsent(nodeId, report(0, prefix + problem));
+        causeByNode.putIfAbsent(nodeId, report(0, prefix + problem));
       }
     }
   }
 
-  private void look(NodeDescription node) {
+  private void checkNode(NodeDescription node) {
     int nodeId = node.getNodeId();
     StatusResponse status = view.statuses().get(nodeId);
     String silence = view.silent().get(nodeId);
@@ -201,7 +211,7 @@ final class ClusterProblems {
   }
 
   /** Checks the members of the metadata quorum. */
-  private void lookAtMembers() {
+  private void checkMembers() {
     if (agreed.getNodesCount() == 0) {
       return; // without metadata, nothing is known about the other members
     }
@@ -237,14 +247,14 @@ final class ClusterProblems {
   }
 
   /** Checks the links, except those to nodes that are known to be down. */
-  private void lookAtLinks(int nodeId, StatusResponse status, String prefix) {
+  private void checkLinks(int nodeId, StatusResponse status, String prefix) {
     new TreeMap<>(status.getUnreachableMap())
         .forEach((sentence, other) -> {
           if (links.covers(nodeId, other)) {
             return;
           }
-          if (!ofNode.containsKey(other)) {
-            boolean isCutOff = ofNode.containsKey(nodeId) && view.statuses().containsKey(other);
+          if (!causeByNode.containsKey(other)) {
+            boolean isCutOff = causeByNode.containsKey(nodeId) && view.statuses().containsKey(other);
             report(isCutOff ? nodeId : other, prefix + sentence);
           } else if (view.statuses().containsKey(other)) {
             report(other, prefix + sentence);
@@ -252,7 +262,7 @@ final class ClusterProblems {
         });
   }
 
-  private void lookAtController() {
+  private void checkController() {
     List<Integer> members = agreed.getMetadataMembersList();
     if (agreed.getNodesCount() == 0) {
       report(
@@ -277,7 +287,7 @@ final class ClusterProblems {
     }
   }
 
-  private void lookAtShards() {
+  private void checkShards() {
     Map<Integer, List<Integer>> behind = new TreeMap<>();
     for (ShardDescription shard : agreed.getShardsList()) {
       for (int replica : shard.getReplicasList()) {
@@ -292,7 +302,7 @@ final class ClusterProblems {
 
     Map<Finding, List<Integer>> findings = new LinkedHashMap<>();
     for (ShardDescription shard : agreed.getShardsList()) {
-      for (Finding finding : look(shard)) {
+      for (Finding finding : findingsOf(shard)) {
         findings.computeIfAbsent(finding, _ -> new ArrayList<>()).add(shard.getShard());
       }
     }
@@ -305,7 +315,7 @@ final class ClusterProblems {
         .addAll(shards);
   }
 
-  private List<Finding> look(ShardDescription shard) {
+  private List<Finding> findingsOf(ShardDescription shard) {
     Finding outage = outageOrNull(shard);
     if (outage != null) {
       unserved.add(shard.getShard());

@@ -80,7 +80,7 @@ final class ClusterSplitCommand extends ClusterChangeCommand {
     if (!cancel) {
       advanceTo(
           await(
-              now -> hasShardFrom(now, key) || (now.getVersion() >= version && !plans(now, key))));
+              now -> hasShardFrom(now, key) || (now.getVersion() >= version && !isSplitPending(now, key))));
       if (!hasShardFrom(cluster, key)) {
         throw CliException.failed(NOT_SPLIT);
       }
@@ -89,8 +89,9 @@ final class ClusterSplitCommand extends ClusterChangeCommand {
   }
 
   /**
-   * Splits at a key that the user may not read. The output shows no such boundary, only that a
-   * split is pending, and then done.
+   * Splits at a key that the user may not read. The cluster's description hides such a boundary
+   * from the user, so this waits until the pending splits have ended, and then looks for a new
+   * shard.
    */
   private int splitAtHiddenKey(ByteString key) throws InterruptedException {
     long version;
@@ -134,7 +135,7 @@ final class ClusterSplitCommand extends ClusterChangeCommand {
     return cluster.getShardsList().stream().anyMatch(shard -> shard.getStart().equals(key));
   }
 
-  private static boolean plans(DescribeResponse cluster, ByteString key) {
+  private static boolean isSplitPending(DescribeResponse cluster, ByteString key) {
     return cluster.getShardsList().stream().anyMatch(shard -> shard.getSplitAt().equals(key));
   }
 }

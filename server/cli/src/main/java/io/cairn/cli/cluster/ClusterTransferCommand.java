@@ -89,7 +89,13 @@ final class ClusterTransferCommand extends ClusterChangeCommand {
   record Plan(List<Integer> possible, List<String> obstacles) {}
 
   /**
-   * @param areNamed false if no shard was named. Then {@code to} alone means those that it holds.
+   * Sorts the shards into those that can be transferred now and those that cannot. Leaves out the
+   * shards that need no transfer.
+   *
+   * @param from 0 for any present leader
+   * @param to 0 for any other in-sync replica
+   * @param areNamed false if the user named no shards. Then {@code to} without {@code from} means
+   *     only the shards of which that node is a replica.
    */
   static Plan plan(
       DescribeResponse cluster, List<ShardDescription> shards, int from, int to, boolean areNamed) {

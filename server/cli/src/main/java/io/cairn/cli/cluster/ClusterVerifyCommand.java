@@ -32,7 +32,10 @@ import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code cairn cluster verify}. */
+/**
+ * {@code cairn cluster verify}. For one shard at a time, asks every in-sync replica for a digest of
+ * its data at the same log offset ({@link ReplicaDigest}), and compares the digests.
+ */
 @Command(
     name = "verify",
     description = {
@@ -45,7 +48,7 @@ import picocli.CommandLine.Mixin;
     footer = {"  cairn cluster verify", "  cairn cluster verify --shards 0,4"})
 final class ClusterVerifyCommand extends ClientCommand {
   private static final int ATTEMPTS = 20;
-  private static final long LOOK_MILLIS = 100;
+  private static final long POLL_MILLIS = 100;
   private static final Duration MIN_SILENCE = Duration.ofSeconds(30);
   private static final Duration BETWEEN_LINES = Duration.ofSeconds(10);
 
@@ -53,7 +56,11 @@ final class ClusterVerifyCommand extends ClientCommand {
 
   private final Map<String, ManagedChannel> channels = new HashMap<>();
   private long lastLineNanos = System.nanoTime();
+
+  /** The number of shards with a damaged or differing replica. */
   private int faulty;
+
+  /** The number of other shards with a replica that could not be verified. */
   private int incomplete;
 
   @Override
@@ -63,7 +70,7 @@ final class ClusterVerifyCommand extends ClientCommand {
     shards.of(cluster).forEach(shard -> left.add(shard.getShard()));
     Set<Integer> planned = new HashSet<>(left);
     int verified = 0;
-    int ofMetadata;
+    int metadataExitCode;
     try {
       while (!left.isEmpty()) {
         int shard = left.remove();
@@ -76,13 +83,13 @@ final class ClusterVerifyCommand extends ClientCommand {
               .forEach(left::add);
         }
       }
-      ofMetadata = shards.isEmpty() ? verifyMetadata(client.describe()) : ExitCode.OK;
+      metadataExitCode = shards.isEmpty() ? verifyMetadata(client.describe()) : ExitCode.OK;
     } finally {
       channels.values().forEach(ManagedChannel::shutdownNow);
     }
     if (faulty + incomplete == 0) {
       printVerdict("All replicas are sound and equal.");
-      return ofMetadata;
+      return metadataExitCode;
     }
     printVerdict(
         "Shards with a fault: "
@@ -92,7 +99,7 @@ final class ClusterVerifyCommand extends ClientCommand {
             + ". Sound and equal: "
             + (verified - faulty - incomplete)
             + ".");
-    return faulty > 0 || ofMetadata == ExitCode.UNHEALTHY ? ExitCode.UNHEALTHY : ExitCode.FAILED;
+    return faulty > 0 || metadataExitCode == ExitCode.UNHEALTHY ? ExitCode.UNHEALTHY : ExitCode.FAILED;
   }
 
   /** Asks one node at a time, because a member that repairs its files does not vote meanwhile. */
@@ -130,8 +137,9 @@ final class ClusterVerifyCommand extends ClientCommand {
   }
 
   /**
-   * Asks all in-sync replicas for the same offset. In a quiet shard that is the leader's present
-   * one. In a busy shard it must lie ahead, and a miss shows how far.
+   * Verifies one shard. All in-sync replicas must compute their digests at the same offset, at
+   * first the leader's committed offset. In a busy shard a replica may already be past it (a
+   * <i>miss</i>). The next attempt then aims further ahead, by an amount that the miss suggests.
    */
   private void verify(CairnClient client, int number, String title) throws InterruptedException {
     long ahead = 0;
@@ -209,12 +217,12 @@ final class ClusterVerifyCommand extends ClientCommand {
   private void await(List<ReplicaDigest> replicas, String title) throws InterruptedException {
     Duration silence = timeout == null ? MIN_SILENCE : timeout;
     for (ReplicaDigest replica : replicas) {
-      while (!replica.awaitEnd(LOOK_MILLIS, silence)) {
+      while (!replica.awaitEnd(POLL_MILLIS, silence)) {
         if (replicas.stream().anyMatch(one -> one.is(DIGEST_STATE_MISSED))) {
           return;
         }
         long bytes = replicas.stream().mapToLong(one -> one.answer().getReadBytes()).sum();
-        tell(title + ": " + Units.bytes(bytes) + " read");
+        showProgress(title + ": " + Units.bytes(bytes) + " read");
       }
     }
   }
@@ -282,7 +290,7 @@ final class ClusterVerifyCommand extends ClientCommand {
     return (nodeIds.size() == 1 ? "node " : "nodes ") + ClusterView.list(nodeIds);
   }
 
-  private void tell(String progress) {
+  private void showProgress(String progress) {
     if (shell().errorsAreTerminal()) {
       shell().redraw(progress);
     } else if (System.nanoTime() - lastLineNanos > BETWEEN_LINES.toNanos()) {

@@ -26,10 +26,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The metadata of a cluster and the status of its nodes.
+ * What a command has learned about a cluster at one moment: its metadata, and the status of each
+ * node. The two can disagree, because the metadata cannot change without a majority. The methods
+ * combine them into the facts that the status commands and {@code cairn ui} show.
  *
- * @param statuses by node, for the nodes that answered
- * @param silent by node, why the others did not answer
+ * @param agreed the metadata that the quorum has agreed on, as one node described it
+ * @param statuses by node id, for the nodes that answered
+ * @param silent by node id, why each of the others did not answer
  */
 public record ClusterView(
     DescribeResponse agreed, Map<Integer, StatusResponse> statuses, Map<Integer, String> silent) {
@@ -219,7 +222,10 @@ public record ClusterView(
     return status;
   }
 
-  /** A controller notices only after a while that it has lost its majority. */
+  /**
+   * Returns the controller's node id, or 0 if there is none. Also returns 0 if the majority is
+   * gone, because a controller notices that only after a while.
+   */
   int controllerOrNone() {
     if (links().areAllCutOff()) {
       return 0;

@@ -54,6 +54,10 @@ final class LinkProblems {
     return bySuspect.entrySet().stream().map(one -> finding(one.getKey(), one.getValue())).toList();
   }
 
+  /**
+   * Returns the end to blame: one that stands aside, else the one with more troubled links, else
+   * the higher id.
+   */
   private int suspect(Link link) {
     return Stream.of(link.from(), link.to())
         .max(
@@ -131,6 +135,9 @@ final class LinkProblems {
             "Node " + caller(link) + " last tried " + error + (error.endsWith(".") ? "" : "."));
   }
 
+  /**
+   * Returns the node whose calls fail. For an unheard link, that is the peer of the reporting node.
+   */
   private static int caller(Link link) {
     return link.measured().getState() == LinkState.LINK_STATE_UNHEARD ? link.to() : link.from();
   }

@@ -17,7 +17,11 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/** Asks all nodes for their status at the same time, each address once. */
+/**
+ * Builds a {@link ClusterView} by asking all nodes for their status at the same time, each address
+ * once. It gives up early on a node that the others cannot reach either, so that a dead node does
+ * not delay the command for the whole timeout.
+ */
 final class StatusRound {
   private static final int POLL_MILLIS = 100;
 

@@ -61,7 +61,7 @@ record StatusScreen(DataOut out, boolean all) {
     }
     out.println("");
     printNodes(view);
-    List<ShardDescription> shards = chosen(agreed, diagnosis, named);
+    List<ShardDescription> shards = shardsToList(agreed, diagnosis, named);
     printShards(view, shards);
     if (all || !named.isEmpty() || agreed.getShardsCount() <= SHARDS_WITH_FOLLOWERS) {
       printFollowers(view, shards);
@@ -131,6 +131,7 @@ record StatusScreen(DataOut out, boolean all) {
     printRest(label, lines, most);
   }
 
+  /** Returns the items to print. If there are too many, leaves one line for "and N more". */
   private <T> List<T> some(List<T> items, int most) {
     return all || items.size() <= most ? items : items.subList(0, most - 1);
   }
@@ -191,8 +192,11 @@ record StatusScreen(DataOut out, boolean all) {
     printRest("  ", nodes, MAX_NODES);
   }
 
-  /** Returns a few unserved shards if there are many shards. The problems sum up the others. */
-  private List<ShardDescription> chosen(
+  /**
+   * Returns the shards to list: the named ones, else all if they are few or {@code --all} is given,
+   * else a few unserved ones. The problems sum up the others.
+   */
+  private List<ShardDescription> shardsToList(
       DescribeResponse agreed, Diagnosis diagnosis, List<Integer> named) {
     if (!named.isEmpty()) {
       return agreed.getShardsList().stream().filter(one -> named.contains(one.getShard())).toList();

@@ -54,7 +54,10 @@ public final class ExportCommand extends BulkCommand {
 
   private static final int BUFFER_BYTES = 256 * 1024;
 
-  /** How often the export to a file begins, if failovers or moves of shards end its snapshot. */
+  /**
+   * The most attempts of an export to a file. It starts over if a failover or a shard's move ends
+   * its snapshot.
+   */
   private static final int MAX_ATTEMPTS = 3;
 
   @Parameters(
@@ -226,7 +229,7 @@ public final class ExportCommand extends BulkCommand {
     try {
       return write(client, out, progress);
     } catch (CairnException | CliException failed) {
-      if (!isShown()) {
+      if (!writesToTerminal()) {
         out.write((RowWriter.FAILURE_MARK + "\n").getBytes(StandardCharsets.UTF_8));
       }
       throw failed;
@@ -236,6 +239,8 @@ public final class ExportCommand extends BulkCommand {
   private static final class Totals {
     private long rows;
     private long bytes;
+
+    /** The CSV rows that had to be escaped, which a third cell marks. */
     private long marked;
   }
 
@@ -275,13 +280,13 @@ public final class ExportCommand extends BulkCommand {
     return new Row(entry.key(), value.value(), entry.expiresMillis(), value.ttlMillis());
   }
 
-  private boolean isShown() {
+  private boolean writesToTerminal() {
     return file.equals("-") && shell().outputIsTerminal();
   }
 
   private RowWriter writer(OutputStream out) {
     Notation notation =
-        isShown() && bytes.notation() == Notation.PLAIN ? Notation.ESCAPED : bytes.notation();
+        writesToTerminal() && bytes.notation() == Notation.PLAIN ? Notation.ESCAPED : bytes.notation();
     String between = Objects.requireNonNullElse(delimiter.orNull(format()), ",");
     return new RowWriter(
         format(), notation, between.charAt(0), !Boolean.FALSE.equals(escapesFormulas), out);

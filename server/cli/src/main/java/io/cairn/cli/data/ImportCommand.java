@@ -33,7 +33,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code cairn import}. */
+/**
+ * {@code cairn import}. Opens the file in its format, lets an {@link ImportRun} write the rows, and
+ * prints a summary.
+ */
 @Command(
     name = "import",
     description = {
@@ -189,7 +192,7 @@ public final class ImportCommand extends BulkCommand {
               () -> progress.update(run.confirmedRows(), counted.getCount(), totalBytes));
       progress.erase();
       badRows.tellHowManyMore();
-      tell(summary, progress.nanos());
+      printSummary(summary, progress.nanos());
       return summary.failure() == null && summary.badRows() == 0 ? ExitCode.OK : ExitCode.FAILED;
     } catch (WrongFileException e) {
       throw CliException.failed(name() + " " + e.getMessage() + " Nothing was written.");
@@ -207,7 +210,7 @@ public final class ImportCommand extends BulkCommand {
     return Files.size(path);
   }
 
-  private void tell(ImportRun.Summary summary, long nanos) {
+  private void printSummary(ImportRun.Summary summary, long nanos) {
     if (summary.failure() != null) {
       say("cairn: " + summary.failure());
     }

@@ -16,13 +16,16 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the rows of a file once and puts each good row. Ends early if a put fails for a reason
- * other than the row itself; the client has then retried until its deadline.
+ * One run of {@code cairn import}. Reads the rows of a file once, writes each valid row through a
+ * {@link BulkWriter}, and counts the outcomes. Ends early if a put fails for a reason other than
+ * the row itself; the client has then retried until its deadline.
  */
 final class ImportRun implements BulkWriter.Listener<ImportRun.NumberedRow> {
 
-  private static final long PAUSE_MILLIS = 500;
-  private static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final long RETRY_PAUSE_MILLIS = 500;
+
+  /** How long a batch is repeated if it keeps reaching too few replicas. */
+  private static final long RETRY_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   /**
    * @param value null if the row has expired. Its key is then deleted, as it would have been if the
@@ -56,6 +59,8 @@ final class ImportRun implements BulkWriter.Listener<ImportRun.NumberedRow> {
   private final RowReader rows;
   private final BadRows badRows;
   private final long clusterAheadMillis;
+
+  /** Why the import is ending early; null while it goes on. */
   private volatile @Nullable String failure;
 
   // The writer calls its listener on one thread at a time.
@@ -74,7 +79,7 @@ final class ImportRun implements BulkWriter.Listener<ImportRun.NumberedRow> {
 
   /**
    * Returns how far the cluster's clock is at least ahead of this machine's; negative if it is
-   * behind. A slow answer can hide a small skew, but never feign one.
+   * behind. A slow answer can hide a small skew, but never makes one appear where there is none.
    *
    * @param clusterMillis the time in an answer; 0 if it has none
    * @param askedMillis this machine's time before the request
@@ -180,7 +185,7 @@ final class ImportRun implements BulkWriter.Listener<ImportRun.NumberedRow> {
   public boolean shouldRepeat(BulkWriter.FailedBatch failedBatch) {
     boolean repeats = deservesRepetition(failedBatch);
     if (repeats) {
-      failedBatch.pause(PAUSE_MILLIS);
+      failedBatch.pause(RETRY_PAUSE_MILLIS);
     }
     return repeats;
   }
@@ -192,7 +197,7 @@ final class ImportRun implements BulkWriter.Listener<ImportRun.NumberedRow> {
    */
   static boolean deservesRepetition(BulkWriter.FailedBatch failedBatch) {
     return failedBatch.failure() instanceof BelowLevelException
-        && failedBatch.failedNanos() - failedBatch.beganNanos() < TIMEOUT_NANOS;
+        && failedBatch.failedNanos() - failedBatch.beganNanos() < RETRY_TIMEOUT_NANOS;
   }
 
   long confirmedRows() {

@@ -27,7 +27,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code cairn lock}. */
+/**
+ * {@code cairn lock}. Acquires the lock, runs the user's command as a {@link LockedProcess}, and
+ * terminates that command if the lock is lost or this process gets a signal.
+ */
 @Command(
     name = "lock",
     description = {
@@ -42,13 +45,14 @@ import picocli.CommandLine.Parameters;
     })
 public final class LockCommand extends ClientCommand {
   /** How long the child process gets to exit after SIGTERM, before it is killed. */
-  private static final Duration PATIENCE = Duration.ofSeconds(5);
+  private static final Duration GRACE_PERIOD = Duration.ofSeconds(5);
 
   /**
-   * How long a signal waits for the command's end and the lock's release. Both have limits of their
-   * own. A process that exits earlier leaves the lock taken for its whole time to live.
+   * After a signal, the longest that this process delays its exit so that the command can end and
+   * the lock can be released. Both steps have limits of their own. An earlier exit would leave the
+   * lock taken for its whole TTL.
    */
-  private static final Duration RELEASE_PATIENCE = Duration.ofMinutes(1);
+  private static final Duration RELEASE_TIMEOUT = Duration.ofMinutes(1);
 
   private static final Duration FOREVER = ChronoUnit.FOREVER.getDuration();
 
@@ -88,7 +92,7 @@ public final class LockCommand extends ClientCommand {
   protected int run(CairnClient client) throws IOException {
     byte[] key = new BytesOption().parse("NAME", name);
     Thread main = Thread.currentThread();
-    Interruption interruption = new Interruption(main::interrupt, RELEASE_PATIENCE);
+    Interruption interruption = new Interruption(main::interrupt, RELEASE_TIMEOUT);
     try (client) { // closing waits until the lock and the place in its queue are given up
       // A wrong address fails now, and connecting does not use up the wait.
       String holder = holderOrNull(client, key);
@@ -129,13 +133,14 @@ public final class LockCommand extends ClientCommand {
 
   /** Waits until the command exits. Ends it if this process gets a signal or loses the lock. */
   private int runUnder(CairnClient client, Lock lock) throws IOException {
-    // After a kill, the lock stays taken for two thirds of its time to live at least.
-    try (LockedProcess process = new LockedProcess(command, lock.token(), patience(3))) {
+    // If this process is killed, the lock stays taken for at least two thirds of its TTL, so the
+    // command can be given one third to exit.
+    try (LockedProcess process = new LockedProcess(command, lock.token(), gracePeriod(3))) {
       CompletableFuture<Process> exit = process.onExit();
       try {
         CompletableFuture.anyOf(exit, lock.whenLost()).get();
       } catch (InterruptedException signalled) {
-        process.end(PATIENCE);
+        process.end(GRACE_PERIOD);
         return ExitCode.FAILED;
       } catch (ExecutionException impossible) {
         throw new IllegalStateException(impossible);
@@ -148,7 +153,7 @@ public final class LockCommand extends ClientCommand {
         return ExitCode.FAILED;
       }
       say("cairn: the lock " + name + " is lost, so the command is ended.");
-      process.end(patience(8)); // the next holder may begin after the last eighth
+      process.end(gracePeriod(8)); // the next holder may begin after the last eighth of the TTL
       return ExitCode.FAILED;
     }
   }
@@ -163,8 +168,8 @@ public final class LockCommand extends ClientCommand {
     }
   }
 
-  /** Returns {@link #PATIENCE}, or this part of the time to live if that is shorter. */
-  private Duration patience(int part) {
-    return Comparators.min(PATIENCE, ttl.dividedBy(part));
+  /** Returns {@link #GRACE_PERIOD}, or the TTL divided by {@code divisor} if that is shorter. */
+  private Duration gracePeriod(int divisor) {
+    return Comparators.min(GRACE_PERIOD, ttl.dividedBy(divisor));
   }
 }

@@ -21,10 +21,11 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The command that runs under {@code cairn lock}. It must not outlive this process, even if that is
- * killed. So a guard waits beside it: a shell that reads a pipe from this process. If the pipe
- * closes without a final message, the guard runs {@link #main}, which ends the command. Windows
- * needs no guard: it ends the command itself.
+ * The child process that runs the user's command under {@code cairn lock}. It must not outlive this
+ * process, which holds the lock, even if this process is killed. So a watchdog, the <i>guard</i>,
+ * runs beside it: a shell that reads a pipe from this process. If the pipe closes without a final
+ * message, the guard runs {@link #main}, which ends the command. Windows needs no guard, because it
+ * ends the command itself.
  */
 public final class LockedProcess implements AutoCloseable {
   private static final String TOKEN = "CAIRN_LOCK_TOKEN";
@@ -33,8 +34,9 @@ public final class LockedProcess implements AutoCloseable {
   private static final String USERS_LOCALE = "cairn.user.lc-all";
 
   /**
-   * Ignores the signals that a terminal sends to all. Its arguments are in the environment, so that
-   * a search for Cairn's processes by name does not hit it.
+   * The guard's shell script. It ignores the signals that a terminal sends to the whole process
+   * group. Its arguments are in the environment, so that a search for Cairn's processes by name
+   * does not match it.
    */
   private static final String GUARD =
       """
@@ -142,7 +144,10 @@ public final class LockedProcess implements AutoCloseable {
     }
   }
 
-  /** Java counts a zombie as alive, and in a container nobody may ever collect an orphan. */
+  /**
+   * True if the process is alive and no zombie. Java counts a zombie as alive, and in a container
+   * nobody may ever reap an orphan.
+   */
   private static boolean isRunning(ProcessHandle process) {
     String stat = readOrEmpty(process, "stat");
     return process.isAlive() && !stat.startsWith(") Z", stat.lastIndexOf(')'));
@@ -156,7 +161,7 @@ public final class LockedProcess implements AutoCloseable {
     }
   }
 
-  /** Sends the guard away. */
+  /** Tells the guard to exit without ending the command. */
   @Override
   public void close() {
     tellGuard("goodbye");

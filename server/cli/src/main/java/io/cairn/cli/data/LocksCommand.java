@@ -42,7 +42,10 @@ import picocli.CommandLine.Mixin;
     },
     footer = {"  cairn locks", "  cairn locks --prefix jobs/", "  cairn locks -o json"})
 public final class LocksCommand extends ClientCommand {
-  /** Ends the name of the key whose value lists a lock's waiters, with spaces between them. */
+  /**
+   * Appended to a lock's key, this gives the key of its queue, whose value lists the waiters with
+   * spaces between them.
+   */
   private static final byte[] QUEUE = "#waiters".getBytes(US_ASCII);
 
   private record Held(Key key, LockHolder holder) {}
@@ -84,7 +87,10 @@ public final class LocksCommand extends ClientCommand {
     return ExitCode.OK;
   }
 
-  /** The key of a queue comes after that of its lock. */
+  /**
+   * Records an entry if it is a lock or a lock's queue. The scan always reaches a lock before its
+   * queue.
+   */
   private void inspect(KeyValue entry) {
     VersionedValue value = entry.value();
     if (value.ttlMillis() == 0) {

@@ -127,11 +127,12 @@ public final class WatchCommand extends ClientCommand {
   }
 
   /**
-   * Returns false if the watch must begin again at its saved cursor, with smaller batches. A cursor
-   * exists only at the end of a batch, so the limit must fall there.
+   * Runs one watch. Returns false if a batch had more changes than {@code --limit} allows, and the
+   * watch must restart at its saved cursor with smaller batches. A cursor exists only at the end of
+   * a batch, so the last printed change must end one.
    */
   private boolean watch(CairnClient client) throws IOException {
-    WatchOptions options = selection().maxBatch(left());
+    WatchOptions options = selection().maxBatch(remainingChanges());
     if (deletes) {
       options = options.only(Change.Type.DELETE, Change.Type.EXPIRED, Change.Type.RANGE_DELETE);
     }
@@ -157,7 +158,7 @@ public final class WatchCommand extends ClientCommand {
     }
   }
 
-  private int left() {
+  private int remainingChanges() {
     return limit == 0 ? Integer.MAX_VALUE : (int) Math.min(limit - printed, Integer.MAX_VALUE);
   }
 
@@ -177,21 +178,21 @@ public final class WatchCommand extends ClientCommand {
     DataOut out = shell().out();
     byte[] ownKey = cursorKey == null ? null : bytes.parse("--cursor-key", cursorKey);
     for (ChangeBatch batch : changes) {
-      List<Change> some = new ArrayList<>(batch.changes());
-      some.removeIf(change -> !change.isGone() && Arrays.equals(change.key(), ownKey));
-      if (some.size() > left()) {
+      List<Change> toPrint = new ArrayList<>(batch.changes());
+      toPrint.removeIf(change -> !change.isGone() && Arrays.equals(change.key(), ownKey));
+      if (toPrint.size() > remainingChanges()) {
         if (cursorFile != null || cursorKey != null) {
           return false; // the cursor would skip the rest, so a new watch asks for a smaller batch
         }
-        some = some.subList(0, left());
+        toPrint = toPrint.subList(0, remainingChanges());
       }
-      some.forEach(change -> print(change, out));
-      printed += some.size();
+      toPrint.forEach(change -> print(change, out));
+      printed += toPrint.size();
       out.flush();
       if (cursorFile != null) {
         new CursorFile(cursorFile).write(batch.cursor());
       }
-      if (left() <= 0) {
+      if (remainingChanges() <= 0) {
         changes.next(Duration.ZERO); // saves this batch's cursor in --cursor-key
         break;
       }

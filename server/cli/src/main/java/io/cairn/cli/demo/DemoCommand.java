@@ -29,7 +29,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code cairn demo}. */
+/**
+ * {@code cairn demo}. Starts a cluster of local processes, runs the scenario {@link DemoFailover}
+ * or {@link DemoGrowth} on it, and cleans up.
+ */
 @Command(
     name = "demo",
     description = {

@@ -36,11 +36,18 @@ final class DemoFailover {
   private final DemoLoad eventual;
   private final DemoNarrator story;
 
-  private int strongTold;
-  private int eventualTold;
-  private long toldNanos;
+  // The counts of confirmed writes, and the time, when the last progress line was printed.
+  private int strongAtLastLine;
+  private int eventualAtLastLine;
+  private long lastLineNanos;
+
+  /** The id of the node that was killed. */
   private int killed;
+
+  /** The longest time between two confirmed STRONG writes during the failover. */
   private long stallNanos;
+
+  /** The time from the killed node's restart until it was in sync again. */
   private long returnNanos;
 
   DemoFailover(
@@ -77,7 +84,7 @@ final class DemoFailover {
   void awaitFlow() {
     story.tell("Writes begin. A STRONG one is confirmed when all nodes in sync have it on disk,");
     story.add("an EVENTUAL one when the leader has.");
-    toldNanos = System.nanoTime();
+    lastLineNanos = System.nanoTime();
     awaitWrites(
         () -> strong.confirmedCount() >= WARM_WRITES && eventual.confirmedCount() >= WARM_WRITES);
   }
@@ -109,18 +116,18 @@ final class DemoFailover {
     long now = System.nanoTime();
     int strongNow = strong.confirmedCount();
     int eventualNow = eventual.confirmedCount();
-    long nanos = now - toldNanos;
+    long nanos = now - lastLineNanos;
     ShardDescription shard = DemoNodes.shard(observer.describe());
     story.tell(
         "leader %s, in sync %s; confirmed: STRONG %s, EVENTUAL %s"
             .formatted(
                 ClusterView.nodeOrDash(shard.getLeader()),
                 ClusterView.list(shard.getInSyncReplicasList()),
-                Units.rate(strongNow - strongTold, nanos),
-                Units.rate(eventualNow - eventualTold, nanos)));
-    toldNanos = now;
-    strongTold = strongNow;
-    eventualTold = eventualNow;
+                Units.rate(strongNow - strongAtLastLine, nanos),
+                Units.rate(eventualNow - eventualAtLastLine, nanos)));
+    lastLineNanos = now;
+    strongAtLastLine = strongNow;
+    eventualAtLastLine = eventualNow;
   }
 
   private void kill() {
@@ -199,7 +206,7 @@ final class DemoFailover {
     awaitAllInSync();
     story.tell("Writes have ended. Reading everything back from each node.");
     int lost = 0;
-    int cutOff = 0;
+    int eventualLost = 0;
     Set<String> digests = new HashSet<>();
     for (LocalNode node : cluster.nodes()) {
       BitSet strongLeft = strong.confirmed();
@@ -213,7 +220,7 @@ final class DemoFailover {
                 eventual.tickOff(entry, eventualLeft);
               });
       lost = Math.max(lost, strongLeft.cardinality());
-      cutOff = Math.max(cutOff, eventualLeft.cardinality());
+      eventualLost = Math.max(eventualLost, eventualLeft.cardinality());
       digests.add(check.digest());
       story.add(
           String.format(
@@ -235,9 +242,9 @@ final class DemoFailover {
         "%s EVENTUAL writes were confirmed: %s"
             .formatted(
                 Units.count(eventual.confirmedCount()),
-                cutOff == 0
+                eventualLost == 0
                     ? "every one is there too."
-                    : Units.count(cutOff)
+                    : Units.count(eventualLost)
                         + " were only on the killed leader, which this level allows."));
     story.add("The three nodes hold " + (equal ? "the same." : "DIFFERENT DATA."));
     story.add(

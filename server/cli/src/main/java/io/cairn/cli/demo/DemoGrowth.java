@@ -36,8 +36,9 @@ final class DemoGrowth {
   private final CairnClient observer;
   private final DemoLoad load;
   private final DemoNarrator story;
-  private int told;
-  private long toldNanos = System.nanoTime();
+  // The count of confirmed writes, and the time, when the last progress line was printed.
+  private int confirmedAtLastLine;
+  private long lastLineNanos = System.nanoTime();
 
   DemoGrowth(LocalCluster cluster, CairnClient observer, DemoLoad load, DemoNarrator story) {
     this.cluster = cluster;
@@ -48,7 +49,7 @@ final class DemoGrowth {
 
   /** Runs the scenario for about this duration, or longer if replicas are still moving. */
   void playFor(Duration duration) throws InterruptedException {
-    await("three nodes in sync", now -> now.getShardsCount() > 0 && isWhole(now));
+    await("three nodes in sync", now -> now.getShardsCount() > 0 && isSettled(now));
     story.tell("Three nodes hold one shard. Writes begin: STRONG, 1 KiB each.");
     story.add(
         "So that much happens soon, a shard is divided from 4 MiB on (not 8 GiB), and a node");
@@ -66,11 +67,11 @@ final class DemoGrowth {
     showFor(part);
     load.stop();
     story.tell("Writes have ended. The last replicas move.");
-    await("three replicas of each shard in sync", DemoGrowth::isWhole);
+    await("three replicas of each shard in sync", DemoGrowth::isSettled);
     // No replica may move during the comparison. Moves in progress finish first.
     set("placement-hold", "on");
     set("split-size", "0");
-    await("the end of the last move", DemoGrowth::isWhole);
+    await("the end of the last move", DemoGrowth::isSettled);
   }
 
   private void set(String name, String value) {
@@ -118,7 +119,7 @@ final class DemoGrowth {
   private void show() {
     DescribeResponse now = observer.describe();
     int confirmed = load.confirmedCount();
-    long nanos = System.nanoTime() - toldNanos;
+    long nanos = System.nanoTime() - lastLineNanos;
     String moving =
         now.getShardsList().stream()
             .filter(shard -> shard.getAdding() != 0)
@@ -132,10 +133,10 @@ final class DemoGrowth {
             held(now).entrySet().stream()
                 .map(entry -> entry.getValue() + " on node " + entry.getKey())
                 .collect(Collectors.joining(", ")),
-            Units.rate(confirmed - told, nanos),
+            Units.rate(confirmed - confirmedAtLastLine, nanos),
             moving.isEmpty() ? "" : "; " + moving));
-    told = confirmed;
-    toldNanos = System.nanoTime();
+    confirmedAtLastLine = confirmed;
+    lastLineNanos = System.nanoTime();
   }
 
   /** Returns the number of replicas by node, without the nodes that have none. */
@@ -148,7 +149,7 @@ final class DemoGrowth {
     return held;
   }
 
-  private static boolean isWhole(DescribeResponse cluster) {
+  private static boolean isSettled(DescribeResponse cluster) {
     return cluster.getShardsList().stream()
         .allMatch(shard ->
             shard.getLeader() != 0

@@ -21,8 +21,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts new keys at one consistency level and a fixed rate, or slower if answers do not keep up.
- * Remembers the acknowledged puts and the longest time without a confirmation.
+ * The write load of {@code cairn demo}. Puts numbered keys at one consistency level and a fixed
+ * rate, or slower if answers do not keep up. Remembers which puts were acknowledged, so that the
+ * demo can check that none is lost, and the longest time without an acknowledgement.
  */
 final class DemoLoad {
 
@@ -78,7 +79,10 @@ final class DemoLoad {
     return ByteBuffer.wrap(value).putInt(number).array();
   }
 
-  /** Clears the number of the put that wrote the entry, if a put of this load did. */
+  /**
+   * Marks a put as found: if this load wrote the entry, clears its number in {@code left}. The
+   * numbers that remain after a full scan are the lost writes.
+   */
   void tickOff(KeyValue entry, BitSet left) {
     byte[] value = entry.value().value();
     int number = value.length == valueBytes ? ByteBuffer.wrap(value).getInt() : -1;

@@ -20,18 +20,25 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The only appender of a node that has a Logback file. It passes each entry to the last good {@link
- * LogbackFile}, or to the defaults while there has been none. So neither a bad edit nor the reading
- * of a good one interrupts the log.
+ * The only appender of a node whose logging is configured by a Logback file. It passes each log
+ * event to the last valid {@link LogbackFile}, or to the default configuration while there has been
+ * none. It also polls the file for changes, and loads each version into a separate context. So
+ * neither an invalid edit nor the reload of a valid one interrupts the log.
  */
 final class ConfiguredLog extends AppenderBase<ILoggingEvent> {
+  /** The context that the node's code logs to. Its levels are copied from {@link #inUse}. */
   private final LoggerContext node;
+
   private final String file;
 
-  /** The state of each file that any reading has used. */
+  /**
+   * Each file that any version of the configuration has used, with its last seen {@link #stateOf}.
+   */
   private final Map<File, String> watched = new HashMap<>();
 
-  /** A file that is bad from the start is watched at this period. */
+  /**
+   * The polling period; 0 for none. The initial value applies while the file has never been valid.
+   */
   private long scanMillis = 1_000;
 
   private LoggerContext inUse = new LoggerContext(); // replaced under the lock of doAppend
@@ -108,7 +115,10 @@ final class ConfiguredLog extends AppenderBase<ILoggingEvent> {
     node.setPackagingDataEnabled(next.isPackagingDataEnabled());
   }
 
-  /** Passes by the levels, which may hide warnings. */
+  /**
+   * Logs a warning about the file directly to the appenders, because the configured levels may hide
+   * warnings.
+   */
   private void warn(String what) {
     String message = CONFIG_FILE_PROPERTY + " (" + file + ") " + what;
     doAppend(

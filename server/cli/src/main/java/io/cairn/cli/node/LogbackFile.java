@@ -55,7 +55,8 @@ final class LogbackFile extends LoggerContext {
     } catch (JoranException | MalformedURLException | RuntimeException unusable) {
       reader.addError("It cannot be read.", unusable);
     }
-    // The audit log may be cut off on purpose, but then Logback has nothing to warn of.
+    // The operator may silence the audit log on purpose, so that is an error only if Logback has
+    // also reported a warning.
     String warning = firstOf(Status.WARN).orElse("");
     if (isSilenced("io.cairn.node") || (!warning.isEmpty() && isSilenced("io.cairn.audit"))) {
       reader.addError("Messages of the node would reach no appender. " + warning);
@@ -107,6 +108,7 @@ final class LogbackFile extends LoggerContext {
         .map(level -> all.getProperty(level.replaceAll("^\\$\\{|}$", ""), level));
   }
 
+  /** True if neither this logger nor an ancestor that it inherits from has a started appender. */
   private boolean isSilenced(String name) {
     Logger logger = getLogger(name);
     if (Iterators.any(logger.iteratorForAppenders(), Appender::isStarted)) {

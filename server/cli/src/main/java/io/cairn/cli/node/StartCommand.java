@@ -36,7 +36,7 @@ import picocli.CommandLine.Option;
     })
 public final class StartCommand extends BaseCommand {
 
-  private static final String NAME_SECONDS = "networkaddress.cache.ttl";
+  private static final String DNS_CACHE_TTL_PROPERTY = "networkaddress.cache.ttl";
 
   private static final long LOOKUP_PAUSE_MILLIS = 500;
   private static final int LOOKUPS_PER_LINE = 60;
@@ -52,7 +52,7 @@ public final class StartCommand extends BaseCommand {
   public Integer call() throws InterruptedException {
     LoadedConfig loaded = NodeSettings.load(spec, shell(), config);
     loaded.warnings().forEach(warning -> say("cairn: " + warning));
-    followNames();
+    shortenDnsCaching();
     NodeLogging.on();
     NodeConfig.Cluster cluster = loaded.config().cluster();
     if (cluster != null) {
@@ -98,10 +98,10 @@ public final class StartCommand extends BaseCommand {
    * after a machine is replaced. By default the JVM and gRPC would each keep the old address for 30
    * s.
    */
-  private static void followNames() {
-    if (System.getProperty(NAME_SECONDS) == null) {
-      System.setProperty(NAME_SECONDS, "5");
-      Security.setProperty(NAME_SECONDS, "5");
+  private static void shortenDnsCaching() {
+    if (System.getProperty(DNS_CACHE_TTL_PROPERTY) == null) {
+      System.setProperty(DNS_CACHE_TTL_PROPERTY, "5");
+      Security.setProperty(DNS_CACHE_TTL_PROPERTY, "5");
       Security.setProperty("networkaddress.cache.negative.ttl", "1");
     }
   }
@@ -122,8 +122,9 @@ public final class StartCommand extends BaseCommand {
   }
 
   /**
-   * Even a halt waits for RocksDB's threads, which may wait for the disk. Java cannot kill its own
-   * process, so a shell does, unless the end of its input shows that the process has ended.
+   * Kills this process if it has not exited within 5 s. Even a halt waits for RocksDB's threads,
+   * which may wait for the disk. Java cannot kill its own process, so a shell does it. The shell
+   * cancels the kill when its stdin closes, which shows that the process has ended.
    */
   private static void killUnlessEndedSoon() {
     try {

@@ -15,7 +15,10 @@ import org.apache.commons.csv.CSVParser;
 import org.apache.commons.csv.CSVRecord;
 import org.jspecify.annotations.Nullable;
 
-/** Reads cells as in RFC 4180. */
+/**
+ * Splits the text of an import into rows of cells, with quoting as in RFC 4180. {@link
+ * #delimiterOf} guesses the delimiter from the start of a file if the user has named none.
+ */
 final class CsvCells implements CellReader {
 
   /** The delimiters that are found without an option. */
@@ -34,7 +37,8 @@ final class CsvCells implements CellReader {
   private long line;
 
   /**
-   * @param delimiter if a space follows it, spaces around cells are ignored
+   * @param delimiter one character, optionally followed by a space, which means that spaces around
+   *     cells are ignored
    */
   CsvCells(RowInput text, String delimiter, int maxRowBytes) throws IOException {
     this.text = text;
@@ -102,12 +106,14 @@ final class CsvCells implements CellReader {
           delimiter, with.size(), with.stream().filter(clear.asPredicate()).count());
     }
 
+    /** True if this delimiter is so nearly as plausible as the best that the user must choose. */
     boolean rivals(Candidate best) {
       return rows > 0
           && (rows == best.rows || (2 * rows >= best.rows && clearRows >= best.clearRows));
     }
   }
 
+  /** Returns a placeholder for a quoted cell, so that delimiters inside it are not counted. */
   private static String oneLetter(MatchResult quotedCell) {
     return quotedCell.group().startsWith(" ") ? " x" : "x";
   }

@@ -14,8 +14,9 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The text from which rows are parsed. Its start is read ahead, so a file of the wrong kind is
- * refused before any of it is used. Does not close the file. Only one thread may use it.
+ * A reader of the decoded text from which rows are parsed. It buffers the <i>start</i> of the text,
+ * up to 64 Ki characters, so that callers can inspect it to detect the format, and refuse a file of
+ * the wrong kind before any of it is used. Does not close the file. Only one thread may use it.
  */
 public final class RowInput extends Reader {
 
@@ -23,11 +24,17 @@ public final class RowInput extends Reader {
 
   private final Reader rest;
   private final Charset encoding;
+
+  /** The text that was read ahead. The part from {@link #position} to {@link #length} is unread. */
   private final char[] start = new char[START_CHARS];
+
   private int position;
   private int length;
   private boolean ended;
+
+  /** The line feeds read from the file so far, for the line number in error messages. */
   private long lineFeeds;
+
   private long maxRowBytes;
   private long allowedChars = Long.MAX_VALUE;
 
@@ -82,7 +89,10 @@ public final class RowInput extends Reader {
     return !ended;
   }
 
-  /** Lets reading fail after about this many more characters, for parsers without a limit. */
+  /**
+   * Makes reading fail after about this many more characters. A parser without a limit of its own
+   * calls this before each row, so that an unclosed quote cannot fill the heap.
+   */
   void allow(long rowBytes) {
     maxRowBytes = rowBytes;
     allowedChars = rowBytes + START_CHARS;
@@ -106,7 +116,8 @@ public final class RowInput extends Reader {
               + RowLimit.exceeded(maxRowBytes)
               + "; a closing quote may be missing.");
     }
-    // A read that fails leaves the text before the bad bytes here, but does not tell its length.
+    // A read that fails leaves the text before the bad bytes in the buffer, but does not tell its
+    // length. Blank the buffer first, so that only that text's line feeds are counted.
     Arrays.fill(buffer, offset, offset + wanted, ' ');
     try {
       int count = ended ? -1 : rest.read(buffer, offset, wanted);

@@ -11,13 +11,16 @@ import org.apache.commons.csv.CSVFormat;
 import org.apache.commons.csv.QuoteMode;
 
 /**
- * Writes rows so that import reads the same bytes back, without an option beyond the notation. So a
- * row that would look like a spreadsheet's header or quotes is escaped. Only one thread may use it.
+ * Writes the rows of {@code cairn export} as TSV, CSV or JSON Lines. An import must read the same
+ * bytes back without any option but the notation. So a row is escaped if the import's heuristics
+ * ({@link TableStart}) would mistake it for a spreadsheet's header or quoting. An escaped CSV row
+ * is <i>marked</i> with {@link TableRows#MARK} in a third cell. Only one thread may use it.
  */
 public final class RowWriter {
 
   /**
-   * Ends a stream whose export has failed. It is a row in no format, so other programs stop too.
+   * The last line of a stream whose export has failed. It is not a valid row in any of the formats,
+   * so other programs stop too.
    */
   public static final String FAILURE_MARK = "CAIRN_EXPORT_FAILED";
 
@@ -32,7 +35,7 @@ public final class RowWriter {
 
   /**
    * @param delimiter for CSV
-   * @param escapesFormulas true to keep cells text that a spreadsheet would compute
+   * @param escapesFormulas true to escape cells that a spreadsheet would evaluate as formulas
    */
   public RowWriter(
       RowFormat format,
@@ -120,6 +123,7 @@ public final class RowWriter {
         && text.chars().noneMatch(c -> Character.isISOControl(c) && "\t\r\n".indexOf(c) < 0);
   }
 
+  /** True if an import could mistake the row for a header, or for Excel's {@code sep=} line. */
   private boolean looksLikeNoRow(String key, String value, boolean isLast) {
     if (notation == Notation.HEX || notation == Notation.BASE64 || rows >= TableStart.HEADER_ROWS) {
       return false;

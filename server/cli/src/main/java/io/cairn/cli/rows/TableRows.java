@@ -8,7 +8,12 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Reads keys and values from two columns of a TSV or CSV file. */
+/**
+ * Reads keys and values from two columns of a TSV or CSV file, for {@code cairn import}. It copes
+ * with what spreadsheets put above the data: a {@code sep=} line, a <i>title</i> (rows with a
+ * single cell), and a header that names the columns. If files were concatenated, these lines recur
+ * after a byte order mark, and are skipped there too.
+ */
 final class TableRows implements RowReader {
 
   /** The third cell of a CSV row whose key and value are in {@link Notation#ESCAPED}. */
@@ -20,7 +25,10 @@ final class TableRows implements RowReader {
   private final boolean hasSepLine;
   private int keyColumn = 0;
   private int valueColumn = 1;
+
+  /** Receives warnings for the user about lines that are skipped or doubtful. */
   private Consumer<String> notes = note -> {};
+
   private List<String> header = List.of();
   private boolean hasTitle;
 
@@ -37,6 +45,10 @@ final class TableRows implements RowReader {
             : CellReader.ofTabs(new LineReader(text, options.maxRowBytes()));
   }
 
+  /**
+   * Detects the delimiter if none is given, checks the first rows ({@link TableStart}), reads the
+   * header, and chooses the columns.
+   */
   static TableRows open(RowInput text, ReadOptions options, Consumer<String> notes)
       throws IOException {
     String delimiter = options.format() == RowFormat.TSV ? "\t" : options.delimiter();
@@ -44,7 +56,7 @@ final class TableRows implements RowReader {
       text.readWholeStart();
       delimiter = CsvCells.delimiterOf(text.start());
     }
-    // More of a pipe is waited for only if its first lines leave doubt.
+    // Reading ahead may block on a pipe, so do it only if the first lines are ambiguous.
     String first = text.start().lines().findFirst().orElse("");
     List<String> firstCells = List.of(first.split("\t", -1));
     if (text.start().contains("\"")

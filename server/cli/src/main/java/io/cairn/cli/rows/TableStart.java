@@ -8,20 +8,21 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 /**
- * The first rows of a table. They show whether a spreadsheet has added a header or quotes, which
- * must not be imported as data silently. Such rows may also be real data, so the user decides.
- * {@link RowWriter} writes nothing that is refused here.
+ * Heuristics on the first rows of a TSV or CSV import, which detect a header or quotes that a
+ * spreadsheet has added. Those must not be imported as data silently, but they may also be real
+ * data. So a likely case is refused until the user decides with an option, and a doubtful one only
+ * gets a warning through {@code notes}. {@link RowWriter} writes nothing that is refused here.
  */
 final class TableStart {
 
   /** A header is looked for in this many rows. */
   static final int HEADER_ROWS = 10;
 
-  private static final Pattern KEY_TITLE =
+  private static final Pattern KEY_COLUMN_NAME =
       Pattern.compile(
           "keys?|(\\w+[_ ])?id|name|code|word|term|sku|user(name)?|product|item|setting|property"
               + "|parameter|field|path|city|country|schlüssel|clé|clave|chiave");
-  private static final Pattern VALUE_TITLE =
+  private static final Pattern VALUE_COLUMN_NAME =
       Pattern.compile(
           "values?|val|name|count|amount|price|quantity|description|content|email|score"
               + "|translation|wert|valeur|valor|valore");
@@ -30,6 +31,8 @@ final class TableStart {
   private static final Pattern NUMBER = Pattern.compile("-?\\d[\\d.,]*");
 
   private final List<List<String>> rows = new ArrayList<>();
+
+  /** The line number of each of the {@link #rows}. */
   private final List<Long> lines = new ArrayList<>();
 
   /**
@@ -167,6 +170,9 @@ final class TableStart {
                 && rows.stream().skip(next).noneMatch(TableStart::isSentence)));
   }
 
+  /**
+   * True if this row has only words, and the next rows have numbers as values, as under a header.
+   */
   private boolean isAboveNumbers(int index) {
     List<String> row = rows.get(index);
     List<List<String>> others = rows.subList(index + 1, Math.min(rows.size(), HEADER_ROWS));
@@ -193,10 +199,11 @@ final class TableStart {
         && !TableRows.isMarked(row)
         && (titles.containsAll(List.of("key", "value"))
             || (!titles.get(0).equals(titles.get(1))
-                && KEY_TITLE.matcher(titles.get(0)).matches()
-                && VALUE_TITLE.matcher(titles.get(1)).matches()));
+                && KEY_COLUMN_NAME.matcher(titles.get(0)).matches()
+                && VALUE_COLUMN_NAME.matcher(titles.get(1)).matches()));
   }
 
+  /** Normalizes a cell for the comparison with column names. */
   static String title(String cell) {
     return cell.trim().toLowerCase(Locale.ROOT);
   }

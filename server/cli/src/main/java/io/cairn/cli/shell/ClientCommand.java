@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** A command that sends requests to a node. */
+/**
+ * The base class of commands that send requests to a node. It has the options for endpoints,
+ * timeout and TLS, builds a client from them, and passes that to {@link #run}.
+ */
 public abstract class ClientCommand extends BaseCommand {
 
   private static final String DEFAULT_ENDPOINTS = "127.0.0.1:7400";

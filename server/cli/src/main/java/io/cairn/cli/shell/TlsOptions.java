@@ -89,22 +89,22 @@ final class TlsOptions {
   }
 
   private ChannelCredentials tls(Map<String, String> environment) {
-    String trusted = given(ca, environment, "CAIRN_CLIENT_TLS_CA");
-    String shown = given(certificate, environment, "CAIRN_CLIENT_TLS_CERTIFICATE");
-    String secret = given(key, environment, "CAIRN_CLIENT_TLS_KEY");
-    if (shown.isEmpty() != secret.isEmpty()) {
+    String caFile = given(ca, environment, "CAIRN_CLIENT_TLS_CA");
+    String certificateFile = given(certificate, environment, "CAIRN_CLIENT_TLS_CERTIFICATE");
+    String keyFile = given(key, environment, "CAIRN_CLIENT_TLS_KEY");
+    if (certificateFile.isEmpty() != keyFile.isEmpty()) {
       throw CliException.usage("--tls-certificate and --tls-key must be given together.");
     }
-    if (trusted.isEmpty() && !shown.isEmpty()) {
+    if (caFile.isEmpty() && !certificateFile.isEmpty()) {
       throw CliException.usage("--tls-certificate needs --tls-ca, which turns TLS on.");
     }
-    if (trusted.isEmpty()) {
+    if (caFile.isEmpty()) {
       return InsecureChannelCredentials.create();
     }
     try {
-      return shown.isEmpty()
-          ? FileCredentials.tls(Path.of(trusted), null, null)
-          : FileCredentials.tls(Path.of(trusted), Path.of(shown), Path.of(secret));
+      return certificateFile.isEmpty()
+          ? FileCredentials.tls(Path.of(caFile), null, null)
+          : FileCredentials.tls(Path.of(caFile), Path.of(certificateFile), Path.of(keyFile));
     } catch (UncheckedIOException e) {
       throw CliException.failed(String.valueOf(e.getMessage()), e);
     } catch (IllegalArgumentException e) {

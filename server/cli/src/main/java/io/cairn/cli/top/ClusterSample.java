@@ -21,9 +21,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * The samples that the nodes of a cluster have taken at the same time.
+ * A random sample of the calls that all nodes of a cluster served during the same period, for
+ * {@code cairn top} and {@code cairn ui}.
  *
- * @param calls with their calls and bytes per second
+ * @param calls the sampled calls, each weighted with the calls and bytes per second that it stands
+ *     for
  * @param nodes the nodes that have answered
  * @param missing by node, a sentence that says why its calls are missing
  */

@@ -12,7 +12,10 @@ import java.util.Map;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
-/** The busiest keys, prefixes, callers and connections among either the reads or the writes. */
+/**
+ * Ranks the busiest keys, prefixes, callers and connections for {@code cairn top}, by summing the
+ * rates of the sampled calls. One instance ranks either the reads or the writes.
+ */
 final class TopRanking {
   /**
    * The smallest share that is shown. A smaller one would rest on so few sampled calls that it
@@ -33,9 +36,9 @@ final class TopRanking {
   }
 
   /**
-   * @param text a key or prefix is escaped as by {@code cairn keys}
-   * @param isCut true if this is only the start of a key
-   * @param crc tells cut keys apart
+   * @param text the name to show. A key or prefix is escaped as by {@code cairn keys}.
+   * @param isCut true if the node has truncated the key
+   * @param crc distinguishes truncated keys that begin alike
    */
   record Name(String text, boolean isCut, int crc) {
     Name(String text) {

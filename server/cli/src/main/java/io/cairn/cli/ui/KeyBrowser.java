@@ -24,8 +24,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Reads keys and values for the page. They are escaped as by {@code cairn scan}, and long ones are
- * cut. The page refers to a key by its id, which is the whole key in Base64.
+ * Reads keys and values as JSON for the web page of {@code cairn ui}. They are escaped as by {@code
+ * cairn scan}, and long ones are truncated. The page therefore refers to a key by its id, which is
+ * the whole key in Base64.
  */
 record KeyBrowser(CairnClient client) {
   static final int PAGE_KEYS = 20;
@@ -69,7 +70,10 @@ record KeyBrowser(CairnClient client) {
     });
   }
 
-  /** A node refuses a range that reaches beyond the user's permissions. */
+  /**
+   * Returns the parts of a range that the user may read, because a node refuses a scan that reaches
+   * beyond the user's permissions.
+   */
   private List<KeyRange> readableParts(byte[] start, byte[] end) {
     DescribeResponse cluster = client.describe();
     if (!cluster.hasReadable()) {

@@ -28,7 +28,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves the page and its data on loopback, with the permissions of a client.
+ * The HTTP server of {@code cairn ui} and {@code cairn demo}. It serves a read-only web page and
+ * the page's JSON data on loopback, and reads the cluster with the permissions of the given client.
  *
  * <p>Other users of the machine and any web site can reach loopback. So every path begins with a
  * random secret, and a request must name a loopback host.
@@ -39,7 +40,9 @@ public final class PageServer implements AutoCloseable {
   private static final Duration SAMPLE_TIME = Duration.ofSeconds(3);
   private static final Duration SAMPLE_PATIENCE = Duration.ofSeconds(5);
 
-  /** Any port, because a tunnel may have another one. */
+  /**
+   * Matches the allowed Host headers. Any port is allowed, because a tunnel may use another one.
+   */
   private static final Pattern LOOPBACK =
       Pattern.compile("(127\\.0\\.0\\.1|localhost|\\[::1])(:\\d+)?");
 
@@ -48,7 +51,10 @@ public final class PageServer implements AutoCloseable {
       Map.of(
           "html", "text/html", "css", "text/css", "js", "text/javascript", "svg", "image/svg+xml");
 
-  /** The browser loads nothing from elsewhere, and refuses to turn any string into markup. */
+  /**
+   * The Content Security Policy: the browser loads nothing from elsewhere, and refuses to turn any
+   * string into markup.
+   */
   private static final String POLICY =
       "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self';"
           + " base-uri 'none'; form-action 'none'; frame-ancestors 'none';"

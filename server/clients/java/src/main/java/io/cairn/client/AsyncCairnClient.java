@@ -58,7 +58,8 @@ public final class AsyncCairnClient {
   private final boolean mayWait;
 
   /**
-   * True if single-key calls ignore that limit, so that a busy program can still renew its locks.
+   * True in the instance for the client's own calls, such as lock renewals. Its single-key calls
+   * ignore the limit of outstanding calls, so that a busy program does not lose its locks.
    */
   private final boolean isOwn;
 
@@ -240,7 +241,7 @@ public final class AsyncCairnClient {
     return putAfterDelete(key, value, condition, 0, options);
   }
 
-  /** Like {@link #putIf}, but the node may first wait so long for the key's deletion. */
+  /** Like {@link #putIf}, but the node may first wait {@code waitMillis} for a delete of the key. */
   CompletableFuture<Written> putAfterDelete(
       byte[] key, byte[] value, Condition condition, int waitMillis, WriteOption... options) {
     WriteOptions all = WriteOptions.ofStrong(options);

@@ -46,7 +46,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread-safe. Failures are handled one after the other on a thread that may block.
  *
- * @param <S> an entry in the writer's window. No two that are under way have the same key.
+ * @param <S> the writer's wrapper of an entry, called a slot. No two slots in flight have the same
+ *     key.
  */
 final class Batches<S> {
   private static final int MAX_KEYS = 500;
@@ -59,8 +60,11 @@ final class Batches<S> {
       Rpc.TXN.returning(answer -> !answer.getNotMet());
 
   /**
-   * How entries are sent, and what happened to them before.
+   * How a group of entries is sent, and how often it has failed before.
    *
+   * @param isAlone true to send each entry in a request of its own
+   * @param isFenced true if the writes carry a restore's lease, and apply only while it is held
+   * @param repetitions how often the entries were sent again as a new write
    * @param beganNanos the time of the first failure, if there were repetitions
    */
   private record Round(boolean isAlone, boolean isFenced, int repetitions, long beganNanos) {}
@@ -70,14 +74,18 @@ final class Batches<S> {
   private final Function<S, Entry> entryOf;
   private final Predicate<FailedBatch> shouldRepeat;
   private final BiConsumer<List<S>, @Nullable CairnException> onEnd;
-  private final Round first;
+  private final Round firstRound;
+
+  /** Handles failures one at a time, on a thread that may block. */
   private final Executor failures;
 
   @SuppressWarnings("UndefinedEquals") // identity is meant
   private final Set<CompletableFuture<?>> calls = new HashSet<>(); // guarded by this
 
   private volatile boolean isStopped;
-  private volatile int batchBytes = MAX_BYTES; // written by the thread of the failures
+
+  /** The size limit of a batch, which shrinks if a node refuses one. Set by {@link #failures}. */
+  private volatile int batchBytes = MAX_BYTES;
 
   /**
    * @param onEnd gets each entry once, with its failure, or with null if it is written
@@ -93,7 +101,7 @@ final class Batches<S> {
     this.entryOf = entryOf;
     this.shouldRepeat = shouldRepeat;
     this.onEnd = onEnd;
-    first =
+    firstRound =
         new Round(options.level() != ConsistencyLevel.STRONG, options.restoreLease() != 0, 0, 0);
     failures = MoreExecutors.newSequentialExecutor(client.callbacks());
   }
@@ -103,7 +111,9 @@ final class Batches<S> {
     return ENTRY_BYTES + entry.key().length + (value == null ? 0 : value.length);
   }
 
-  /** True for a refusal that says nothing about other entries. */
+  /**
+   * True if an invalid or forbidden entry caused the failure, so that other entries may succeed.
+   */
   static boolean isOfEntry(CairnException failure) {
     return failure instanceof InvalidRequestException
         || (failure.reason() == Failure.PERMISSION_DENIED && !failure.outcomeUnknown());
@@ -111,7 +121,7 @@ final class Batches<S> {
 
   void send(List<S> slots) {
     if (!slots.isEmpty()) {
-      send(slots, first);
+      send(slots, firstRound);
     }
   }
 
@@ -244,9 +254,11 @@ final class Batches<S> {
   }
 
   /**
-   * Prepares for the end of a call that is not started yet.
+   * Registers a call that has not started yet, so that it can be cancelled, and attaches the
+   * handling of its outcome.
    *
-   * @return false if it must not start; its entries have then ended
+   * @return false if sending has stopped. The call must then not start, and its entries have been
+   *     reported as not sent.
    */
   private <T extends @Nullable Object> boolean track(
       CompletableFuture<T> call,
@@ -295,17 +307,17 @@ final class Batches<S> {
   private void sendAgainOrFail(List<S> slots, Round round, FailedBatch failedBatch) {
     CairnException failure = failedBatch.failure();
     Failure reason = failure.reason();
-    boolean isUnfit = reason == Failure.INVALID_TRANSACTION && !failure.outcomeUnknown();
+    boolean isInvalidTxn = reason == Failure.INVALID_TRANSACTION && !failure.outcomeUnknown();
     if (slots.size() > 1 && mayDivide(failure)) {
-      if (isUnfit) { // a node does not report all its limits
+      if (isInvalidTxn) { // a node does not report all its limits
         long bytes = slots.stream().map(entryOf).mapToLong(Batches::bytesOf).sum();
         batchBytes = (int) Math.min(batchBytes, bytes / 2);
       }
       send(slots, new Round(true, round.isFenced, 0, 0));
     } else if (isStopped || !shouldRepeat.test(failedBatch)) {
       onEnd.accept(slots, failure);
-    } else if (isUnfit || reason == Failure.LOCK_LOST) {
-      send(slots, new Round(round.isAlone, !isUnfit, 0, 0));
+    } else if (isInvalidTxn || reason == Failure.LOCK_LOST) {
+      send(slots, new Round(round.isAlone, !isInvalidTxn, 0, 0));
     } else {
       send(
           slots,

@@ -15,15 +15,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Internal: the batching behind {@link CairnClient#putAll}, imports and restores; programs must not
- * use it. It writes any number of entries through a bounded window, and tells its {@link Listener}
- * how each one ended.
+ * use it. It writes any number of entries, and tells its {@link Listener} the outcome of each. The
+ * entries that were added but have no outcome yet form the <i>window</i>, which is bounded in count
+ * and in bytes.
  *
- * <p>The writer gathers half a window of entries while the other half is under way, and sends them
+ * <p>The writer gathers half a window of entries while the other half is in flight, and sends them
  * as {@code Batches}. An entry that is invalid or forbidden fails alone. Any other failure stops
  * the writer: it sends nothing more.
  *
- * <p>Calls may overtake each other, so only one entry of a key is under way at a time. Later
- * entries of that key wait. Then only the last of them is sent, and counts for the others too.
+ * <p>Calls may overtake each other, so only one entry of a key is in flight at a time. Later
+ * entries of that key wait. Then only the last of them is sent, and its success counts for the
+ * others too.
  *
  * <p>One thread adds the entries.
  *
@@ -54,8 +56,8 @@ public final class BulkWriter<E extends BulkWriter.Entry> implements AutoCloseab
    * @param restoreLease fences every write, as in {@link Txn#ifRestoreLease}; 0 for none
    * @param maxEntries the most entries in the window
    * @param maxBytes the size of the window, which its last entry may exceed
-   * @param lingers true if the next entry may be long in coming, so that a timer must send those
-   *     that are gathered
+   * @param lingers true to flush the gathered entries on a timer, for sources such as a pipe whose
+   *     next entry may take long
    */
   public record Options(
       ConsistencyLevel level,
@@ -107,9 +109,11 @@ public final class BulkWriter<E extends BulkWriter.Entry> implements AutoCloseab
     final E entry;
     final ByteString key;
     final long bytes;
+
+    /** The entry's sequence number, in the order of adding. */
     long position;
 
-    /** Only in the slot that holds its key: the key's other entries, in their order. */
+    /** The waiting entries of the same key, in order. Only the key's active slot uses this. */
     @Nullable Deque<Slot> others;
 
     Slot(E entry) {
@@ -125,11 +129,21 @@ public final class BulkWriter<E extends BulkWriter.Entry> implements AutoCloseab
   private final Batches<Slot> batches;
   private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
 
-  // Guarded by this
-  private final Map<ByteString, Slot> holders = new HashMap<>();
+  // All fields below are guarded by this.
+
+  /**
+   * By key, the one slot that is gathered or in flight. The key's other entries wait in that slot.
+   */
+  private final Map<ByteString, Slot> activeByKey = new HashMap<>();
+
+  /** The slots that the next flush sends. */
   private List<Slot> gathered = new ArrayList<>();
+
   private long added;
+
+  /** The number of entries in the window. */
   private int openEntries;
+
   private long openBytes;
 
   /** The entries added since the last flush, including those that wait for their key. */
@@ -169,12 +183,12 @@ public final class BulkWriter<E extends BulkWriter.Entry> implements AutoCloseab
       slot.position = added++;
       openEntries++;
       openBytes += slot.bytes;
-      Slot holder = holders.putIfAbsent(slot.key, slot);
-      if (holder == null) {
+      Slot active = activeByKey.putIfAbsent(slot.key, slot);
+      if (active == null) {
         gathered.add(slot);
       } else {
-        holder.others = holder.others == null ? new ArrayDeque<>() : holder.others;
-        holder.others.add(slot);
+        active.others = active.others == null ? new ArrayDeque<>() : active.others;
+        active.others.add(slot);
       }
       newEntries++;
       newBytes += slot.bytes;
@@ -263,12 +277,12 @@ public final class BulkWriter<E extends BulkWriter.Entry> implements AutoCloseab
         batches.stop(); // under the lock, so that the listener learns the cause first
       }
       for (Slot slot : slots) {
-        leave(slot, failure);
+        leaveWindow(slot, failure);
         Slot successor = successorOrNull(slot, failure == null, stops);
         if (successor == null) {
-          holders.remove(slot.key);
+          activeByKey.remove(slot.key);
         } else {
-          holders.put(slot.key, successor);
+          activeByKey.put(slot.key, successor);
           next.add(successor);
         }
       }
@@ -280,17 +294,21 @@ public final class BulkWriter<E extends BulkWriter.Entry> implements AutoCloseab
     maybeEnd();
   }
 
-  /** Returns the key's entry to send next. An earlier one gets its turn if the last is refused. */
+  /**
+   * Returns the entry of the same key to send next, which is the last that waits. If the ended
+   * entry was written, the earlier ones that it supersedes count as written. If it was refused, an
+   * earlier one gets its turn.
+   */
   private @Nullable Slot successorOrNull(Slot ended, boolean isWritten, boolean stops) {
     Deque<Slot> others = ended.others;
     if (others == null) {
       return null;
     }
     while (isWritten && !others.isEmpty() && others.getFirst().position < ended.position) {
-      leave(others.removeFirst(), null);
+      leaveWindow(others.removeFirst(), null);
     }
     while (stops && !others.isEmpty()) {
-      leave(others.removeFirst(), batches.notSent());
+      leaveWindow(others.removeFirst(), batches.notSent());
     }
     Slot last = others.pollLast();
     if (last != null) {
@@ -299,7 +317,7 @@ public final class BulkWriter<E extends BulkWriter.Entry> implements AutoCloseab
     return last;
   }
 
-  private void leave(Slot slot, @Nullable CairnException failure) {
+  private void leaveWindow(Slot slot, @Nullable CairnException failure) {
     openEntries--;
     openBytes -= slot.bytes;
     if (failure == null) {

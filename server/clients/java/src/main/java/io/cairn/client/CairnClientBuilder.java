@@ -318,17 +318,17 @@ public final class CairnClientBuilder {
     }
     EmbeddedNode here = embedded;
     List<Endpoints.Endpoint> parsed = here == null ? Endpoints.parse(endpoints) : List.of();
-    ChannelCredentials shown = token == null ? credentials : token.apply(credentials);
-    parsed.forEach(endpoint -> TokenCredentials.checkAddress(shown, endpoint.toString()));
+    ChannelCredentials effectiveCredentials = token == null ? credentials : token.apply(credentials);
+    parsed.forEach(endpoint -> TokenCredentials.checkAddress(effectiveCredentials, endpoint.toString()));
     Network network = ownThread ? Network.withOwnThread() : Network.shared();
     network.setOfRelay(isOfRelay);
     try {
       List<Node> seeds =
           here == null
-              ? parsed.stream().map(endpoint -> node(endpoint, timer, network, shown)).toList()
+              ? parsed.stream().map(endpoint -> node(endpoint, timer, network, effectiveCredentials)).toList()
               : List.of(new Node(here, timer));
       seeds.forEach(Node::channel); // credentials that cannot be used are refused here
-      return new Nodes(seeds, address -> nodeOrNull(address, timer, network, shown), network);
+      return new Nodes(seeds, address -> nodeOrNull(address, timer, network, effectiveCredentials), network);
     } catch (RuntimeException | LinkageError refused) {
       network.close();
       throw refused;
@@ -336,17 +336,17 @@ public final class CairnClientBuilder {
   }
 
   private Node node(
-      Endpoints.Endpoint endpoint, Timer timer, Network network, ChannelCredentials shown) {
+      Endpoints.Endpoint endpoint, Timer timer, Network network, ChannelCredentials effectiveCredentials) {
     return new Node(
-        new NodeAddress(endpoint, spelt -> network.open(spelt, shown)),
+        new NodeAddress(endpoint, spelt -> network.open(spelt, effectiveCredentials)),
         onlyEndpoints && embedded == null,
         timer);
   }
 
   private @Nullable Node nodeOrNull(
-      String address, Timer timer, Network network, ChannelCredentials shown) {
+      String address, Timer timer, Network network, ChannelCredentials effectiveCredentials) {
     Endpoints.Endpoint endpoint = Endpoints.usableOrNull(address);
-    return endpoint == null ? null : node(endpoint, timer, network, shown);
+    return endpoint == null ? null : node(endpoint, timer, network, effectiveCredentials);
   }
 
   private static long newClientId() {

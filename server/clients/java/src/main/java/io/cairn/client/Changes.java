@@ -34,16 +34,24 @@ import org.jspecify.annotations.Nullable;
 public final class Changes implements Iterable<ChangeBatch>, AutoCloseable {
   private static final long LONGEST_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private final Semaphore news = new Semaphore(0);
+  /** Wakes the reading thread: {@link #streams} releases a permit on each event. */
+  private final Semaphore wakeUps = new Semaphore(0);
+
   private final ClientState client;
   private final WatchStreams streams;
+
+  /** Saves the watch's cursor in a key; null unless the options ask for that. */
   private final @Nullable KeptCursor kept;
 
-  /** The batch last returned to the reader. Kept until the reader asks for the next batch. */
+  /**
+   * The batch last returned. It counts as handled, so that its cursor may be saved, only when the
+   * reader asks for the next batch.
+   */
   private @Nullable ChangeBatch taken;
 
   private volatile boolean isClientClosed;
 
+  /** Ends this watch when the client is closed. */
   private final OpenResources.Resource resource =
       () -> {
         isClientClosed = true;
@@ -54,7 +62,7 @@ public final class Changes implements Iterable<ChangeBatch>, AutoCloseable {
   private Changes(ClientState client, WatchOptions options, @Nullable KeptCursor kept) {
     this.client = client;
     this.kept = kept;
-    streams = new WatchStreams(client, options, news::release);
+    streams = new WatchStreams(client, options, wakeUps::release);
   }
 
   /** Opens a watch. Returns when it has begun, so that no later change is missed. */
@@ -115,7 +123,7 @@ public final class Changes implements Iterable<ChangeBatch>, AutoCloseable {
     }
     long beganNanos = System.nanoTime();
     while (true) {
-      news.drainPermits(); // any event from now on releases a new permit
+      wakeUps.drainPermits(); // any event from now on releases a new permit
       ChangeBatch batch = streams.pollOrNull();
       long leftNanos = nanos - (System.nanoTime() - beganNanos);
       if (batch != null || leftNanos <= 0 || streams.isClosed()) {
@@ -141,7 +149,7 @@ public final class Changes implements Iterable<ChangeBatch>, AutoCloseable {
       throw CairnException.of(lost, null);
     }
     try {
-      var unusedNews = news.tryAcquire(nanos, TimeUnit.NANOSECONDS);
+      var unusedPermit = wakeUps.tryAcquire(nanos, TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw CairnException.of(

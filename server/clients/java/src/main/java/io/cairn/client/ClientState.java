@@ -15,8 +15,9 @@ import java.util.function.DoubleSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The shared state of a client: its {@link CallState}, plus its exceptions, its listener, and its
- * open locks, elections, watches and kept keys. Thread-safe.
+ * The state that all views and calls of one {@link CairnClient} share. To the routing and retry
+ * state of {@link CallState} it adds the public API's exceptions, the call listener, and the open
+ * locks, elections, watches and kept keys. Thread-safe.
  */
 final class ClientState extends CallState implements AutoCloseable {
   private final ClientOptions options;
@@ -24,6 +25,8 @@ final class ClientState extends CallState implements AutoCloseable {
   private final OpenResources openResources;
   private final Locks locks;
   private final AsyncCairnClient ownCalls;
+
+  /** Removes the hook that {@link #endBefore} has registered with an embedded node. */
   private volatile Runnable onClosed = () -> {};
 
   ClientState(
@@ -41,6 +44,7 @@ final class ClientState extends CallState implements AutoCloseable {
     ownCalls = AsyncCairnClient.ofOwnCalls(this);
   }
 
+  /** Makes a view of a shared state for the calls that a node forwards on behalf of one caller. */
   ClientState(ClientState shared, String principal, boolean isLastHop) {
     super(shared, principal, isLastHop);
     options = shared.options;
@@ -90,7 +94,10 @@ final class ClientState extends CallState implements AutoCloseable {
     return locks;
   }
 
-  /** Makes the calls of locks, kept keys and cursors. */
+  /**
+   * Returns the client for the calls of locks, kept keys and cursors. Its single-key calls ignore
+   * the limit of outstanding calls.
+   */
   AsyncCairnClient ownCalls() {
     return ownCalls;
   }

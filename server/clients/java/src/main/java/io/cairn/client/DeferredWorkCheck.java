@@ -107,7 +107,10 @@ final class DeferredWorkCheck {
         || value instanceof byte[];
   }
 
-  /** A closure counts only by its transaction: other closures are work for after the commit. */
+  /**
+   * Describes the deferred work that this object is; null if it is none. A closure counts only if
+   * it has captured a transaction, because other closures are meant to run after the commit.
+   */
   private static @Nullable String nameOrNull(Part part, boolean allowsLazy) {
     if (part.isCaptured) {
       return part.value instanceof Transaction ? "a function that uses the transaction" : null;
