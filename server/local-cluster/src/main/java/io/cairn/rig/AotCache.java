@@ -48,12 +48,12 @@ public record AotCache(Path archive, String id) {
     }
   }
 
-  private boolean isWhole(String noted) {
+  private boolean isWhole(String idFileText) {
     long bytes = archive.toFile().length();
-    return bytes > 0 && noted.equals(note(bytes));
+    return bytes > 0 && idFileText.equals(idFileTextFor(bytes));
   }
 
-  private String note(long bytes) {
+  private String idFileTextFor(long bytes) {
     return id + "\n" + bytes + "\n";
   }
 
@@ -82,7 +82,7 @@ public record AotCache(Path archive, String id) {
         Files.deleteIfExists(archive);
         // The training of a killed process may still run, so each has a folder of its own.
         long bytes = train(training, Files.createTempDirectory(folder, "run"));
-        idFile.write(UTF_8.encode(note(bytes)), 0);
+        idFile.write(UTF_8.encode(idFileTextFor(bytes)), 0);
       } finally {
         LocalNodes.delete(folder);
       }
@@ -90,11 +90,11 @@ public record AotCache(Path archive, String id) {
   }
 
   private boolean isDue(FileChannel idFile) throws IOException {
-    ByteBuffer content = ByteBuffer.allocate(note(Long.MAX_VALUE).getBytes(UTF_8).length);
+    ByteBuffer content = ByteBuffer.allocate(idFileTextFor(Long.MAX_VALUE).getBytes(UTF_8).length);
     idFile.read(content, 0);
-    String noted = UTF_8.decode(content.flip()).toString();
+    String idFileText = UTF_8.decode(content.flip()).toString();
     long ageMillis = System.currentTimeMillis() - beside(".id").toFile().lastModified();
-    return noted.equals(note(0)) ? ageMillis >= RETRY_AFTER.toMillis() : !isWhole(noted);
+    return idFileText.equals(idFileTextFor(0)) ? ageMillis >= RETRY_AFTER.toMillis() : !isWhole(idFileText);
   }
 
   /** Returns the size of the new cache, or 0 if there is none. */

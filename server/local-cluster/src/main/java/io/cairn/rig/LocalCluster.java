@@ -16,8 +16,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Nodes on this machine, each in a process of its own. One thread starts and adds them. Any thread
- * may ask them or close the cluster.
+ * A cluster on this machine, with each node in a process of its own, for {@code cairn demo}, tests
+ * and benchmarks. One thread starts and adds the nodes. Any thread may query them or close the
+ * cluster.
  */
 public final class LocalCluster implements AutoCloseable {
   private static final int START_ATTEMPTS = 3;
@@ -32,7 +33,7 @@ public final class LocalCluster implements AutoCloseable {
    * Creates a cluster without nodes.
    *
    * @param folder for the nodes' data and logs. The caller deletes it.
-   * @param pollMillis the pause between two questions while the cluster waits for something
+   * @param pollMillis the pause between two checks of a condition in {@link #await}
    */
   public LocalCluster(Program program, Path folder, long pollMillis) {
     this.program = program;

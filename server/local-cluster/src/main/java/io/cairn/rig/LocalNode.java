@@ -35,8 +35,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node on this machine. Each start is a new process with the same data and addresses. Any thread
- * may ask it or end it; one at a time may wait for what it prints.
+ * A node that runs as a child process on this machine, and can be started, paused, stopped and
+ * killed. Each start is a new process with the same data and addresses. Any thread may query or end
+ * the node, but only one at a time may wait for its output.
  */
 public final class LocalNode implements AutoCloseable {
   private static final Pattern CLIENT_ADDRESS = Pattern.compile("clients (\\S+:\\d+)");
@@ -54,7 +55,8 @@ public final class LocalNode implements AutoCloseable {
   private boolean paused;
 
   /**
-   * While the node is paused: a process that resumes it if this one ends, so that it can end too.
+   * While the node is paused: a shell that resumes the node if this JVM dies. A paused node could
+   * not notice that its parent is gone, and would never end.
    */
   private @Nullable Process guard;
 
@@ -276,7 +278,10 @@ public final class LocalNode implements AutoCloseable {
     }
   }
 
-  /** Sends a signal such as HUP; not on Windows. Small images have only the shell's own kill. */
+  /**
+   * Sends a signal such as HUP; not on Windows. It uses the shell's built-in {@code kill}, because
+   * small container images have no other.
+   */
   public void signal(String name) {
     Process kill =
         spawn(new ProcessBuilder("sh", "-c", "kill -s $0 $1", name, Long.toString(handle().pid())));
@@ -296,8 +301,8 @@ public final class LocalNode implements AutoCloseable {
   }
 
   /**
-   * Stops the node gracefully, and returns its exit code. On Windows, only one of {@link
-   * Program#java}.
+   * Stops the node gracefully, and returns its exit code. On Windows this works only for a node
+   * that was started with {@link Program#java}.
    */
   public int stop() {
     Process process = run().process();

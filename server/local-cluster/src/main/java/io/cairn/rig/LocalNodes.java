@@ -54,7 +54,7 @@ public final class LocalNodes {
     return nodes;
   }
 
-  /** Returns the settings of a single node whose environment has all others. */
+  /** Returns the settings of a single node that takes all other settings from its environment. */
   public static Map<String, String> single(int nodeId, Path data, String address) {
     return Map.of(
         "node-id",

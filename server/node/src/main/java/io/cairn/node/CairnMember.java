@@ -61,7 +61,7 @@ public final class CairnMember implements EmbeddedNode {
   /** All open clients of this member. May also contain clients that are already closed. */
   private final Set<CairnClient> clients = new HashSet<>(); // guarded by this
 
-  private final Set<Runnable> lastTasks = ConcurrentHashMap.newKeySet();
+  private final Set<Runnable> beforeCloseTasks = ConcurrentHashMap.newKeySet();
   private boolean closed; // guarded by this
 
   private CairnMember(CairnNode node) {
@@ -137,7 +137,7 @@ public final class CairnMember implements EmbeddedNode {
      * @throws NodeStartException if the member cannot start, with the reason
      */
     public CairnMember start() {
-      return inProgram(() -> {
+      return startOnOwnThread(() -> {
         LoadedConfig loaded =
             NodeConfigLoader.load(
                 defaults(), settings, withoutStarter(System.getenv()), configFile);
@@ -164,7 +164,7 @@ public final class CairnMember implements EmbeddedNode {
 
   /** Starts a standalone node that only this process can call. */
   static EmbeddedNode startAlone(Path dataDirectory) {
-    return inProgram(() -> {
+    return startOnOwnThread(() -> {
       Map<String, String> settings = Map.of("data-dir", dataDirectory.toString());
       LoadedConfig loaded = NodeConfigLoader.load(defaults(), settings, Map.of(), null);
       return new CairnMember(CairnNode.start(loaded.config(), false, DiskEngines::new));
@@ -172,11 +172,11 @@ public final class CairnMember implements EmbeddedNode {
   }
 
   /**
-   * Starts a node on a thread of its own, because libraries leave values in a thread that keep
-   * their classes loaded. It has Cairn's class loader instead of the caller's: the node's threads
-   * inherit it, and libraries look for their services in it.
+   * Starts a node on a short-lived thread, because libraries leave thread-local values behind,
+   * which would keep their classes loaded. That thread has Cairn's class loader instead of the
+   * caller's: the node's threads inherit it, and libraries look for their services in it.
    */
-  private static <T> T inProgram(Supplier<T> start) {
+  private static <T> T startOnOwnThread(Supplier<T> start) {
     FutureTask<T> task =
         new FutureTask<>(() -> {
           JvmRequirements.check();
@@ -243,8 +243,8 @@ public final class CairnMember implements EmbeddedNode {
 
   @Override
   public Runnable beforeClose(Runnable task) {
-    lastTasks.add(task);
-    return () -> lastTasks.remove(task);
+    beforeCloseTasks.add(task);
+    return () -> beforeCloseTasks.remove(task);
   }
 
   @Override
@@ -259,7 +259,7 @@ public final class CairnMember implements EmbeddedNode {
    */
   @Override
   public void close() {
-    lastTasks.forEach(Runnable::run);
+    beforeCloseTasks.forEach(Runnable::run);
     node.close();
     List<CairnClient> open;
     synchronized (this) {

@@ -49,7 +49,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A running node. Owns all of its parts; any thread may call it.
+ * A running node. It opens its parts in order (security, data directory, cluster metadata, shards,
+ * periodic tasks and services), and closes them again. Any thread may call it.
  *
  * <p>After a failure that it cannot repair, the node stops serving by itself: {@link
  * #awaitTermination} returns and {@link #failureOrNull} reports the reason. It never ends the
@@ -85,10 +86,15 @@ public final class CairnNode implements AutoCloseable {
   private final Admission admission;
   private final NodeMetrics metrics;
   private final CountDownLatch terminated = new CountDownLatch(1);
+
+  /** The actions that close the parts which have been opened so far. */
   private final OpenParts parts;
+
   private final NodeServices services;
 
+  /** The node's parts, for services and status reports; null until the shards are open. */
   private volatile @Nullable NodeView view;
+
   private @Nullable MetricsServer metricsServer;
 
   private CairnNode(NodeConfig config, boolean opensPort) {
@@ -316,7 +322,10 @@ public final class CairnNode implements AutoCloseable {
         this::givesUpClosing);
   }
 
-  /** Giving up loses nothing, because all acknowledged writes are in the logs. */
+  /**
+   * Fails the node, and returns true, if its disk keeps it from closing. Giving up loses nothing,
+   * because all acknowledged writes are in the logs.
+   */
   private boolean givesUpClosing(long overdueMillis) {
     NodeView opened = view;
     boolean givesUp = opened != null && opened.upkeep().disk().preventsStop(overdueMillis);

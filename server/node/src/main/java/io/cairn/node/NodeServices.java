@@ -45,6 +45,10 @@ import org.slf4j.LoggerFactory;
 final class NodeServices {
   private static final Logger LOG = LoggerFactory.getLogger(NodeServices.class);
   private static final long LAST_ANSWERS_MILLIS = 500;
+
+  /**
+   * While the node is idle, the timer that detects JVM pauses runs only once in this many periods.
+   */
   private static final int PAUSE_PERIODS_AT_REST = 80;
 
   /** The services that the rest of the start needs. */
@@ -92,7 +96,7 @@ final class NodeServices {
                 cluster::clientAddressOrNull,
                 shards.damage()::othersServe));
     SlowCalls slowCalls = security.access().slowCalls();
-    parts.add(watch(slowCalls.pauses(), shards.rest())::close);
+    parts.add(startPauseDetector(slowCalls.pauses(), shards.rest())::close);
     Commits commits = new Commits(callContext, pool, config, cluster.commitLinks(), slowCalls);
     parts.add(commits::close);
     Forwarder.Self self =
@@ -117,6 +121,8 @@ final class NodeServices {
     parts.add(service::close);
     upkeep.startScrub();
     parts.add(upkeep::stopScrub);
+    // While this process runs but is listed as failed, the forwarder looks ahead for detours to the
+    // nodes that only others can reach.
     shards.onTick(() -> {
       NodeMetadata own = shards.table().metadata().nodes().get(self.nodeId());
       forwarder.onUnreached(
@@ -158,7 +164,7 @@ final class NodeServices {
   }
 
   /** Starts the timer by which pauses of the process are found. No other work may delay it. */
-  private NodeThread watch(JvmPauses pauses, IdleTimers idleTimers) {
+  private NodeThread startPauseDetector(JvmPauses pauses, IdleTimers idleTimers) {
     NodeThread thread = new NodeThread("cairn-pauses", failStop);
     idleTimers.every(
         thread,

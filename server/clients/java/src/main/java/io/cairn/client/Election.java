@@ -37,9 +37,14 @@ public final class Election implements AutoCloseable {
   private final byte[] key;
   private final String candidate;
   private final Duration ttl;
+
+  /** The user's function, which runs while this candidate leads. */
   private final Consumer<Lock> leads;
+
   private final Candidate thread = new Candidate();
   private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
+
+  /** The lock of the current term; null while this candidate does not lead. */
   private volatile @Nullable Lock lock; // written under the lock of ended
   private volatile boolean closed;
 
@@ -146,7 +151,10 @@ public final class Election implements AutoCloseable {
     }
   }
 
-  /** Does nothing if that term is over, because the interrupt would hit the next. */
+  /**
+   * Interrupts the function after its lock was lost. Does nothing if that term is already over,
+   * because the interrupt would hit the next term.
+   */
   private void interruptTerm(Lock won) {
     synchronized (ended) {
       if (won.equals(lock) && !closed) {
@@ -215,7 +223,10 @@ public final class Election implements AutoCloseable {
     }
   }
 
-  /** The future completes when the function has returned; at once if the function is the caller. */
+  /**
+   * Ends the candidacy. The future completes when the candidate's thread has finished, or at once
+   * if that thread is the caller.
+   */
   private CompletableFuture<?> withdraw() {
     closed = true;
     thread.interrupt();

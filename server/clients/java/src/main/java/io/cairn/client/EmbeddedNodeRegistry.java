@@ -25,7 +25,10 @@ final class EmbeddedNodeRegistry {
 
   private EmbeddedNodeRegistry() {}
 
-  /** A node that stores share. Each has its own client, whose locks and watches end with it. */
+  /**
+   * A node that several stores share. Each store has its own client, so its locks and watches end
+   * when the store is closed.
+   */
   static final class Shared {
 
     private final Path directory;

@@ -12,8 +12,10 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the cursor of a watch in a key of the store, as base64. At most one put is in progress at a
- * time, and at most one starts per second.
+ * Saves the cursor of a watch in a key of the store, as base64, so that a later watch can resume
+ * there ({@link WatchOptions#cursorIn}). The watch reports each batch that the program has handled,
+ * and this class writes the newest cursor in the background. At most one put is in progress at a
+ * time, and at most one starts per second. Thread-safe.
  */
 final class KeptCursor {
   private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -31,8 +33,11 @@ final class KeptCursor {
 
   // Guarded by this
   private byte[] cursor = {};
-  private boolean isNew;
-  private long putNanos;
+
+  /** True if changes were handled since the last put began, or that put has failed. */
+  private boolean isDirty;
+
+  private long lastPutNanos;
   private CompletableFuture<?> put = CompletableFuture.completedFuture(null);
 
   private KeptCursor(ClientState state, WatchOptions options, byte[] key) {
@@ -49,8 +54,8 @@ final class KeptCursor {
   }
 
   /**
-   * Adds the cursor's key to the message about an unusable cursor. While that key exists, no watch
-   * takes a snapshot.
+   * Extends the message about an unusable cursor with the advice to delete the cursor's key. While
+   * that key exists, every watch tries to resume from it instead of taking a snapshot.
    */
   static FailureStatus withAdvice(FailureStatus failure, WatchOptions options) {
     byte[] key = options.cursorKeyOrNull();
@@ -94,31 +99,31 @@ final class KeptCursor {
   synchronized void onHandled(ChangeBatch batch) {
     cursor = batch.cursor();
     // A watch of all keys also sees the writes of its own cursor, which must not count as new.
-    isNew |= batch.changes().stream().anyMatch(change -> !Arrays.equals(change.key(), key));
-    long sinceNanos = state.timer().nanoTime() - putNanos;
-    if (put.isDone() && sinceNanos >= (isNew ? PAUSE_NANOS : QUIET_PAUSE_NANOS)) {
+    isDirty |= batch.changes().stream().anyMatch(change -> !Arrays.equals(change.key(), key));
+    long sinceNanos = state.timer().nanoTime() - lastPutNanos;
+    if (put.isDone() && sinceNanos >= (isDirty ? PAUSE_NANOS : QUIET_PAUSE_NANOS)) {
       var _ = put(); // it does not fail
     }
   }
 
   private synchronized CompletableFuture<?> put() {
-    isNew = false;
-    putNanos = state.timer().nanoTime();
+    isDirty = false;
+    lastPutNanos = state.timer().nanoTime();
     put = client.put(key, Base64.getEncoder().encode(cursor)).handle(this::onPut);
     return put;
   }
 
   private synchronized boolean onPut(@Nullable Long version, @Nullable Throwable failure) {
-    isNew |= failure != null; // then the next batch tries again
+    isDirty |= failure != null; // then the next batch tries again
     return true;
   }
 
   /** Stores the newest cursor if needed. The future completes when that has succeeded or failed. */
   synchronized CompletableFuture<?> end() {
-    return state.openResources().finishBeforeEnd(put.thenCompose(earlier -> endOf()));
+    return state.openResources().finishBeforeEnd(put.thenCompose(earlier -> putIfDirty()));
   }
 
-  private synchronized CompletableFuture<?> endOf() {
-    return isNew ? put() : CompletableFuture.completedFuture(null);
+  private synchronized CompletableFuture<?> putIfDirty() {
+    return isDirty ? put() : CompletableFuture.completedFuture(null);
   }
 }

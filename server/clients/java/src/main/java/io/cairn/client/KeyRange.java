@@ -43,7 +43,8 @@ public final class KeyRange {
   }
 
   /**
-   * All keys that start with these bytes; every key if the prefix is empty. A clear refuses that.
+   * All keys that start with these bytes; every key if the prefix is empty. A clear refuses an
+   * empty prefix.
    */
   public static KeyRange prefix(byte[] prefix) {
     return new KeyRange(
@@ -60,7 +61,10 @@ public final class KeyRange {
         && (end.length == 0 || Arrays.compareUnsigned(key, end) < 0);
   }
 
-  /** Returns the keys up to and including one of them. Nodes refuse an end longer than a key. */
+  /**
+   * Returns the part of this range up to and including {@code last}. The exclusive end is normally
+   * {@code last} plus a zero byte, but nodes refuse an end that is longer than {@code maxKeyBytes}.
+   */
   KeyRange through(byte[] last, int maxKeyBytes) {
     return between(
         start(),
@@ -89,7 +93,7 @@ public final class KeyRange {
    * Returns this range for a clear. A prefix or bound that happens to be empty must not delete all
    * keys, and on the wire it looks like {@link #all}.
    */
-  @SuppressWarnings("ReferenceEquality") // an equal range is the slip
+  @SuppressWarnings("ReferenceEquality") // tells all() from a range that is equal by accident
   KeyRange forClear() {
     if (this != ALL && equals(ALL)) {
       throw new IllegalArgumentException(

@@ -33,20 +33,27 @@ import org.jspecify.annotations.Nullable;
  * <p>Waiters get the lock in the order in which they came. Thread-safe. Not reentrant.
  */
 public final class Lock implements AutoCloseable {
-  /** The timer cannot cancel a task, so none may keep a closed lock in memory for longer. */
+  /**
+   * The longest delay of a timer task. The timer cannot cancel tasks, so a longer wait is divided
+   * into several, or it would keep a closed lock in memory.
+   */
   private static final long LONGEST_TICK_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private static final long RELEASE_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   private final ClientState state;
   private final byte[] key;
+
+  /** The value of the lock's key, which identifies this holder. */
   private final byte[] owner;
+
   private final Duration ttl;
   private final long token;
   private final Thread taker = Thread.currentThread();
 
   /**
-   * The time at which the lock was taken, minus the time for which the client held it just before.
+   * When the client's streak began. A streak is the time for which a client has held a lock back to
+   * back, and {@link Locks} limits it so that others get a turn.
    */
   private final long streakSinceNanos;
 
@@ -73,7 +80,10 @@ public final class Lock implements AutoCloseable {
   private volatile long heldUntilNanos;
 
   private volatile boolean isLost;
+
+  /** Completes when this holder has removed itself from the {@link LockQueue}. */
   private volatile CompletableFuture<?> queueLeft = OpenResources.DONE;
+
   private final AtomicBoolean closed = new AtomicBoolean();
   private final CompletableFuture<Boolean> released = new CompletableFuture<>();
 
@@ -100,10 +110,11 @@ public final class Lock implements AutoCloseable {
     this.token = token;
     streakSinceNanos = state.timer().nanoTime() - streakNanos;
     continuesStreak = streakNanos > 0;
-    heldUntilNanos = sentNanos + heldNanos();
+    heldUntilNanos = sentNanos + validityNanos();
   }
 
-  private long heldNanos() {
+  /** Returns how long the lock counts as held after a put was sent. See {@link #isHeld}. */
+  private long validityNanos() {
     return ttl.toNanos() / 8 * 7;
   }
 
@@ -115,8 +126,8 @@ public final class Lock implements AutoCloseable {
   void begin() {
     state.openResources().add(resource);
     state.locks().onTaken(this);
-    renewAt(heldUntilNanos - heldNanos() + ttl.toNanos() / 3);
-    watchTime();
+    renewAt(heldUntilNanos - validityNanos() + ttl.toNanos() / 3);
+    checkExpiry();
   }
 
   /** Makes {@link #close} also wait until the holder has left the queue. */
@@ -166,7 +177,10 @@ public final class Lock implements AutoCloseable {
     return listener;
   }
 
-  /** Tells the holder. The future completes when the holder's callbacks have returned. */
+  /**
+   * Marks the lock as lost, unless it is closed, and notifies the holder. The future completes when
+   * the holder's callbacks have returned.
+   */
   private CompletableFuture<?> lose() {
     List<CompletableFuture<?>> told = new ArrayList<>();
     synchronized (listeners) {
@@ -183,12 +197,12 @@ public final class Lock implements AutoCloseable {
 
   // Renewal
 
-  private void watchTime() {
+  private void checkExpiry() {
     long leftNanos = heldUntilNanos - state.timer().nanoTime();
     if (leftNanos <= 0) {
       var _ = lose(); // nobody waits for the callbacks
     } else if (!closed.get() && !isLost) {
-      state.timer().schedule(this::watchTime, Math.min(leftNanos, LONGEST_TICK_NANOS));
+      state.timer().schedule(this::checkExpiry, Math.min(leftNanos, LONGEST_TICK_NANOS));
     }
   }
 
@@ -197,7 +211,10 @@ public final class Lock implements AutoCloseable {
     state.timer().schedule(() -> maybeRenew(dueNanos), nanos);
   }
 
-  /** Continues while the client is being closed, because the holder may need time to stop. */
+  /**
+   * Renews the lock if that is due. Renewals continue while the client is being closed, because the
+   * holder may need time to stop.
+   */
   private void maybeRenew(long dueNanos) {
     long sentNanos = state.timer().nanoTime();
     if (closed.get() || sentNanos - heldUntilNanos >= 0) {
@@ -222,7 +239,7 @@ public final class Lock implements AutoCloseable {
     if (written == null) {
       renewAt(nowNanos + ttl.toNanos() / 10);
     } else if (written.done() && nowNanos - heldUntilNanos < 0) {
-      heldUntilNanos = sentNanos + heldNanos();
+      heldUntilNanos = sentNanos + validityNanos();
       renewAt(sentNanos + ttl.toNanos() / 3);
     } else {
       var _ = lose(); // nobody waits for the callbacks

@@ -36,10 +36,12 @@ final class LockQueue {
   /** The value that was last seen; null if the key did not exist. */
   private volatile @Nullable VersionedValue seen;
 
-  /** True once this waiter may have been in the queue. */
+  /** True once a write that added this waiter has succeeded, or had an unknown outcome. */
   private volatile boolean hasJoined;
 
   private volatile boolean isLeaving;
+
+  /** The last join or renewal. Leaving waits for it, so that it cannot add this waiter again. */
   private volatile CompletableFuture<?> joining = OpenResources.DONE;
 
   /**
@@ -91,7 +93,8 @@ final class LockQueue {
   }
 
   /**
-   * @param front true for a waiter that was taken for dead: it has waited longer than the others
+   * @param front true for a waiter that others have removed because it seemed dead. It rejoins at
+   *     the front, because it has waited longer than they have.
    */
   private CompletableFuture<Boolean> joinAt(boolean front) {
     VersionedValue before = seen;

@@ -14,9 +14,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One thread's wait for a {@link Lock}. The lock goes to the caller that creates its key. Waiters
- * take turns by a {@link LockQueue}: the first asks as soon as the lock is free, and the others
- * only if it stays free.
+ * One thread's wait for a {@link Lock}. The lock goes to the caller that creates its key with a
+ * conditional put. Waiters take turns by a {@link LockQueue}: the first sends its put as soon as
+ * the lock is free, and the others only if it stays free. Until its turn, a waiter reads the lock
+ * and the queue, and watches both for changes.
+ *
+ * <p>A client that ignores the queue may take the lock again and again. A waiter that is <i>passed
+ * over</i> in this way <i>insists</i>: it sends puts without a pause, and asks the node to hold
+ * each put until the lock is released.
  *
  * <p>However the wait ends, it leaves no key behind. A put whose answer nobody waits for is undone
  * in the background.
@@ -52,20 +57,31 @@ final class LockWait implements OpenResources.Resource {
   private final @Nullable String candidate;
   private final Duration ttl;
   private final WriteOption expires;
-  private final boolean isLimited;
+  private final boolean hasWaitLimit;
   private final long waitNanos;
   private final long beganNanos = System.nanoTime();
+
+  /** For how long this client has just held the lock back to back. See {@link Locks}. */
   private final long streakNanos;
+
   private final LockQueue queue;
-  private final Semaphore news = new Semaphore(0);
+
+  /** Wakes the waiting thread after an answer, an event of the watch, or a stop. */
+  private final Semaphore wakeUps = new Semaphore(0);
+
   private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
   private volatile boolean isStopped;
 
   // Used only by the waiting thread
   private final List<CompletableFuture<?>> cleanups = new ArrayList<>();
   private @Nullable WatchStreams watch;
+
+  /** True once the watch has begun, so that it misses no release. */
   private boolean isWatched;
+
+  /** True if the lock was free when it was last seen. */
   private boolean isFree;
+
   private boolean isPassedOver;
   private long freeSinceNanos;
 
@@ -73,7 +89,11 @@ final class LockWait implements OpenResources.Resource {
   private byte @Nullable [] predecessor;
 
   private long insistUntilNanos = beganNanos;
-  private long inTimeNanos = beganNanos;
+
+  /** When the wait last made normal progress. Limits how long {@link #onLate} tries again. */
+  private long lastProgressNanos = beganNanos;
+
+  /** The retryable failure of the last call; null once a node has answered. */
   private @Nullable CairnException lastFailure;
 
   /**
@@ -91,7 +111,7 @@ final class LockWait implements OpenResources.Resource {
     this.candidate = candidate;
     this.ttl = ttl;
     expires = WriteOption.expireAfter(ttl);
-    isLimited = wait != null;
+    hasWaitLimit = wait != null;
     waitNanos = wait == null ? Long.MAX_VALUE : Changes.nanosOf(wait);
     streakNanos = state.locks().streakNanos(key, state.timer().nanoTime());
     queue = new LockQueue(state.ownCalls(), key, HexFormat.of().toHexDigits(RANDOM.nextLong()));
@@ -100,7 +120,7 @@ final class LockWait implements OpenResources.Resource {
   /** Returns null if somebody else has the lock when the wait is over. */
   @Nullable Lock acquireOrNull() {
     state.callbacks().requireMayBlock();
-    if (!isLimited && state.locks().isHeldByThisThread(key)) {
+    if (!hasWaitLimit && state.locks().isHeldByThisThread(key)) {
       throw new IllegalStateException(
           "This thread already holds the lock, so it would wait for itself: locks are not"
               + " reentrant.");
@@ -129,13 +149,13 @@ final class LockWait implements OpenResources.Resource {
           return lock;
         }
       } catch (CairnException failure) {
-        boolean passes = failure.reason().isRetryable();
-        lastFailure = passes ? failure : null;
-        if (!passes || !isLimited || leftNanos() <= 0) {
+        boolean isRetryable = failure.reason().isRetryable();
+        lastFailure = isRetryable ? failure : null;
+        if (!isRetryable || !hasWaitLimit || leftNanos() <= 0) {
           throw failure;
         }
         isFree = false;
-        awaitNews(Math.min(leftNanos(), PAUSE_NANOS));
+        awaitWakeUp(Math.min(leftNanos(), PAUSE_NANOS));
       }
     }
   }
@@ -148,7 +168,7 @@ final class LockWait implements OpenResources.Resource {
     return insistUntilNanos - System.nanoTime() > 0 || (isFree && untilMyTurnNanos() <= 0);
   }
 
-  /** Only while the lock is free. */
+  /** Returns how long to leave the free lock to others. Valid only while the lock is free. */
   private long untilMyTurnNanos() {
     long nanos = Math.min(queue.ahead().size(), MAX_UNUSED_TURNS) * TURN_NANOS;
     nanos += Locks.isGapDue(streakNanos) ? Locks.GAP_NANOS : 0;
@@ -187,7 +207,10 @@ final class LockWait implements OpenResources.Resource {
     return null;
   }
 
-  /** The time to live counts from the request, so the wait may take only a small part of it. */
+  /**
+   * Returns how long the node should hold the put until the lock is released. The client counts the
+   * lock's time to live from the request, so this wait may take only a small part of it.
+   */
   private int millisAtNode() {
     if (!isPassedOver || isFree) {
       return 0;
@@ -196,7 +219,9 @@ final class LockWait implements OpenResources.Resource {
     return (int) Math.min(AT_NODE_MILLIS, Math.min(leftMillis, ttl.toMillis() / 8));
   }
 
-  /** Releases the lock if the put has taken it, or still does. */
+  /**
+   * Waits in the background for the end of a put, and releases the lock if it may have taken it.
+   */
   private CompletableFuture<?> undo(CompletableFuture<Written> put, byte[] owner) {
     cleanups.removeIf(CompletableFuture::isDone);
     return state
@@ -221,7 +246,7 @@ final class LockWait implements OpenResources.Resource {
    */
   private void onHeld(@Nullable VersionedValue found) {
     isFree = false;
-    inTimeNanos = System.nanoTime();
+    lastProgressNanos = System.nanoTime();
     byte[] owner = found == null ? null : requireLock(found).value();
     if (predecessor != null && !Arrays.equals(predecessor, owner)) {
       isPassedOver = true;
@@ -239,10 +264,13 @@ final class LockWait implements OpenResources.Resource {
     return value;
   }
 
-  /** The answer took so long, perhaps over a failover, that the lock is already lost. */
+  /**
+   * Handles a put whose answer took so long, perhaps over a failover, that the lock is already
+   * lost. Waits for its release, and throws if such answers have used up the client's deadline.
+   */
   private void onLate(CompletableFuture<?> release) {
     answerOf(release);
-    if (System.nanoTime() - inTimeNanos > state.options().deadline().toNanos()) {
+    if (System.nanoTime() - lastProgressNanos > state.options().deadline().toNanos()) {
       throw CairnException.of(
           Failure.DEADLINE_EXCEEDED,
           "The lock expires before a node confirms it: give a time to live of more than "
@@ -278,7 +306,7 @@ final class LockWait implements OpenResources.Resource {
               : Math.max(PAUSE_NANOS, TimeUnit.MILLISECONDS.toNanos(found.ttlMillis()));
       awaitChange(Math.min(nanos, leftNanos()));
     }
-    inTimeNanos = System.nanoTime();
+    lastProgressNanos = System.nanoTime();
   }
 
   private void onFree() {
@@ -293,12 +321,12 @@ final class LockWait implements OpenResources.Resource {
     long nanos = Math.min(longestNanos, isWatched ? WATCHED_PAUSE_NANOS : PAUSE_NANOS);
     long sinceNanos = System.nanoTime();
     for (long rest = nanos; rest > 0; rest = nanos - (System.nanoTime() - sinceNanos)) {
-      news.drainPermits(); // any event from now on releases a new permit
+      wakeUps.drainPermits(); // any event from now on releases a new permit
       requireNotStopped();
       if (hasChanged()) {
         return;
       }
-      awaitNews(rest);
+      awaitWakeUp(rest);
     }
   }
 
@@ -327,7 +355,7 @@ final class LockWait implements OpenResources.Resource {
 
   private WatchStreams openWatch() {
     WatchStreams opened =
-        new WatchStreams(state, WatchOptions.key(key, queue.key()).keysOnly(), news::release);
+        new WatchStreams(state, WatchOptions.key(key, queue.key()).keysOnly(), wakeUps::release);
     watch = opened;
     opened.start();
     return opened;
@@ -349,7 +377,7 @@ final class LockWait implements OpenResources.Resource {
 
   /** Waits for the end of a call, which continues if this method gives up. */
   private <T extends @Nullable Object> T answerOf(CompletableFuture<T> call) {
-    var _ = call.whenComplete((result, failure) -> news.release()); // reported below
+    var _ = call.whenComplete((result, failure) -> wakeUps.release()); // reported below
     long nanos = Math.max(leftNanos(), ANSWER_NANOS);
     long sinceNanos = System.nanoTime();
     while (!call.isDone()) {
@@ -360,7 +388,7 @@ final class LockWait implements OpenResources.Resource {
             : CairnException.of(
                 Failure.DEADLINE_EXCEEDED, "No node answered within the wait for the lock.");
       }
-      awaitNews(rest);
+      awaitWakeUp(rest);
     }
     try {
       T result = call.join();
@@ -373,9 +401,9 @@ final class LockWait implements OpenResources.Resource {
     }
   }
 
-  private void awaitNews(long nanos) {
+  private void awaitWakeUp(long nanos) {
     try {
-      var unusedNews = news.tryAcquire(nanos, TimeUnit.NANOSECONDS);
+      var _ = wakeUps.tryAcquire(nanos, TimeUnit.NANOSECONDS);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     }
@@ -414,7 +442,7 @@ final class LockWait implements OpenResources.Resource {
   @Override
   public CompletableFuture<?> stop() {
     isStopped = true;
-    news.release();
+    wakeUps.release();
     return ended;
   }
 }

@@ -18,7 +18,10 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The keys, values or entries of a {@link PrefixMap}. */
+/**
+ * The base class of the key, value and entry views of a {@link PrefixMap}. The views hold no data:
+ * an iteration reads from the cluster, and a removal deletes from it.
+ */
 abstract class MapView<T> extends AbstractCollection<T> {
 
   /**
@@ -37,7 +40,10 @@ abstract class MapView<T> extends AbstractCollection<T> {
 
   abstract Iterator<Element<T>> elements();
 
-  /** Returns an object that is equal for all copies of an element; null for a foreign object. */
+  /**
+   * Returns an element's encoded form, by which decoded copies can be compared even if their class
+   * has no {@code equals}. Returns null for an object that the codec cannot encode.
+   */
   abstract @Nullable Object formOrNull(@Nullable Object element);
 
   @Override
@@ -151,7 +157,10 @@ abstract class MapView<T> extends AbstractCollection<T> {
     return removeIf(isIn(others).negate());
   }
 
-  /** Elements are decoded copies, so without an {@code equals} no collection would contain them. */
+  /**
+   * Returns a test for membership in {@code others}. It also compares encoded forms, because
+   * elements are decoded copies, which no collection contains if their class has no {@code equals}.
+   */
   private Predicate<T> isIn(Collection<?> others) {
     Set<@Nullable Object> forms = new HashSet<>();
     others.forEach(other -> forms.add(formOrNull(other)));

@@ -16,9 +16,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the entries of a {@link Mirror} current, on a thread of its own. A copy is published when
- * its watch has passed a {@link WatchBarrier}, and each further barrier renews its age. After any
- * failure, a new copy is loaded.
+ * Keeps the entries of a {@link Mirror} current, on a thread of its own. It loads a copy of the
+ * keys with a watch that begins with a snapshot, and then applies the watch's changes to that copy.
+ * After any failure, a new copy is loaded.
+ *
+ * <p>About once a second, the feed reads the leaders' high watermarks (a {@link WatchBarrier}).
+ * When the watch has passed them, the copy has everything that was committed before that read. The
+ * first barrier that a copy passes publishes it to the mirror's readers, and each further one
+ * renews its age.
  */
 final class MirrorFeed {
 
@@ -45,7 +50,10 @@ final class MirrorFeed {
   private final WatchOptions options;
   private final String name;
   private final long maxBytes;
+
+  /** Completes with true when the first copy is published, or with false if it cannot be loaded. */
   private final CompletableFuture<Boolean> loaded = new CompletableFuture<>();
+
   private final FutureTask<Boolean> task = new FutureTask<>(this::run, true);
   private final OpenResources.Resource resource =
       () -> {
@@ -54,7 +62,10 @@ final class MirrorFeed {
       };
 
   private volatile MirrorEntries published = new MirrorEntries();
+
+  /** When the last barrier that the published copy has passed began. */
   private volatile long currentAtNanos;
+
   private volatile @Nullable RuntimeException failure;
 
   /** A failure that no reload can mend, such as too many entries; null once a load succeeds. */
@@ -137,7 +148,7 @@ final class MirrorFeed {
     if (!isOutage && !FeedCursors.isLost(reason)) {
       stoppedBy = failed;
     }
-    note(failed);
+    recordFailure(failed);
     if (!loaded.isDone() && (reason != Failure.FEED_TRIMMED || failures >= FIRST_LOAD_RETRIES)) {
       loaded.complete(false);
       close();
@@ -153,7 +164,7 @@ final class MirrorFeed {
     }
   }
 
-  private void note(RuntimeException failed) {
+  private void recordFailure(RuntimeException failed) {
     if (failure == null && loaded.isDone() && !task.isCancelled()) {
       LOG.warn(
           "{} may be stale, and keeps trying to catch up. Cause: {}", name, failed.getMessage());
@@ -183,7 +194,10 @@ final class MirrorFeed {
     private long nextBarrierNanos = client.timer().nanoTime();
     private long reconnectNanos = nextBarrierNanos + BEHIND_NANOS;
 
-    /** True if a batch came after the barrier began. An older cursor may be of a replaced disk. */
+    /**
+     * True if a batch has arrived since the barrier began. An older cursor must not be compared
+     * with the barrier, because it may come from a disk that was replaced meanwhile.
+     */
     private boolean hasHeard;
 
     /** Returns only when the mirror is closed. */
@@ -230,7 +244,7 @@ final class MirrorFeed {
         if (!loaded.isDone()) {
           throw noLeader;
         }
-        note(noLeader); // the other shards still deliver their changes
+        recordFailure(noLeader); // the other shards still deliver their changes
         barrier = null;
         return;
       }

@@ -33,7 +33,10 @@ import org.jspecify.annotations.Nullable;
 final class MultiGet<R> extends CompletableFuture<R> {
 
   private final ClientState client;
+
+  /** True if only leaders may answer, as for a STRONG read. */
   private final boolean toLeaders;
+
   private final List<byte[]> keys;
   private final Function<Route, MultiGetRequest.Builder> request;
   private final Function<MultiGetResponse, R> result;
@@ -105,7 +108,10 @@ final class MultiGet<R> extends CompletableFuture<R> {
     completeExceptionally(CairnException.of(status, null));
   }
 
-  /** Each node sees only its part, so the limit would otherwise depend on where the leaders are. */
+  /**
+   * True if there are more keys than one request may have. The client checks this because each node
+   * sees only its part, so the limit would otherwise depend on where the leaders are.
+   */
   private boolean hasTooMany(ShardMap map) {
     int limit = map.limits().getMaxKeysPerRequest();
     return limit > 0 && keys.size() > limit;

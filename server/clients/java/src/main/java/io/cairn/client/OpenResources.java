@@ -10,8 +10,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * The open locks, elections, watches and kept keys of a client. They end before the client
- * disconnects, in two steps: the user's code stops, and then their last writes are sent.
+ * The open locks, elections, watches and {@code KeptKey}s of a client. When the client is closed,
+ * it ends them before it disconnects, in two steps. First the user's code is told to stop. Then
+ * each resource sends its last writes, such as the release of a lock or the cursor of a watch.
  * Thread-safe.
  */
 final class OpenResources {
@@ -20,7 +21,7 @@ final class OpenResources {
 
   static final CompletableFuture<?> DONE = CompletableFuture.completedFuture(null);
 
-  /** The two steps. Neither may block. */
+  /** Something that must end before its client does. Neither step may block. */
   interface Resource {
     /** Tells the user's code to stop. The future completes when it has. */
     CompletableFuture<?> stop();
@@ -76,8 +77,8 @@ final class OpenResources {
   }
 
   /**
-   * Ends all. Only the first call waits, because a later one may come from the code that the first
-   * waits for. The future completes when all have ended.
+   * Ends all resources. Only the first call waits, because a later call may come from the user's
+   * code that the first is waiting for. The future completes when all resources have ended.
    */
   CompletableFuture<?> end() {
     List<Resource> all;
@@ -109,7 +110,7 @@ final class OpenResources {
     try {
       Uninterruptibles.getUninterruptibly(future, nanos, TimeUnit.NANOSECONDS);
     } catch (ExecutionException | TimeoutException givenUp) {
-      // Locks and kept keys expire, and a watch repeats its last changes.
+      // Giving up is safe: locks and kept keys expire, and a watch repeats its last changes.
     }
   }
 }

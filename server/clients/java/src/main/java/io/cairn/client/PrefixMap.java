@@ -23,12 +23,18 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A map view of the keys with a prefix. {@link DistributedKVStore#map} documents its behaviour. */
+/**
+ * A map view of the keys with a prefix. {@link DistributedKVStore#map} documents its behaviour.
+ *
+ * <p>The map holds no data, and all its calls are STRONG. A <i>stored</i> key is the prefix
+ * followed by the encoded key. Methods that depend on the old value, such as {@code put} and {@code
+ * merge}, run as a transaction on that one key (see {@link #update}).
+ */
 final class PrefixMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K, V> {
 
   private final CairnClient client;
   private final byte[] prefix;
-  private final ScanOptions all;
+  private final ScanOptions allKeys;
   private final Codec<K> keys;
   private final Codec<V> values;
   private final WriteOption[] options;
@@ -42,7 +48,7 @@ final class PrefixMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K
     WriteOptions.ofStrong(options);
     this.client = client;
     this.prefix = prefix;
-    this.all = ScanOptions.in(KeyRange.prefix(prefix)).at(STRONG);
+    this.allKeys = ScanOptions.in(KeyRange.prefix(prefix)).at(STRONG);
     this.keys = requireNonNull(keys);
     this.values = requireNonNull(values);
     this.options =
@@ -88,7 +94,10 @@ final class PrefixMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K
     }
   }
 
-  /** Equal values need not have equal bytes, and a value need not be equal to its own copy. */
+  /**
+   * True if two values are equal as objects or as bytes. Both tests are needed: equal values may
+   * have different encodings, and a value without {@code equals} differs from its own copy.
+   */
   private boolean matches(@Nullable V found, Object expected) {
     if (Objects.deepEquals(found, expected)) {
       return true;
@@ -97,7 +106,10 @@ final class PrefixMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K
     return form != null && form.equals(encodedOrNull(values, expected));
   }
 
-  /** Ignores an earlier interrupt, as other maps do, so that a cancelled task can clean up. */
+  /**
+   * Runs a call with the thread's interrupt flag cleared, and restores the flag afterwards. Other
+   * maps ignore an earlier interrupt too, which lets a cancelled task clean up.
+   */
   static <T extends @Nullable Object> T call(Supplier<T> call) {
     boolean interrupted = Thread.interrupted();
     try {
@@ -134,12 +146,12 @@ final class PrefixMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K
     if (keys instanceof DoubleKeys doubles) {
       doubles.requireNoOldKeys(); // one key may be stored twice
     }
-    return call(() -> count(all));
+    return call(() -> count(allKeys));
   }
 
   @Override
   public boolean isEmpty() {
-    return call(() -> count(all.limit(1))) == 0;
+    return call(() -> count(allKeys.limit(1))) == 0;
   }
 
   private int count(ScanOptions range) {
@@ -197,7 +209,7 @@ final class PrefixMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K
   @Override
   public void clear() {
     call(() -> {
-      client.clear(all.range(), STRONG);
+      client.clear(allKeys.range(), STRONG);
       return true;
     });
   }
@@ -241,7 +253,7 @@ final class PrefixMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K
   @Override
   public @Nullable V computeIfAbsent(K key, Function<? super K, ? extends @Nullable V> function) {
     requireNonNull(function);
-    V found = get(key); // needs no turn
+    V found = get(key); // a plain read does not queue behind other threads
     return found != null
         ? found
         : update(
@@ -301,6 +313,10 @@ final class PrefixMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K
     }
   }
 
+  /**
+   * Reads a key, and writes what {@code decide} returns, in one transaction. The client's threads
+   * take turns on the key, and {@code decide} runs again after a conflict.
+   */
   private @Nullable V update(byte[] stored, Function<@Nullable V, Outcome<V>> decide) {
     Outcome<V> outcome = call(() -> client.transactOn(stored, work(stored, decide)));
     if (outcome.writes) {
@@ -343,6 +359,10 @@ final class PrefixMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K
     return entryView;
   }
 
+  /**
+   * Returns the action of an iterator's {@code remove()}. If this thread has written the key since
+   * the iterator returned it, the key is deleted whatever its value is (see {@link OwnWrites}).
+   */
   BooleanSupplier removalByIterator(MapView.Element<?> element) {
     BooleanSupplier isRewritten = ownWrites.watch(element.key());
     return () ->
@@ -361,7 +381,7 @@ final class PrefixMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K
     @Override
     Iterator<Element<K>> elements() {
       return Iterators.transform(
-          Pages.ofKeys(client, all),
+          Pages.ofKeys(client, allKeys),
           stored ->
               new Element<>(
                   stored, () -> keyOf(stored), () -> deleteIf(stored, Condition.present())));
@@ -441,7 +461,7 @@ final class PrefixMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K
   }
 
   private Iterator<StoredEntry> entries() {
-    return Iterators.transform(Pages.ofEntries(client, all), StoredEntry::new);
+    return Iterators.transform(Pages.ofEntries(client, allKeys), StoredEntry::new);
   }
 
   /** The bytes of an entry. A removal compares them, because the decoded value may be mutable. */

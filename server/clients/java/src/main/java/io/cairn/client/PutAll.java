@@ -35,11 +35,11 @@ final class PutAll<T> {
   private final long ttlMillis;
   private final BulkWriter<Put> writer;
 
-  // Of the thread that reads
+  // Used by the thread that reads the entries
   private long entriesRead;
-  private @Nullable Throwable ofIterator;
+  private @Nullable Throwable iteratorFailure;
 
-  // Guarded by this
+  // Guarded by this. A failure is identified by the position of its entry.
   private final Map<Long, CairnException> failures = new LinkedHashMap<>(); // the oldest first
   private final Multimap<ByteBuffer, Long> failuresByKey = ArrayListMultimap.create();
   private @Nullable CairnException stopCause;
@@ -132,7 +132,10 @@ final class PutAll<T> {
     throw (X) thrown;
   }
 
-  /** Begins to write the entries. Only a call that exceeds half a window needs a thread. */
+  /**
+   * Begins to write the entries, and does not wait for the end. The calling thread reads up to half
+   * of the writer's window, so only a larger call needs another thread.
+   */
   CompletableFuture<@Nullable Void> start() {
     CompletableFuture<@Nullable Void> result =
         new CompletableFuture<>() {
@@ -198,7 +201,11 @@ final class PutAll<T> {
     return false;
   }
 
-  /** Returns false if a failure ends the call, because no entry that was read has replaced it. */
+  /**
+   * Waits until the writer has room. After a failure it also waits for all entries in flight,
+   * because one of them may replace the failed entry. Returns false if a failure remains, which
+   * ends the call.
+   */
   private boolean awaitRoom() throws InterruptedException {
     writer.awaitRoom();
     if (ending != null) {
@@ -221,7 +228,7 @@ final class PutAll<T> {
         noteFailure(entriesRead++, new byte[0], notText);
       }
     } catch (Throwable thrown) {
-      ofIterator = thrown;
+      iteratorFailure = thrown;
     }
     return null;
   }
@@ -255,11 +262,11 @@ final class PutAll<T> {
   private synchronized @Nullable Throwable failureOrNull() {
     CairnException cause = ending;
     if (cause == null) {
-      return ofIterator;
+      return iteratorFailure;
     }
     PutAllException failure = new PutAllException(cause, entriesRead, failures);
-    if (ofIterator != null) {
-      failure.addSuppressed(ofIterator);
+    if (iteratorFailure != null) {
+      failure.addSuppressed(iteratorFailure);
     }
     return failure;
   }

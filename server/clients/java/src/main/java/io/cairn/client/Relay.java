@@ -55,9 +55,12 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Internal: the client with which a node passes requests on; programs must not use it. It takes
- * requests that the node has checked, and returns the answers as they came. Only reading a scan and
- * {@link #hold} block. Thread-safe.
+ * Internal: the client with which a node forwards requests to the nodes that can serve them;
+ * programs must not use it. It gives the node the routing and retries of the Java client, but works
+ * on protobuf messages: it takes requests that the node has validated, and returns the answers as
+ * they came. A parameter {@code nanos} is the time that the call may take.
+ *
+ * <p>Only reading a scan and {@link #hold} block. Thread-safe.
  */
 public final class Relay implements AutoCloseable {
   /** The unread bytes that one stream may hold. gRPC would raise that to 8 MiB for each. */
@@ -72,7 +75,7 @@ public final class Relay implements AutoCloseable {
   private final ReadAhead.Budget unreadChanges;
 
   /**
-   * The node limits the calls under way, by their bytes.
+   * Creates a relay with no limit on outstanding calls, because the node limits them by their bytes.
    *
    * @param unreadBytes counts the events that watches have received and not yet passed on
    * @param mostUnreadBytes returns the present limit of that count
@@ -94,8 +97,10 @@ public final class Relay implements AutoCloseable {
   }
 
   /**
-   * Returns a view whose calls other nodes judge by the permissions of this caller; empty for the
-   * node.
+   * Returns a view of this relay whose calls the receiving nodes authorise with the permissions of
+   * the original caller.
+   *
+   * @param principal the original caller; empty if the node calls on its own behalf
    */
   public Relay onBehalfOf(String principal) {
     return principal.isEmpty()
@@ -180,8 +185,9 @@ public final class Relay implements AutoCloseable {
   }
 
   /**
-   * The answer to a retry lacks what an earlier attempt found. The caller knows of no retry, and
-   * would conclude that the key did not exist. So the call fails instead.
+   * Wraps a write that must return the key's previous value. The answer to a retry lacks the value
+   * that an earlier attempt found. The caller does not know that the relay has retried, and would
+   * conclude that the key did not exist, so the call fails instead.
    */
   @SuppressWarnings("FutureReturnValueIgnored") // the callbacks handle both endings
   private static <A> CompletableFuture<A> withFound(
@@ -313,9 +319,11 @@ public final class Relay implements AutoCloseable {
   }
 
   /**
-   * Begins a call of {@code Moments/Hold}. The callbacks run on any thread, and must not wait.
+   * Begins a call of {@code Moments/Hold}, which asks a leader to keep its part of a snapshot read
+   * unchanged. The callbacks run on any thread, and must not wait.
    *
-   * @param version the metadata in which the node leads. Waits for the map, if that is older.
+   * @param version a version of the metadata in which that node leads. If the shard map is older,
+   *     this method waits for a refresh.
    * @throws CairnException if the node is not known
    */
   public RelayedHold hold(

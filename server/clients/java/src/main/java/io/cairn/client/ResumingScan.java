@@ -52,9 +52,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
 
+  /** Limits the retries of a part of a snapshot read whose node has not answered yet. */
   private static final int PART_RETRIES = 5;
 
-  private static final Cleaner FORGOTTEN = Cleaner.create();
+  private static final Cleaner CLEANER = Cleaner.create();
 
   private final ClientState client;
   private final ScanRpc<Q, A, T> rpc;
@@ -63,7 +64,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
   private final Consumer<A> onHeader;
 
   private final Current<Q, A, T> current = new Current<>();
-  private final Cleaner.Cleanable ending;
+  private final Cleaner.Cleanable cleanup;
 
   /** The part of the range that earlier nodes have not covered. */
   private KeyRange range;
@@ -71,6 +72,8 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
   private @Nullable T next;
   private @Nullable T last;
   private long returned;
+
+  /** For each key range that was read, the log position at which its shard served it. */
   private final List<Span> read = new ArrayList<>();
 
   /**
@@ -103,12 +106,12 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     ConsistencyLevel asked = options.oneMoment() ? ConsistencyLevel.STRONG : options.level();
     this.level = asked == null ? client.options().defaultLevel() : asked;
     this.retries = new ScanRetries(client, isStrong());
-    this.ending = FORGOTTEN.register(this, current::closeAll);
+    this.cleanup = CLEANER.register(this, current::closeAll);
   }
 
   /**
-   * Holds the open stream. The stream must not refer to the scan: gRPC refers to the stream, so the
-   * scan could then never be garbage collected.
+   * Holds the open stream and snapshot, for the cleaner. The stream must not refer to the scan:
+   * gRPC refers to the stream, so the scan could then never be garbage collected.
    */
   private static final class Current<Q, A, T> {
     private @Nullable ScanStream<Q, A, T> stream;
@@ -185,8 +188,8 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
   }
 
   /**
-   * Returns how far the scan has seen its keys. A part that was resumed has the bound of its last
-   * stream.
+   * Returns the log positions at which the scan has read its keys, so that a transaction can check
+   * for later changes. A part that was resumed has the position of its last stream.
    */
   Frontier read() {
     return read.stream()
@@ -414,8 +417,8 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     open.rest = rpc.rest().apply(message);
     open.items = rpc.items().apply(message);
     open.taken = 0;
-    // Each new stream has a header, and may have signs of life. If those counted as progress, a
-    // scan could begin again for ever.
+    // Only items count as progress. Every new stream sends a header, and may send empty keep-alive
+    // chunks. If those counted, a scan whose streams keep breaking would never give up.
     if (!open.items.isEmpty()) {
       retries.onProgress();
     } else if (open.hasAnswered && header.getEpoch() == 0 && open.rest == null) {
@@ -453,16 +456,16 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     if (client.isClosed()) {
       throw fail(Failures.closedMeanwhile(), cause);
     }
-    boolean mayPass =
+    boolean isTemporary =
         failure.failure().isRetryable()
             || failure.failure() == Failure.OTHER_CLUSTER
             || (failure.failure() == Failure.MOMENT_LOST && !hasSnapshot);
-    if (mayPass && !mayAskAgain) {
+    if (isTemporary && !mayAskAgain) {
       throw fail(FailureStatus.snapshotLost(failure.message()), cause);
     }
-    if (!retries.awaitNext(node, failure, mayPass)) {
+    if (!retries.awaitNext(node, failure, isTemporary)) {
       FailureStatus told = retries.withStory(failure);
-      throw fail(mayPass && hasSnapshot ? FailureStatus.snapshotLost(told.message()) : told, cause);
+      throw fail(isTemporary && hasSnapshot ? FailureStatus.snapshotLost(told.message()) : told, cause);
     }
   }
 
@@ -485,6 +488,6 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
   public void close() {
     finished = true;
     next = null;
-    ending.clean();
+    cleanup.clean();
   }
 }

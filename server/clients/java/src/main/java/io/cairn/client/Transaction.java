@@ -44,10 +44,13 @@ public final class Transaction {
   /** The current values of the keys that the function read in its previous run. */
   private final NavigableMap<byte[], Found> known;
 
-  /** Held for a whole scan, because the commit checks a key from its first scan on. */
+  /**
+   * Lets only one scan run at a time, because the commit checks each key for changes since the
+   * first scan that saw it.
+   */
   private final Object scanTurn = new Object();
 
-  // Guarded by this, which is never held while a node is asked
+  // Guarded by this, which is never held during a call to a node
   private final NavigableMap<byte[], Found> read = new TreeMap<>(Arrays::compareUnsigned);
   private final NavigableMap<byte[], Pending> writes = new TreeMap<>(Arrays::compareUnsigned);
   private final List<KeyRange> cleared = new ArrayList<>();
@@ -55,6 +58,8 @@ public final class Transaction {
   private final ScannedRanges scanned = new ScannedRanges();
   private boolean ended;
   private boolean isUsedLate;
+
+  /** The gets and scans in progress. None may be left when the function returns. */
   private int unfinishedReads;
 
   /**

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs functions as transactions, with optimistic concurrency control. Reads go to the store while
  * the function runs. When it returns, one request checks the reads and applies the writes. Nothing
- * is locked meanwhile.
+ * is locked meanwhile. If a check fails, the function runs again, until the client's deadline.
  */
 final class Transactions {
   /**
@@ -79,7 +79,7 @@ final class Transactions {
       } finally {
         transaction.end();
       }
-      TxnResult ended = endOrNull(transaction, returned);
+      TxnResult ended = commitOrNull(transaction, returned);
       if (ended == null || ended.done()) {
         if (ended != null && returned) {
           onCommit.accept(transaction, ended);
@@ -91,8 +91,8 @@ final class Transactions {
             Failure.LOCK_LOST,
             "The lock that guards the transaction is lost, so nothing was written.");
       }
-      // Every other run follows at once, and saves its reads by taking the values from the answer.
-      // After a pause those values would be out of date, and the run would be lost from its start.
+      // Retries alternate. One follows at once, and reuses the values that the failed commit has
+      // returned. The next pauses first, and reads again, because those values would be stale.
       boolean pauses = conflicts % 2 == 1;
       known = pauses ? new TreeMap<>(Arrays::compareUnsigned) : transaction.learned(ended);
       pause(pauses ? pauseNanos(conflicts / 2, runNanos) : 0, conflicts, beganNanos, transaction);
@@ -114,7 +114,7 @@ final class Transactions {
   }
 
   /** Sends the request that checks the reads and applies the writes; null if none is needed. */
-  private @Nullable TxnResult endOrNull(Transaction transaction, boolean withWrites) {
+  private @Nullable TxnResult commitOrNull(Transaction transaction, boolean withWrites) {
     return transaction.needsNoCheck(withWrites)
         ? null
         : client.txn(transaction.request(withWrites));

@@ -197,6 +197,7 @@ public final class Txn {
     return request.build();
   }
 
+  /** Creates the write id and the size check for one sending of this transaction. */
   Write write(ClientState client) {
     return new Write(client, hasEmptyKey ? 0 : Math.max(1, longestKey), longestValue);
   }

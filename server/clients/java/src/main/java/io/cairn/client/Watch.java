@@ -23,11 +23,14 @@ public final class Watch implements AutoCloseable {
   private final ClientState client;
   private final WatchStreams streams;
   private final Consumer<ChangeBatch> listener;
-  private final @Nullable KeptCursor kept;
+
+  /** Null unless the watch saves its cursor in a key. */
+  private final @Nullable KeptCursor keptCursor;
+
   private final CompletableFuture<Watch> begun;
 
   /** Completes when the listener has returned for the last time. */
-  private final CompletableFuture<Boolean> quiet = new CompletableFuture<>();
+  private final CompletableFuture<Boolean> listenerDone = new CompletableFuture<>();
 
   /** Completes when the cursor is saved too. Unlike {@link #ended}, it has no user's callbacks. */
   private final CompletableFuture<Boolean> saved = new CompletableFuture<>();
@@ -39,25 +42,26 @@ public final class Watch implements AutoCloseable {
    * Counts the notifications that are not handled yet. The thread that raises it from 0 starts the
    * task that calls the listener.
    */
-  private final AtomicInteger news = new AtomicInteger();
+  private final AtomicInteger pendingWakeUps = new AtomicInteger();
 
+  /** True once the user has called {@link #ended()}, and so will learn of a failure there. */
   private volatile boolean isEndAwaited;
 
   /** The thread that is calling the listener, or the callbacks of {@link #begun}. */
-  private volatile @Nullable Thread reporter;
+  private volatile @Nullable Thread listenerThread;
 
   private final OpenResources.Resource resource =
       new OpenResources.Resource() {
         @Override
         public CompletableFuture<?> stop() {
           streams.close();
-          return isReporter() ? OpenResources.DONE : quiet;
+          return isListenerThread() ? OpenResources.DONE : listenerDone;
         }
 
         @Override
         public void leave() {
-          if (kept != null) {
-            var _ = kept.end(); // the client waits for it
+          if (keptCursor != null) {
+            var _ = keptCursor.end(); // the client waits for it
           }
         }
       };
@@ -66,11 +70,11 @@ public final class Watch implements AutoCloseable {
       ClientState client,
       WatchOptions options,
       Consumer<ChangeBatch> listener,
-      @Nullable KeptCursor kept,
+      @Nullable KeptCursor keptCursor,
       CompletableFuture<Watch> begun) {
     this.client = client;
     this.listener = listener;
-    this.kept = kept;
+    this.keptCursor = keptCursor;
     this.begun = begun;
     streams = new WatchStreams(client, options, this::onNews);
     if (!options.copies() && options.cursorOrNull() == null) {
@@ -85,11 +89,11 @@ public final class Watch implements AutoCloseable {
   static CompletableFuture<Watch> begin(
       ClientState client, WatchOptions options, Consumer<ChangeBatch> listener) {
     Objects.requireNonNull(listener, "listener");
-    KeptCursor kept = KeptCursor.ofOrNull(client, options);
+    KeptCursor keptCursor = KeptCursor.ofOrNull(client, options);
     CompletableFuture<Watch> begun = new CompletableFuture<>();
     var _ = // its failure is passed on
-        (kept == null ? CompletableFuture.completedFuture(options) : kept.read())
-            .thenAccept(whole -> new Watch(client, whole, listener, kept, begun).start())
+        (keptCursor == null ? CompletableFuture.completedFuture(options) : keptCursor.read())
+            .thenAccept(whole -> new Watch(client, whole, listener, keptCursor, begun).start())
             .whenComplete((started, failure) -> {
               if (failure != null) {
                 begun.completeExceptionally(failure.getCause());
@@ -114,7 +118,7 @@ public final class Watch implements AutoCloseable {
   }
 
   private void onNews() {
-    if (news.getAndIncrement() == 0) {
+    if (pendingWakeUps.getAndIncrement() == 0) {
       client.callbacks().execute(this::run);
     }
   }
@@ -122,8 +126,8 @@ public final class Watch implements AutoCloseable {
   private void run() {
     int seen;
     do {
-      seen = news.get();
-      reporter = Thread.currentThread();
+      seen = pendingWakeUps.get();
+      listenerThread = Thread.currentThread();
       try {
         report();
       } catch (Throwable failure) {
@@ -134,12 +138,12 @@ public final class Watch implements AutoCloseable {
         end(null);
         return;
       }
-      reporter = null;
-    } while (news.addAndGet(-seen) != 0);
+      listenerThread = null;
+    } while (pendingWakeUps.addAndGet(-seen) != 0);
   }
 
-  private boolean isReporter() {
-    return Thread.currentThread().equals(reporter);
+  private boolean isListenerThread() {
+    return Thread.currentThread().equals(listenerThread);
   }
 
   private void report() {
@@ -151,8 +155,8 @@ public final class Watch implements AutoCloseable {
         }
         return;
       }
-      if (kept != null) {
-        kept.begin(streams.cursor()).join();
+      if (keptCursor != null) {
+        keptCursor.begin(streams.cursor()).join();
       }
       begun.complete(this);
     }
@@ -161,8 +165,8 @@ public final class Watch implements AutoCloseable {
     }
     for (ChangeBatch batch = streams.pollOrNull(); batch != null; batch = streams.pollOrNull()) {
       listener.accept(batch);
-      if (kept != null) {
-        kept.onHandled(batch);
+      if (keptCursor != null) {
+        keptCursor.onHandled(batch);
       }
       if (!batch.isCopying()) {
         copied.complete(null);
@@ -172,13 +176,13 @@ public final class Watch implements AutoCloseable {
 
   private void end(@Nullable Throwable failure) {
     streams.close();
-    quiet.complete(true);
-    if (kept != null) {
-      OpenResources.await(kept.end(), client.options().deadline().toNanos());
+    listenerDone.complete(true);
+    if (keptCursor != null) {
+      OpenResources.await(keptCursor.end(), client.options().deadline().toNanos());
     }
     client.openResources().remove(resource);
     saved.complete(true);
-    reporter = null;
+    listenerThread = null;
     Throwable cause = failure == null ? CairnException.closedMeanwhile() : failure;
     copied.completeExceptionally(cause);
     boolean byUser =
@@ -223,7 +227,7 @@ public final class Watch implements AutoCloseable {
   @Override
   public void close() {
     streams.close();
-    if (kept != null && !isReporter()) {
+    if (keptCursor != null && !isListenerThread()) {
       client.awaitIfMayBlock(saved, OpenResources.TIMEOUT_NANOS);
     }
   }

@@ -23,7 +23,10 @@ public final class WatchOptions {
   private final WatchRequest request;
 
   private final byte @Nullable [] cursor;
+
+  /** True if the watch begins with a snapshot ({@link #snapshotFirst}). */
   private final boolean copies;
+
   private final @Nullable ConsistencyLevel level;
   private final byte @Nullable [] cursorKey;
   private final boolean hidesRenewals;

@@ -15,7 +15,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the nodes for a watch, and remembers which have failed and since when. Not thread-safe.
+ * Chooses the node that serves each shard of a watch, for {@link WatchStreams}. It remembers at
+ * which nodes the watch has failed, and skips them. When no candidate is left, the watch pauses and
+ * then tries all nodes again. It fails for good if no node has the changes after its cursor, or if
+ * a failure is not retryable. Not thread-safe.
  */
 final class WatchRoute {
   private final ClientState client;
@@ -24,18 +27,25 @@ final class WatchRoute {
   /** The nodes that failed recently. Cleared when all keys are served, or a pause begins. */
   private final Set<Node> avoided = new HashSet<>();
 
-  /** By shard, the nodes that cannot continue the watch, although others may. */
+  /**
+   * By shard, the nodes whose logs no longer reach back to the cursor, although those of others
+   * may.
+   */
   private final Map<Integer, Set<Node>> unable = new TreeMap<>();
 
+  /** Null while every watched key is served by a node. */
   private @Nullable FailureStatus lastFailure;
+
+  /** Since when some keys have had no node. Valid only while there is a {@link #lastFailure}. */
   private long lostSinceNanos;
+
   private int pauses;
-  private long retryNanos;
+  private long pausedUntilNanos;
 
   WatchRoute(ClientState client, WatchOptions options) {
     this.client = client;
     this.options = options;
-    retryNanos = client.timer().nanoTime();
+    pausedUntilNanos = client.timer().nanoTime();
   }
 
   /**
@@ -51,7 +61,7 @@ final class WatchRoute {
             .flatMap(List::stream)
             .map(client::wayTo)
             .filter(Node::forwards)
-            .toList(); // of all replicas, because a node that nobody asks for is no longer probed
+            .toList(); // visits all replicas, because Detours stops probing an unused node
     return detours.isEmpty() ? null : detours.getFirst();
   }
 
@@ -182,11 +192,11 @@ final class WatchRoute {
             pauses++,
             lastFailure == null ? 0 : lastFailure.retryDelay().toNanos(),
             client.random());
-    retryNanos = client.timer().nanoTime() + nanos;
+    pausedUntilNanos = client.timer().nanoTime() + nanos;
     return nanos;
   }
 
   boolean isPaused() {
-    return client.timer().nanoTime() - retryNanos < 0;
+    return client.timer().nanoTime() - pausedUntilNanos < 0;
   }
 }

@@ -37,7 +37,9 @@ import org.jspecify.annotations.Nullable;
  * the gRPC calls. If a stream breaks, another node continues after the last message that the reader
  * has taken.
  *
- * <p>No method blocks. The reader polls after {@code onNews} has run. Thread-safe.
+ * <p>The <i>reader</i> is the user of this class, such as a {@link Watch} or a {@link Relay}. gRPC's
+ * threads only queue events and run {@code onNews}. The reader then polls, which handles the events
+ * and opens missing streams. No method blocks. Thread-safe.
  */
 final class WatchStreams implements AutoCloseable {
 
@@ -77,7 +79,12 @@ final class WatchStreams implements AutoCloseable {
   private final WatchOptions options;
   private final Renewals renewals = new Renewals();
   private final Runnable onNews;
+
+  /**
+   * Limits the unread changes of all watches that a node forwards; null for a client's own watch.
+   */
   private final ReadAhead.@Nullable Budget budget;
+
   private final Queue<Event> events = new ConcurrentLinkedQueue<>();
 
   // Guarded by this
@@ -92,9 +99,9 @@ final class WatchStreams implements AutoCloseable {
   private final Deque<Event> early = new ArrayDeque<>();
 
   /** True if the map was fetched since a stream last ended. */
-  private boolean hasLearned;
+  private boolean hasFetchedMap;
 
-  private boolean learning;
+  private boolean isFetchingMap;
   private boolean closed;
   private @Nullable CairnException failed;
 
@@ -123,7 +130,9 @@ final class WatchStreams implements AutoCloseable {
     private final WatchPlan.Stream<Node> planned;
     private final Node node;
 
-    /** The node, or its sibling that carries this call. */
+    /**
+     * The node itself, or the sibling whose connection carries this call ({@link Node#forWatch}).
+     */
     private final Node carrier;
 
     private final ConnectionLiveness pulse;
@@ -235,7 +244,7 @@ final class WatchStreams implements AutoCloseable {
         plan = resumed;
       }
     }
-    watchForSilence();
+    checkStreams();
     onNews.run();
   }
 
@@ -429,22 +438,24 @@ final class WatchStreams implements AutoCloseable {
       plan.onEnd(stream.planned); // the next stream sends the newest token
     } else {
       Set<Integer> shards = map.heirsOf(stream.planned.shards());
-      FailureStatus cause = stream.planned.namedShards().isEmpty() ? failure : ofNamed(failure);
+      FailureStatus cause = stream.planned.namedShards().isEmpty() ? failure : causeOfNamedShards(failure);
       if (!route.onEnd(stream.node, shards, map.namedOrNull(failure, shards), cause)) {
         throw fail(failure);
       }
       plan.onEnd(stream.planned);
     }
     followPlan();
-    hasLearned = false;
+    hasFetchedMap = false;
     client.cluster().refresh();
   }
 
   /**
-   * A node finds no watched key in the named shards if it or the client has a stale map. It gives
-   * the same reason for a limit, which it then names, and for a range that ends before its start.
+   * Interprets the failure of a stream that asked for specific shards. INVALID_RANGE then usually
+   * means that the node found no watched key in them, because its map or the client's is stale, so
+   * it becomes retryable. It stays final if the node names an exceeded limit, or if the user's
+   * ranges are all empty or one is reversed.
    */
-  private FailureStatus ofNamed(FailureStatus failure) {
+  private FailureStatus causeOfNamedShards(FailureStatus failure) {
     boolean findsNoKeys =
         failure.failure() == Failure.INVALID_RANGE
             && !failure.metadata().containsKey("limit")
@@ -460,14 +471,14 @@ final class WatchStreams implements AutoCloseable {
   }
 
   private void maybeOpen() {
-    if (closed || learning || !plan.lacksStreams()) {
+    if (closed || isFetchingMap || !plan.lacksStreams()) {
       return;
     }
     if (client.isClosed()) {
       throw fail(Failures.closedMeanwhile());
     }
     ShardMap map = client.cluster().mapOrNull();
-    if (map == null || (!hasLearned && map.keyChanges() < plan.cursor().keyChanges())) {
+    if (map == null || (!hasFetchedMap && map.keyChanges() < plan.cursor().keyChanges())) {
       learn();
     } else if (!route.isPaused()) {
       FailureStatus tooLarge = Oversize.refusalOrNull(options.request(), client.cluster());
@@ -504,7 +515,7 @@ final class WatchStreams implements AutoCloseable {
   }
 
   private void learn() {
-    learning = true;
+    isFetchingMap = true;
     client
         .cluster()
         .learn(client.options().deadline().toNanos(), map -> onLearned(null), this::onLearned);
@@ -512,8 +523,8 @@ final class WatchStreams implements AutoCloseable {
 
   private void onLearned(@Nullable FailureStatus failure) {
     synchronized (this) {
-      learning = false;
-      hasLearned = true;
+      isFetchingMap = false;
+      hasFetchedMap = true;
       if (failure != null) {
         route.onFailure(failure, client.options().deadline().toNanos());
       }
@@ -536,7 +547,7 @@ final class WatchStreams implements AutoCloseable {
    * Ends the streams whose nodes have sent nothing for too long or cannot serve, and a detour that
    * is no longer needed. Runs on the timer, because the reader may be blocked.
    */
-  private void watchForSilence() {
+  private void checkStreams() {
     boolean anyEnded = false;
     synchronized (this) {
       if (closed) {
@@ -560,6 +571,6 @@ final class WatchStreams implements AutoCloseable {
     if (anyEnded) {
       onNews.run();
     }
-    client.timer().schedule(this::watchForSilence, HEARTBEAT_NANOS);
+    client.timer().schedule(this::checkStreams, HEARTBEAT_NANOS);
   }
 }

@@ -5,9 +5,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The paced loop: sends operations from one thread when they are due. Their answers arrive on other
- * threads. The number of operations in flight is limited, and an operation beyond the limit waits.
- * Runs once.
+ * A load generator that sends operations from one thread, at the times that a {@link Schedule}
+ * sets. Their answers arrive on other threads. The number of operations in flight is limited, and
+ * an operation beyond the limit waits. An instance runs once.
  */
 public final class PacedLoop {
   /** Sends the operations, on the loop's thread. */
@@ -25,7 +25,7 @@ public final class PacedLoop {
   private static final long FOREVER_NANOS = Long.MAX_VALUE / 2;
 
   private final Schedule schedule;
-  private final int inFlight;
+  private final int maxInFlight;
   private final LoopClock clock;
   private final AtomicInteger underWay = new AtomicInteger();
   private final CountDownLatch finished = new CountDownLatch(1);
@@ -35,9 +35,9 @@ public final class PacedLoop {
 
   private volatile boolean stopped;
 
-  public PacedLoop(Schedule schedule, int inFlight, LoopClock clock) {
+  public PacedLoop(Schedule schedule, int maxInFlight, LoopClock clock) {
     this.schedule = schedule;
-    this.inFlight = inFlight;
+    this.maxInFlight = maxInFlight;
     this.clock = clock;
   }
 
@@ -130,7 +130,7 @@ public final class PacedLoop {
   }
 
   private boolean hasRoom(Sender sender) {
-    return underWay.get() < inFlight && sender.isReady();
+    return underWay.get() < maxInFlight && sender.isReady();
   }
 
   /** Waits until this time; false if the run is stopped first. */

@@ -29,7 +29,7 @@ public final class Timeline {
   // Guarded by this. Times count from the start.
   private final List<Counts> seconds = new ArrayList<>();
   private final Latencies latencies = new Latencies();
-  private long windowNanos = Long.MAX_VALUE;
+  private long measuredNanos = Long.MAX_VALUE;
   private long lastAnswerNanos;
   private long failed;
   private @Nullable Throwable firstFailure;
@@ -42,7 +42,7 @@ public final class Timeline {
   public synchronized void onAnswer(long nowNanos, long latencyNanos) {
     latencies.record(latencyNanos);
     long nanos = nowNanos - startNanos;
-    if (nanos < windowNanos) {
+    if (nanos < measuredNanos) {
       Counts second = countsAt(nanos);
       second.answered++;
       second.longestStopNanos = Math.max(second.longestStopNanos, nanos - lastAnswerNanos);
@@ -68,12 +68,12 @@ public final class Timeline {
 
   /** Sets the end of the measured time, which may lie in the future. */
   public synchronized void end(long endNanos) {
-    windowNanos = endNanos - startNanos;
+    measuredNanos = endNanos - startNanos;
   }
 
   /** Returns the measured time. The {@link #end} must be set. */
   public synchronized long nanos() {
-    return windowNanos;
+    return measuredNanos;
   }
 
   /** Returns the second with this index, from 0. */
@@ -84,7 +84,7 @@ public final class Timeline {
 
   /** Returns the successes of each whole second. The {@link #end} must be set. */
   public synchronized List<Long> answersBySecond() {
-    return IntStream.range(0, Math.toIntExact(TimeUnit.NANOSECONDS.toSeconds(windowNanos)))
+    return IntStream.range(0, Math.toIntExact(TimeUnit.NANOSECONDS.toSeconds(measuredNanos)))
         .mapToObj(index -> second(index).answered())
         .toList();
   }
@@ -96,7 +96,7 @@ public final class Timeline {
 
   /** Returns the mean rate of successes. The {@link #end} must be set. */
   public synchronized double perSecond() {
-    return answered() * 1e9 / windowNanos;
+    return answered() * 1e9 / measuredNanos;
   }
 
   public synchronized long longestStopNanos() {

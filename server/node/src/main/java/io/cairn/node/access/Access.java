@@ -61,9 +61,17 @@ public final class Access {
   private final Sampler sampler = new Sampler();
   private final boolean hasSecurePeers;
   private final boolean requiresCertificate;
+
+  /** By node id, the origins of the requests that other nodes bring to the peer port. */
   private final Map<Integer, CallOrigin> peers = new ConcurrentHashMap<>();
+
+  /** The open streaming calls, which are checked again when the access file changes. */
   private final Set<GuardedStream<?, ?>> streams = ConcurrentHashMap.newKeySet();
 
+  /**
+   * True while a node without an access file refuses clients, because it does not know yet whether
+   * its cluster is secured ({@code OpenNodeCheck}).
+   */
   private volatile boolean isHeldBack;
 
   /**
@@ -157,7 +165,8 @@ public final class Access {
       return guarded.guard(Principals.start(origin.principal(), guarded, headers, service));
     }
     if (GuardedCall.name(call).equals(KvGrpc.getPipelineMethod().getFullMethodName())) {
-      // Ending this stream would leave the outcome of its writes unknown. It refuses operations.
+      // This stream checks each operation itself, and is never ended for lack of permission,
+      // because that would leave the outcome of its writes unknown.
       return Contexts.interceptCall(
           Context.current().withValue(CallOrigin.CURRENT, origin), call, headers, service);
     }

@@ -29,13 +29,17 @@ final class AccessFile {
   private static final Pattern HASH = Pattern.compile(Tokens.HASH + "[0-9a-f]{64}");
 
   /**
-   * A list that YAML reads as one text: a block of lines, or an item with no space after its dash.
+   * Matches a value that was meant as a list, but that YAML reads as one string: a block of lines,
+   * or an item with no space after its dash.
    */
   private static final Pattern LIKE_A_LIST = Pattern.compile("[,;\\s]|^[\\p{Pd}\u2022]");
 
   private static final Pattern INVISIBLE = Pattern.compile("\\R|^[\\p{Cf}\\p{Z}]|[\\p{Cf}\\p{Z}]$");
 
-  /** The most prefixes of all combinations of roles together. Each 64 bytes count as one. */
+  /**
+   * Limits the total number of prefixes over all combinations of roles that users have. A long
+   * prefix counts once more for every 64 bytes.
+   */
   private static final int MAX_GRANTED_PREFIXES = 200_000;
 
   private final YamlText yaml;

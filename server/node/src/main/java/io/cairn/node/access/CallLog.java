@@ -29,7 +29,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The audit log. It never records a value or a token. Thread-safe. */
+/**
+ * The audit log. It records refused calls, anonymous callers, changes of the access file, and
+ * requests with wide effects, such as changes of the cluster, clears, backups and restores. It
+ * never records a value or a token. Thread-safe.
+ */
 final class CallLog {
   private static final Logger AUDIT = LoggerFactory.getLogger("io.cairn.audit");
 
@@ -46,7 +50,7 @@ final class CallLog {
   private final Map<String, LogThrottle> anonymousHosts =
       CacheBuilder.newBuilder().maximumSize(1_000).<String, LogThrottle>build().asMap();
   private final Map<String, LogThrottle> refusals = new ConcurrentHashMap<>();
-  private @Nullable Set<String> names; // of the access file in use; guarded by this
+  private @Nullable Set<String> userNames; // of the access file in use; guarded by this
 
   CallLog(NodeConfig.Network network, Runnable onRefusal) {
     keys = new KeyText(network.shownKeyBytes());
@@ -54,24 +58,24 @@ final class CallLog {
   }
 
   /**
-   * Also names the users who were removed, because a file that is truncated between two lines looks
-   * complete.
+   * Logs that an access file has come into use, and which users it has added or removed. Removals
+   * matter because a file that is truncated between two lines looks complete.
    */
   synchronized void uses(Users users) {
     Set<String> now = users.names();
-    if (names == null) {
+    if (userNames == null) {
       AUDIT.info("The node starts with the access file of SHA-256 {}", users.digest());
     } else {
       AUDIT.info("The node uses a new access file, SHA-256 {}", users.digest());
-      Sets.difference(now, names).forEach(name -> AUDIT.info("The user {} may now call", name));
-      Sets.difference(names, now)
+      Sets.difference(now, userNames).forEach(name -> AUDIT.info("The user {} may now call", name));
+      Sets.difference(userNames, now)
           .forEach(name -> AUDIT.info("The user {} may no longer call", name));
     }
-    names = now;
+    userNames = now;
     users.advice().forEach(advice -> AUDIT.warn("{}", advice));
   }
 
-  /** Shows an operator which hosts still lack a token. */
+  /** Logs an admitted anonymous caller, so that an operator sees which hosts still lack a token. */
   void anonymous(CallOrigin origin) {
     String host = origin.address().replaceAll(":\\d+$", "");
     String more =
@@ -96,20 +100,20 @@ final class CallLog {
    * Logs a dangerous request before it has any effect, because its caller may not wait for the end.
    */
   void began(CallOrigin origin, Object request) {
-    List<String> deeds = deeds(request, MAX_UNCHECKED_LINES);
-    for (int i = 0; i < deeds.size(); i++) { // no iterator for the many calls that have none
-      AUDIT.info("{} asks to {}", origin, deeds.get(i));
+    List<String> actions = actions(request, MAX_UNCHECKED_LINES);
+    for (int i = 0; i < actions.size(); i++) { // no iterator for the many calls that have none
+      AUDIT.info("{} asks to {}", origin, actions.get(i));
     }
   }
 
   void ended(CallOrigin origin, Object request, @Nullable Object response, Status.Code code) {
-    List<String> deeds =
-        deeds(request, code == Status.Code.OK ? Integer.MAX_VALUE : MAX_UNCHECKED_LINES);
-    if (!deeds.isEmpty()) {
+    List<String> actions =
+        actions(request, code == Status.Code.OK ? Integer.MAX_VALUE : MAX_UNCHECKED_LINES);
+    if (!actions.isEmpty()) {
       Object answer = response instanceof PipelineAnswer piped ? piped.getTxn() : response;
       boolean isNotMet = answer instanceof TxnResponse txn && txn.getNotMet();
-      for (String deed : deeds) {
-        AUDIT.info("{} asked to {}: {}", origin, deed, isNotMet ? "NOT_MET" : code);
+      for (String action : actions) {
+        AUDIT.info("{} asked to {}: {}", origin, action, isNotMet ? "NOT_MET" : code);
       }
     }
   }
@@ -118,7 +122,7 @@ final class CallLog {
    * Returns the lines for a request that changes the cluster, deletes ranges or belongs to a
    * backup.
    */
-  private List<String> deeds(Object request, int maxLines) {
+  private List<String> actions(Object request, int maxLines) {
     Object bare = unwrapped(request);
     return switch (bare) {
       case ChangeRequest change -> {
@@ -160,14 +164,15 @@ final class CallLog {
     };
   }
 
-  private static List<String> numbered(String deed, List<String> parts, int maxLines) {
+  private static List<String> numbered(String action, List<String> parts, int maxLines) {
     int count = parts.size();
     return IntStream.range(0, Math.min(count, maxLines))
         .mapToObj(
-            i -> deed + parts.get(i) + (count == 1 ? "" : " (" + (i + 1) + " of " + count + ")"))
+            i -> action + parts.get(i) + (count == 1 ? "" : " (" + (i + 1) + " of " + count + ")"))
         .toList();
   }
 
+  /** Returns the request inside an operation of a pipelined stream, or else the argument itself. */
   static Object unwrapped(Object request) {
     if (!(request instanceof PipelineOperation operation)) {
       return request;

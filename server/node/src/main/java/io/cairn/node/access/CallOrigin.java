@@ -17,19 +17,24 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The source of a call: its connection, and the token that came with it or the caller that a
- * forwarding node names. Each check uses the newest access file. Thread-safe.
+ * forwarding node names. It finds the caller's user, checks that user's permissions, and reports
+ * calls to the audit log and the {@link Sampler}. Each check uses the newest access file. Calls
+ * from the same source share an instance. Thread-safe.
  */
 public final class CallOrigin {
   static final Context.Key<CallOrigin> CURRENT = Context.key("cairn-origin");
 
   private static final int MAX_REMEMBERED = 1_000;
 
+  /** The user that this origin was found to be in one version of the access file. */
   private record Found(Users users, User user) {}
 
   private final Access access;
   private final Connection connection;
   private final @Nullable String header;
   private final String principal;
+
+  /** True if the call is made on behalf of another caller, whom the principal names. */
   private final boolean isForwarded;
 
   /** True if another node has counted the calls for its samples. */
@@ -73,7 +78,10 @@ public final class CallOrigin {
     return Objects.equals(header, newHeader) ? this : new CallOrigin(access, connection, newHeader);
   }
 
-  /** Returns the origin of a call that says for whom it is forwarded. Only a node is believed. */
+  /**
+   * Returns the origin of a call that claims to be forwarded for another caller. Only a node's
+   * claim is trusted.
+   */
   CallOrigin onBehalfOf(String claimed) {
     if (claimed.isEmpty()) {
       return this;
@@ -98,8 +106,9 @@ public final class CallOrigin {
   }
 
   /**
-   * Returns the origin of a call that says that a node has passed it on. If callers have
-   * permissions, only a node is believed, so that no user can hide from a sample.
+   * Returns the origin of a call whose header says that a node has relayed it, and so has already
+   * sampled it. With an access file, only a node's claim is trusted, so that no user can hide from
+   * {@code cairn top}.
    */
   CallOrigin asRelayed() {
     if (!connection.isNode() && access.usersOrNull() != null) {

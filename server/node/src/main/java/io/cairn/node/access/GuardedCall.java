@@ -13,7 +13,11 @@ import io.grpc.StatusRuntimeException;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** A call with one answer. Its service gets the request only if the user has the permissions. */
+/**
+ * Wraps a unary call of the client port for {@link Access}. The service gets the request only if
+ * the user has the permissions for it. The wrapper also redacts the response, and reports the call
+ * to the audit log, the sampler and the log of slow calls.
+ */
 final class GuardedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
   /** Hands the trace to the service. gRPC's Context would cost several objects for each call. */
   static final ThreadLocal<Trace> STARTING = ThreadLocal.withInitial(() -> Trace.NONE);
@@ -27,7 +31,7 @@ final class GuardedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
   private @Nullable Q request;
   private @Nullable R response;
   private boolean isClosed;
-  private boolean isExplained; // guarded by trace
+  private boolean isReportedSlow; // guarded by trace
 
   GuardedCall(
       ServerCall<Q, R> call,
@@ -85,7 +89,7 @@ final class GuardedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
       @Override
       public void onCancel() {
         if (!isClosed && slowCalls.isLogged(System.nanoTime() - arrivedNanos)) {
-          explain(Status.Code.CANCELLED);
+          reportSlow(Status.Code.CANCELLED);
         }
         super.onCancel();
       }
@@ -106,15 +110,15 @@ final class GuardedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
       log.ended(origin, request, response, status.getCode());
     }
     if (slowCalls.isSlow(System.nanoTime() - arrivedNanos)) {
-      explain(status.getCode());
+      reportSlow(status.getCode());
     }
     super.close(status, trailers);
   }
 
-  private void explain(Status.Code code) {
+  private void reportSlow(Status.Code code) {
     synchronized (trace) {
-      if (!isExplained && request instanceof Message asked) {
-        isExplained = true;
+      if (!isReportedSlow && request instanceof Message asked) {
+        isReportedSlow = true;
         slowCalls.onEnd(origin, asked, (Message) response, code, arrivedNanos, trace);
       }
     }

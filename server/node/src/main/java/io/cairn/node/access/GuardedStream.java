@@ -10,9 +10,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call with many answers. It is checked when its request arrives, and again with each new access
- * file. If it is refused, the client gets the reason, and the service sees a cancelled call. The
- * lock keeps that refusal apart from the service's messages.
+ * Wraps a streaming call of the client port, such as a scan or a watch, for {@link Access}. The
+ * user's permissions are checked when the request arrives, and again with each new access file. If
+ * the call is refused, the client gets the reason, and the service sees a cancelled call. The lock
+ * keeps that refusal from interleaving with the service's messages.
  */
 final class GuardedStream<Q, R> extends SimpleForwardingServerCall<Q, R> {
   private final CallOrigin origin;
@@ -21,7 +22,7 @@ final class GuardedStream<Q, R> extends SimpleForwardingServerCall<Q, R> {
   private volatile @Nullable Q request;
   private volatile boolean isRefused;
   private boolean isClosed; // guarded by this
-  private @Nullable User admitted; // guarded by this
+  private @Nullable User checkedUser; // guarded by this
 
   GuardedStream(ServerCall<Q, R> call, CallOrigin origin, AccessRules.Rule<Q> rule, CallLog log) {
     super(call);
@@ -31,7 +32,7 @@ final class GuardedStream<Q, R> extends SimpleForwardingServerCall<Q, R> {
   }
 
   /**
-   * @param open has this stream until it ends
+   * @param open the set of open streams, in which this stream stays until it ends
    */
   Listener<Q> guard(Listener<Q> service, Set<GuardedStream<?, ?>> open) {
     open.add(this);
@@ -75,7 +76,7 @@ final class GuardedStream<Q, R> extends SimpleForwardingServerCall<Q, R> {
 
   /** Ends the call unless the user has the permissions for it. May be called from any thread. */
   synchronized void check() {
-    admitted = origin.user();
+    checkedUser = origin.user();
     FailureStatus refusal =
         isClosed ? null : origin.refusalOrNull(GuardedCall.name(this), rule, request);
     if (refusal != null) {
@@ -95,8 +96,8 @@ final class GuardedStream<Q, R> extends SimpleForwardingServerCall<Q, R> {
   public synchronized void sendMessage(R message) {
     origin.count(request, message);
     R redacted = Redaction.of(message, origin.user());
-    if (!origin.user().equals(admitted)) {
-      check(); // a new file is in use, and its turn of checks has not reached this stream yet
+    if (!origin.user().equals(checkedUser)) {
+      check(); // a new file is in use, and the reload has not checked this stream yet
     }
     if (!isClosed) {
       super.sendMessage(redacted);

@@ -75,7 +75,9 @@ final class KeyPermissions {
     return denied;
   }
 
-  /** A feed sends only keys of its ranges, whatever its cursor names. */
+  /**
+   * Checks only the ranges, because a feed sends no keys outside them, whatever its cursor names.
+   */
   static @Nullable Denial watch(User user, WatchRequest request) {
     Denial denied =
         request.getRangesCount() == 0 ? read(user, KeyRange.getDefaultInstance()) : null;

@@ -69,7 +69,7 @@ public final class Principals {
             Context.current().withValue(CURRENT, principal), call, headers, service);
   }
 
-  /** A token wins over a certificate. */
+  /** Returns the principal of a direct caller. A token takes precedence over a certificate. */
   static String of(Connection connection, @Nullable String authorization) {
     String name = connection.commonName();
     if (authorization != null) {
@@ -81,18 +81,24 @@ public final class Principals {
     return name == null ? ANONYMOUS : encode(CLIENT, name);
   }
 
-  /** gRPC drops a header with unusual characters, which would make the call the node's own. */
+  /**
+   * URL-encodes the text, because gRPC drops a header with unusual characters, and a call without
+   * this header would count as the node's own.
+   */
   private static String encode(String kind, String text) {
     String principal = kind + URLEncoder.encode(text, UTF_8);
     return principal.length() > MAX_CHARS ? INVALID : principal;
   }
 
-  /** Returns a principal that somebody claims if it needs no proof, as a token does; else null. */
+  /**
+   * Returns the claimed principal if it is a token, and otherwise null. A token proves itself, so
+   * anybody may claim one.
+   */
   static @Nullable String tokenOrNull(String claimed) {
     return claimed.startsWith(TOKEN) ? encode(TOKEN, textOf(claimed)) : null;
   }
 
-  /** A wrong token never means anonymous. */
+  /** Returns the user of a principal. A wrong token never falls back to the anonymous user. */
   static User find(String principal, Users users) {
     String text = textOf(principal);
     int scheme = Tokens.SCHEME.length();

@@ -47,7 +47,8 @@ final class Redaction {
         switch (message) {
           case DescribeResponse cluster -> cluster(cluster, readable);
           case WatchResponse changes -> changes(changes, readable);
-          // A node compares a cursor's keys with boundaries, so a forged one could search for them.
+          // A node compares a cursor's keys with shard boundaries, so forged cursors could reveal
+          // those boundaries.
           case WatchRequest watch when watch.hasCursor() ->
               watch.toBuilder().setCursor(cursor(watch.getCursor(), readable)).build();
           case StatusResponse status when status.hasBackups() ->
@@ -118,8 +119,9 @@ final class Redaction {
   }
 
   /**
-   * Narrows each place to readable keys, which changes nothing for a feed of such keys. Each place
-   * that a node sends has a watched key, and a node ignores the others.
+   * Narrows the key range of each position in a watch cursor to readable keys. That changes nothing
+   * for a feed of such keys: each position that a node sends covers a watched key, and a node
+   * ignores the other positions.
    */
   private static ByteString cursor(ByteString bytes, KeySet readable) {
     FeedCursor.Builder cursor;

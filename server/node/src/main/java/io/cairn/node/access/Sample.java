@@ -8,13 +8,14 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.zip.CRC32C;
 
 /**
- * A random sample of reads or of writes, in bounded memory. Thread-safe.
+ * A weighted random sample of a node's reads or of its writes, in bounded memory, for {@code cairn
+ * top}. Thread-safe.
  *
  * <p>It keeps every call until it is full. Then it raises two thresholds, one for calls and one for
- * bytes, and keeps a call with a probability that is its part of either threshold. So a rare call
- * with a large value is kept too. Dividing by that probability gives an unbiased estimate for any
- * group of calls (Horvitz-Thompson), and the groups can be chosen afterwards. Under load nearly all
- * calls are skipped, which takes no lock and no memory.
+ * bytes, and keeps a call with the probability {@code max(1 / callsThreshold, bytes /
+ * bytesThreshold)}. So a rare call with a large value is kept too. Dividing by that probability
+ * gives an unbiased estimate for any group of calls (Horvitz-Thompson), and the groups can be
+ * chosen afterwards. Under load nearly all calls are skipped, which takes no lock and no memory.
  */
 final class Sample {
   /**
@@ -29,8 +30,10 @@ final class Sample {
   static final int KEY_BYTES = 256;
 
   /**
-   * @param draw the call's random number, from 0 to 1. It stays while this is below its
-   *     probability.
+   * A call in the sample.
+   *
+   * @param draw the call's random number, from 0 to 1. The call stays in the sample while this
+   *     number is below its probability.
    */
   private record Kept(SampledCall call, double draw) {}
 

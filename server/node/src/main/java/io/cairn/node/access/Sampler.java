@@ -29,8 +29,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Samples the keys and callers of the calls that clients make at this node, while an operator asks
- * for that. Each operator has a {@link Recording} of their own. Thread-safe.
+ * Samples the keys and callers of the calls that clients make at this node, while an operator runs
+ * {@code cairn top}. Each operator has a {@link Recording} of their own. Thread-safe.
  */
 public final class Sampler {
   /** Each recording takes up to about 5 MB. */

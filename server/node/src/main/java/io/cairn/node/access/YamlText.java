@@ -21,8 +21,10 @@ import org.yaml.snakeyaml.nodes.SequenceNode;
 import org.yaml.snakeyaml.nodes.Tag;
 
 /**
- * A YAML file as maps, lists and text. It reads YAML's nodes and not its values, which would turn
- * the prefix {@code 010} into 8. Every method throws a {@link ConfigException} that names the line.
+ * Strict reading of a YAML file as maps, lists and strings, for {@link AccessFile}. It works on the
+ * parser's node tree instead of converted values, because conversion would turn the prefix {@code
+ * 010} into the number 8. For malformed input, every method throws a {@link ConfigException} that
+ * names the line.
  */
 final class YamlText {
   private static final Pattern NAME = Pattern.compile("[\\p{L}\\p{N}_][\\p{L}\\p{M}\\p{N}_.@/-]*");

@@ -57,8 +57,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /**
- * The cluster service. Status requests have a thread of their own: they query the file system, and
- * must not wait behind reads of data.
+ * The gRPC service {@code Cluster}, which operators and clients use for everything but data: the
+ * node's status, the description of the cluster, changes of the metadata, the verification and
+ * sampling of replicas, and backups.
+ *
+ * <p>Status requests have a thread of their own: they query the file system, and must not wait
+ * behind reads of data.
  */
 public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   private static final int MAX_WAITING = 1_000;
@@ -71,7 +75,10 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   private final Digests digests;
   private final Samples samples;
   private final Lanes lanes;
+
+  /** Numbers the restore points, which the commands call cuts. */
   private final AtomicLong cuts = new AtomicLong();
+
   private final Timer cutPauses;
 
   public ClusterService(NodeView node, Lanes lanes, NodeMetrics metrics) {

@@ -21,9 +21,10 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * One call of {@code Cluster/Cut}, which takes a restore point. It passes each of the two steps,
- * pause and resume, to the shards that this node leads, and collects their answers. However the
- * call ends, their writes resume.
+ * One call of {@code Cluster/Cut}, with which a backup takes a restore point (a <i>cut</i>). The
+ * caller sends two steps. PAUSE stops the writes of the shards that this node leads, and is
+ * answered with the log position of each. RESUME lets the writes continue. However the call ends,
+ * the writes resume.
  */
 final class CutCall implements StreamObserver<CutRequest> {
   private enum State {
@@ -51,7 +52,9 @@ final class CutCall implements StreamObserver<CutRequest> {
   private final Executor events = new SynchronizationContext((thread, failed) -> fail(failed));
 
   private State state = State.NEW;
-  private int silent;
+
+  /** The shards that have not answered the current step yet. */
+  private int pendingShards;
 
   /**
    * @param cut a number that no other cut has in this process
@@ -68,7 +71,7 @@ final class CutCall implements StreamObserver<CutRequest> {
     this.held = held;
     this.isRestoring = isRestoring;
     this.caller = caller;
-    leaders = new LeaderPause(cut, lane, pauses, events, this::drop);
+    leaders = new LeaderPause(cut, lane, pauses, events, this::abandon);
     answer = CutResponse.newBuilder().setHeader(header);
     caller.setOnCancelHandler(() -> {});
     caller.onNext(answer.build());
@@ -83,11 +86,11 @@ final class CutCall implements StreamObserver<CutRequest> {
     if (state == State.NEW && request.getStep() == CutStep.CUT_STEP_PAUSE) {
       state = State.PAUSING;
       leaders.pause(held.get(), (shard, end) -> onBound(end));
-      silent = leaders.size();
+      pendingShards = leaders.size();
       maybeAnswer();
     } else if (state == State.PAUSED && request.getStep() == CutStep.CUT_STEP_RESUME) {
       state = State.RESUMING;
-      silent = leaders.size();
+      pendingShards = leaders.size();
       leaders.resume(this::onConfirmed);
       maybeAnswer();
     } else {
@@ -103,17 +106,17 @@ final class CutCall implements StreamObserver<CutRequest> {
 
   private void onBound(Span end) {
     answer.addBounds(Positions.toWire(end));
-    silent--;
+    pendingShards--;
     maybeAnswer();
   }
 
   private void onConfirmed() {
-    silent--;
+    pendingShards--;
     maybeAnswer();
   }
 
   private void maybeAnswer() {
-    if (silent > 0 || state == State.ENDED) {
+    if (pendingShards > 0 || state == State.ENDED) {
       return;
     }
     boolean isLast = state == State.RESUMING;
@@ -127,7 +130,8 @@ final class CutCall implements StreamObserver<CutRequest> {
     }
   }
 
-  private void drop(Shard shard, String why) {
+  /** Ends the call, and tells the caller which shard has prevented the cut. */
+  private void abandon(Shard shard, String why) {
     if (end()) {
       caller.onNext(
           answer.clearBounds().setObstacle("Shard " + shard.number() + " " + why + ".").build());

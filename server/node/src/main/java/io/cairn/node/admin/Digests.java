@@ -27,12 +27,15 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers {@code Cluster/Digest}: one call at a time, on a thread of its own, at a limited rate.
+ * Answers {@code Cluster/Digest}, which verifies this node's replica of a shard. It hashes all
+ * entries at a given offset, so that the caller can compare the replicas, and then checks the
+ * store's files. A request may instead ask for a check of the metadata files. Calls run one at a
+ * time, on a thread of their own, and read at a limited rate.
  */
 final class Digests implements AutoCloseable {
   private static final int MAX_WAITING = 8;
-  private static final long LOOK_MILLIS = 100;
-  private static final int REACH_LOOKS = 20;
+  private static final long POLL_MILLIS = 100;
+  private static final int MAX_OFFSET_POLLS = 20;
   private static final long PROGRESS_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
   private static final long STEP_BYTES = 1 << 20;
 
@@ -67,7 +70,7 @@ final class Digests implements AutoCloseable {
     private final ServerCallStreamObserver<DigestResponse> caller;
     private final DigestResponse.Builder answer = DigestResponse.newBuilder();
     private final ByteRateLimiter pace = new ByteRateLimiter(bytesPerSecond, this::isOver);
-    private long toldNanos = System.nanoTime() - PROGRESS_NANOS;
+    private long progressSentNanos = System.nanoTime() - PROGRESS_NANOS;
 
     Run(DigestRequest request, ServerCallStreamObserver<DigestResponse> caller) {
       this.request = request;
@@ -133,14 +136,17 @@ final class Digests implements AutoCloseable {
       return DigestState.DIGEST_STATE_DONE;
     }
 
-    /** Gives up early on an offset that a quiet log does not have. */
+    /**
+     * Waits for a cursor on the store at the requested offset; null if that offset was missed.
+     * Gives up early if the log ends before the offset and is not growing.
+     */
     private @Nullable StoreCursor cursorOrNull(Shard shard) {
       CompletableFuture<@Nullable StoreCursor> cursor = shard.cursorAt(request.getOffset());
-      for (int i = 0; i < REACH_LOOKS && !cursor.isDone(); i++) {
+      for (int i = 0; i < MAX_OFFSET_POLLS && !cursor.isDone(); i++) {
         long end = shard.status().logEndOffset();
         cursor
             .handle((opened, failed) -> true)
-            .completeOnTimeout(false, LOOK_MILLIS, TimeUnit.MILLISECONDS)
+            .completeOnTimeout(false, POLL_MILLIS, TimeUnit.MILLISECONDS)
             .join();
         if (end < request.getOffset() && end == shard.status().logEndOffset()) {
           break;
@@ -179,8 +185,8 @@ final class Digests implements AutoCloseable {
     private void onRead(long bytes) {
       checkWanted();
       answer.setReadBytes(answer.getReadBytes() + bytes);
-      if (System.nanoTime() - toldNanos >= PROGRESS_NANOS && caller.isReady()) {
-        toldNanos = System.nanoTime();
+      if (System.nanoTime() - progressSentNanos >= PROGRESS_NANOS && caller.isReady()) {
+        progressSentNanos = System.nanoTime();
         caller.onNext(answer.setState(DigestState.DIGEST_STATE_READING).build());
       }
       pace.take(bytes);

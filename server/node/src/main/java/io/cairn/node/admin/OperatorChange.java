@@ -48,7 +48,7 @@ final class OperatorChange {
   private final ClusterMetadata metadata;
 
   /**
-   * @param aside the running nodes that stand aside
+   * @param aside the running nodes that stand aside because of a bad link or disk
    */
   OperatorChange(
       MetadataQuorum quorum,
@@ -71,7 +71,10 @@ final class OperatorChange {
     }
   }
 
-  /** The metadata cannot tell a node that stands aside from one that has stopped. */
+  /**
+   * Refuses to remove a node that stands aside, or to make it a leader. The check is made here,
+   * because the metadata cannot tell such a node from one that has stopped.
+   */
   private void checkNotAside(ChangeRequest request) {
     String repair = "repair the cause first, which `cairn cluster status` names.";
     checkNotAside(request.getRemoveNode().getNodeId(), "stop it first.");
@@ -140,11 +143,11 @@ final class OperatorChange {
               ? "The cluster has no shards yet: wait until all of its first nodes run."
               : "There is nothing to change: no shard matches the request.");
     } else {
-      next(new ArrayDeque<>(together(changes)), metadata);
+      next(new ArrayDeque<>(batchedIfAccepted(changes)), metadata);
     }
   }
 
-  private List<? extends MetadataChange> together(List<? extends MetadataChange> changes) {
+  private List<? extends MetadataChange> batchedIfAccepted(List<? extends MetadataChange> changes) {
     if (changes.size() == 1 || !changes.stream().allMatch(ShardBatch.Part.class::isInstance)) {
       return changes;
     }
@@ -207,8 +210,9 @@ final class OperatorChange {
           ChangeResponse.newBuilder().setHeader(header).setVersion(known.version()).build());
       observer.onCompleted();
     } else if (isPlanned(change, known)) {
-      // Planning it again would raise the shard's version, and so void the leader's own changes,
-      // among them the split. But this node may be behind: a change of nothing asks the quorum.
+      // This split seems to be planned already. Planning it again would raise the shard's version,
+      // and so void the leader's own changes, among them the split. But this node's metadata may be
+      // stale, so propose a no-op, whose answer has the current metadata, and check again.
       submit(
           new FeatureLevel.Raise(known.level(), false),
           agreed -> {

@@ -20,8 +20,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares this node's access file with those of the quorum's members, and has the members
- * authorise the requests that they carry out together. Thread-safe.
+ * Checks this node's access file against those of the metadata quorum's members. It compares the
+ * files every few seconds, and reports lasting differences. It also has a majority of the members
+ * authorise each change of the cluster and each request about backups. Thread-safe.
  */
 public final class AccessExchange {
   private static final long COMPARE_EVERY_MILLIS = 3_000;

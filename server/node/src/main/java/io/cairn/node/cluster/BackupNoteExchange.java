@@ -26,11 +26,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries out the {@link BackupNoteReplicator} for this node's {@link BackupNotes}, and answers the
- * requests about them.
+ * Serves the cluster's <i>backup notes</i>: the record of the last restore point, and one record
+ * for each unfinished restore, which is also its lease. This class answers the clients' requests
+ * about them, and does the network and disk I/O with which {@link BackupNoteReplicator} replicates
+ * this node's {@link BackupNotes}.
  *
- * <p>The notes are no metadata, so that a cut each minute does not disturb the quorum. All work is
- * done on a thread that may wait for the disk.
+ * <p>The notes are not part of the metadata, so that a restore point each minute does not disturb
+ * the quorum. All work is done on a thread that may wait for the disk.
  */
 public final class BackupNoteExchange {
   private static final Logger LOG = LoggerFactory.getLogger(BackupNoteExchange.class);
@@ -56,9 +58,10 @@ public final class BackupNoteExchange {
   private final MetadataQuorum quorum;
   private final @Nullable PeerNetwork network;
   private final NodeThread thread;
-  private final BackupNoteReplicator rounds;
-  private final Semaphore places = new Semaphore(MAX_WAITING);
+  private final BackupNoteReplicator replicator;
+  private final Semaphore requestSlots = new Semaphore(MAX_WAITING);
 
+  /** False after a failed save, so that repeated failures are logged only once. */
   private boolean isSaved = true;
 
   BackupNoteExchange(
@@ -71,7 +74,7 @@ public final class BackupNoteExchange {
     this.quorum = quorum;
     this.network = network;
     this.thread = thread;
-    rounds =
+    replicator =
         new BackupNoteReplicator(self.nodeId(), quorum, System::nanoTime, thread, this::exchange);
   }
 
@@ -84,7 +87,7 @@ public final class BackupNoteExchange {
       return; // a node that has notes will call
     }
     save();
-    rounds.exchangeWithNext(this::save);
+    replicator.exchangeWithNext(this::save);
   }
 
   /** Returns the notes that this node has. Never waits. */
@@ -94,21 +97,21 @@ public final class BackupNoteExchange {
 
   /** True if a restore surely holds this lease now. Never waits. */
   public boolean holdsLease(long lease) {
-    return (network == null || rounds.isTrusted()) && notes.holds(lease);
+    return (network == null || replicator.isTrusted()) && notes.holds(lease);
   }
 
   /** Handles a client's checked request, and calls one of the two callbacks. */
   public void onRequest(
       BackupsRequest request, Consumer<BackupStatus> then, Consumer<FailureStatus> otherwise) {
-    if (!places.tryAcquire()) {
+    if (!requestSlots.tryAcquire()) {
       otherwise.accept(BUSY);
       return;
     }
-    Consumer<FailureStatus> fail = otherwise.andThen(failure -> places.release());
+    Consumer<FailureStatus> fail = otherwise.andThen(failure -> requestSlots.release());
     Runnable noMajority = () -> fail.accept(NO_MAJORITY);
     IntConsumer answer =
         revocationMillis -> {
-          places.release();
+          requestSlots.release();
           long stamp = notes.newestStamp(); // first, so that the status has all notes up to it
           then.accept(
               notes.status().toBuilder()
@@ -122,28 +125,31 @@ public final class BackupNoteExchange {
             fail.accept(TOO_MANY);
           } else if (request.hasStoredCut()) {
             save(); // a full disk must not hold up a backup: the regular exchange saves it later
-            rounds.gather(answer, noMajority);
+            replicator.gather(answer, noMajority);
           } else {
-            rounds.persist(save(), answer, noMajority);
+            replicator.persist(save(), answer, noMajority);
           }
         };
     boolean onlyReads = request.getChangeCase() == BackupsRequest.ChangeCase.CHANGE_NOT_SET;
-    thread.execute(() -> rounds.gather(onlyReads ? answer : change, noMajority));
+    thread.execute(() -> replicator.gather(onlyReads ? answer : change, noMajority));
   }
 
-  /** Takes the notes of another node, and answers. The call then fails unless they are on disk. */
+  /**
+   * Merges the notes of another node, and answers with this node's notes. After that answer, the
+   * call ends with an error unless the notes are on disk.
+   */
   void onNotes(BackupNoteList theirs, StreamObserver<BackupNoteList> caller) {
     if (!isTakenIn()) {
       caller.onError(Status.UNAVAILABLE.asRuntimeException());
       return;
     }
     notes.merge(theirs.getNotesList()); // at once, for the status of a node whose disk hangs
-    if (!places.tryAcquire()) {
+    if (!requestSlots.tryAcquire()) {
       caller.onError(BUSY.toException());
       return;
     }
     thread.execute(() -> {
-      places.release();
+      requestSlots.release();
       caller.onNext(BackupNoteList.newBuilder().addAllNotes(notes.all()).build());
       if (save()) {
         caller.onCompleted();
@@ -153,7 +159,10 @@ public final class BackupNoteExchange {
     });
   }
 
-  /** A directory that the cluster refuses may have the notes of another cluster. */
+  /**
+   * True if the cluster has registered this data directory. Otherwise the directory may hold the
+   * notes of another cluster, which must not be exchanged.
+   */
   private boolean isTakenIn() {
     NodeMetadata own = quorum.current().nodes().get(self.nodeId());
     return own != null && own.storeId().equals(self.storeUuid());

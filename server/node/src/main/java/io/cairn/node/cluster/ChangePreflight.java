@@ -35,8 +35,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Checks an operator's change before it is proposed, by asking the affected nodes whether their
  * disks allow it. The metadata cannot tell that. A node objects to leading a shard of which it has
- * no store, and to a split that does not fit on its disk. The {@link ForcedLeaderRule} compares
- * their logs. Thread-safe.
+ * no store, and to a split that does not fit on its disk. Before a leader is forced, {@link
+ * ForcedLeaderRule} also compares the replicas' logs. Questions to other nodes travel in the same
+ * RPC as those of {@link AccessExchange}. Thread-safe.
  *
  * @param reserveBytes the free space below which this node refuses puts
  * @param shards gives null until they are open
@@ -52,7 +53,7 @@ public record ChangePreflight(
   private static final long TIMEOUT_MILLIS = 2_000;
 
   /** The answer of a node that does not object. */
-  private static final String NONE = "";
+  private static final String NO_OBJECTION = "";
 
   // Asking
 
@@ -92,7 +93,7 @@ public record ChangePreflight(
     int target = change.getForceLeader().getNodeId();
     for (Map.Entry<Integer, AccessAnswer> answer : answers.entrySet()) {
       String objection = objectionIn(answer.getValue());
-      if (!objection.equals(NONE) && (!change.hasForceLeader() || answer.getKey() == target)) {
+      if (!objection.equals(NO_OBJECTION) && (!change.hasForceLeader() || answer.getKey() == target)) {
         return objection;
       }
     }
@@ -129,7 +130,7 @@ public record ChangePreflight(
                     ? "Node "
                         + nodeId
                         + " does not say whether it has the shard: start it, or try again."
-                    : NONE)
+                    : NO_OBJECTION)
             .build();
     CompletableFuture<AccessAnswer> answer = new CompletableFuture<>();
     if (nodeId == self()) {
@@ -152,7 +153,7 @@ public record ChangePreflight(
   }
 
   private static String objectionIn(AccessAnswer answer) {
-    return answer.hasRefusal() ? answer.getRefusal().getMessage() : NONE;
+    return answer.hasRefusal() ? answer.getRefusal().getMessage() : NO_OBJECTION;
   }
 
   // Answering
@@ -184,7 +185,7 @@ public record ChangePreflight(
 
   private static AccessAnswer.Builder answerWith(String objection) {
     AccessAnswer.Builder answer = AccessAnswer.newBuilder();
-    return objection.equals(NONE) ? answer : answer.setRefusal(refusal(objection).toAnswer());
+    return objection.equals(NO_OBJECTION) ? answer : answer.setRefusal(refusal(objection).toAnswer());
   }
 
   private static FailureStatus refusal(String objection) {
@@ -194,16 +195,16 @@ public record ChangePreflight(
   private String objection(ChangeRequest change) {
     ShardMetadata shard = shardOrNull(change, metadata.get());
     if (shard == null) {
-      return NONE;
+      return NO_OBJECTION;
     }
     return change.hasForceLeader()
-        ? toLeading(shard.shard())
-        : toSplit(shard.shard(), change.getSplitShard().getAt().toByteArray());
+        ? objectionToLeading(shard.shard())
+        : objectionToSplit(shard.shard(), change.getSplitShard().getAt().toByteArray());
   }
 
-  private String toLeading(int shard) {
+  private String objectionToLeading(int shard) {
     return heldOrNull(shard) != null && Files.exists(directory.store(shard).resolve("CURRENT"))
-        ? NONE
+        ? NO_OBJECTION
         : "Node "
             + self()
             + " cannot lead shard "
@@ -213,19 +214,19 @@ public record ChangePreflight(
   }
 
   /** The split must leave the reserve free, unless it is tiny. */
-  private String toSplit(int number, byte[] at) {
+  private String objectionToSplit(int number, byte[] at) {
     Shards opened = shards.get();
     Shard shard = opened == null ? null : opened.openOrNull(number);
     KeyValueStore store = shard == null ? null : shard.storeOrNull();
     if (opened == null || store == null) {
-      return NONE;
+      return NO_OBJECTION;
     }
     try {
       Placement.Disk disk = opened.engines().disk();
       long bytes = store.bytesAcross(at);
       long lackingBytes = bytes + Math.min(bytes, reserveBytes) - disk.freeBytes();
       return disk.totalBytes() == 0 || lackingBytes <= 0
-          ? NONE
+          ? NO_OBJECTION
           : "Shard "
               + number
               + " cannot be split there, because the disk of node "
@@ -235,7 +236,7 @@ public record ChangePreflight(
               + " MiB for the files that both parts must rewrite. Enlarge the volume, or free"
               + " space.";
     } catch (IOException | StoreClosedException | StoreException unknown) {
-      return NONE;
+      return NO_OBJECTION;
     }
   }
 }

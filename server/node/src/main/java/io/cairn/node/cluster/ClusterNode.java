@@ -56,6 +56,8 @@ public final class ClusterNode implements AutoCloseable {
   private final NodeConfig config;
   private final DataDirectory directory;
   private final FailStop failStop;
+
+  /** The cluster's thread, which handles heartbeats and the metadata. */
   private final NodeThread timer;
 
   /** Does the quorum's work that waits for the disk, which must not delay heartbeats. */
@@ -67,9 +69,15 @@ public final class ClusterNode implements AutoCloseable {
   private final Access access;
   private final AccessExchange accessFiles;
   private final ChangePreflight preflight;
+
+  /** The message with which this process introduces itself to other nodes. */
   private final Hello hello;
+
   private final PeerRouter router = new PeerRouter();
+
+  /** Null for a standalone node. */
   private final @Nullable PeerNetwork network;
+
   private final NodeQuorum quorum;
 
   /** Null if this node is not a member of a metadata quorum. */
@@ -78,6 +86,7 @@ public final class ClusterNode implements AutoCloseable {
   /** Null unless this node is in a cluster, but not a member of its metadata quorum. */
   private final @Nullable MetadataClient client;
 
+  // Null until start()
   private volatile @Nullable Shards shards;
   private volatile @Nullable Membership membership;
   private volatile @Nullable SnapshotFetcher fetcher;
@@ -157,7 +166,11 @@ public final class ClusterNode implements AutoCloseable {
     }
   }
 
-  /** A node outside the quorum cannot harm it, and learns the id with the metadata. */
+  /**
+   * Tells {@link ClusterIdCheck} what this node knows of its cluster. A node outside the quorum
+   * never counts as founded: it cannot harm the quorum, and learns the cluster's id with the
+   * metadata.
+   */
   private final class ClusterIdentity implements ClusterIdCheck.ClusterIdentity {
     @Override
     public boolean isFounded() {
@@ -403,7 +416,8 @@ public final class ClusterNode implements AutoCloseable {
    * The reasons why a rolling restart must wait for this node, one sentence each; see {@link
    * Readiness}. Empty for a standalone node.
    *
-   * @param isStrict true if absent members are no excuse. They never are for a lost disk.
+   * @param isStrict true if absent members do not excuse this node from being ready. They never
+   *     excuse a node that has lost its disk.
    */
   public List<String> readinessProblems(boolean isStrict) {
     NodeConfig.Cluster cluster = config.cluster();

@@ -21,8 +21,9 @@ import org.jspecify.annotations.Nullable;
  * A {@link Heartbeat} as it travels between nodes.
  *
  * @param metadata digest of the sender's newest metadata, if it is a member of the metadata quorum
- * @param agreed null unless the controller reports to a node that lags or has a sick disk; then the
- *     encoded metadata for its {@link MetadataGossip}, or empty if it has that
+ * @param agreed null unless the controller sends this to a node that lags or has a sick disk. It is
+ *     then the encoded metadata for the receiver's {@link MetadataGossip}, or empty if the receiver
+ *     already has that version.
  */
 record HeartbeatMessage(
     Heartbeat heartbeat, MetadataDigests.Digest metadata, @Nullable ByteString agreed) {

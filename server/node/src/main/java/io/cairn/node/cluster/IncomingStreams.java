@@ -16,7 +16,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The streams on which other nodes send to this one. Runs on the threads of the network. */
+/**
+ * The streams on which other nodes send their messages to this one. Each stream begins with the
+ * sender's {@link Hello}, which this node refuses or answers with its own. Later messages go to the
+ * {@link PeerRouter}. Runs on the threads of the network.
+ */
 final class IncomingStreams {
 
   private static final Logger LOG = LoggerFactory.getLogger(IncomingStreams.class);
@@ -44,8 +48,13 @@ final class IncomingStreams {
   private final class Incoming implements StreamObserver<PeerMessage> {
     private final ServerCallStreamObserver<Hello> answers;
     private @Nullable ProcessId from;
+
+    /** The last full heartbeat. While it stays the same, the sender only says so. */
     private @Nullable HeartbeatMessage heartbeat;
+
+    /** The number of the sender's attempt to connect. A later attempt replaces this stream. */
     private long attempt;
+
     private volatile boolean ended;
 
     Incoming(ServerCallStreamObserver<Hello> answers) {

@@ -37,7 +37,10 @@ final class MemberIo implements ClusterHost {
   private final NodeRegistrar.Proposer proposer;
   private @Nullable HeartbeatMessage last;
 
-  /** The {@link #last} heartbeat. A link that gets the same message again sends only a mark. */
+  /**
+   * The {@link #last} heartbeat, encoded. A link that gets the same message again sends only a flag
+   * that it is unchanged.
+   */
   private PeerMessage encoded = PeerMessage.getDefaultInstance();
 
   MemberIo(

@@ -46,17 +46,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This process as a member of its cluster: registers it, passes the metadata to the shards, and
- * hands over its shards before it stops. {@link ClusterMember} makes the decisions about other
- * nodes.
+ * This process as a member of its cluster: registers it, passes each new version of the metadata to
+ * the shards, and hands over its shards before it stops. {@link ClusterMember} makes the decisions
+ * about other nodes. This class feeds it with ticks, the metadata and <i>reports</i>: the
+ * heartbeats and connection events that the network delivers.
  *
- * <p>Everything runs on the cluster's thread; other threads hand it their reports.
+ * <p>Everything runs on the cluster's thread; other threads queue their reports for it.
  */
 final class Membership {
   private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
   private static final long TICK_MILLIS = Shards.TICK_MILLIS;
 
-  private static final long LEVEL_AGAIN_MILLIS = 1_000;
+  private static final long LEVEL_RETRY_MILLIS = 1_000;
 
   /** The longest time that a stop waits for earlier writes to be committed. */
   private static final long COMMIT_MILLIS = 500;
@@ -97,10 +98,10 @@ final class Membership {
   /**
    * The newest metadata that the cluster's thread has yet to handle. Older versions are skipped.
    */
-  private final AtomicReference<@Nullable ClusterMetadata> heard = new AtomicReference<>();
+  private final AtomicReference<@Nullable ClusterMetadata> pendingMetadata = new AtomicReference<>();
 
   /** The processes whose shards have sent something since the last tick. */
-  private final Set<ProcessId> senders = ConcurrentHashMap.newKeySet();
+  private final Set<ProcessId> heardSinceTick = ConcurrentHashMap.newKeySet();
 
   /** Heartbeats and broken connections, in their order: a heartbeat refutes earlier suspicions. */
   private final Queue<Runnable> reports = new ConcurrentLinkedQueue<>();
@@ -171,7 +172,10 @@ final class Membership {
             network);
   }
 
-  /** The shards start their clocks once this process is registered, so it learns the time first. */
+  /**
+   * Proposes this process's registration, but only once it has learned the cluster's time, because
+   * the shards start their clocks as soon as it is registered.
+   */
   private void register(MetadataChange change, Consumer<@Nullable ChangeResult> then) {
     if (clocks == null || clocks.isSettled()) {
       propose(change, then);
@@ -195,7 +199,7 @@ final class Membership {
     if (clocks != null) {
       thread.every(ClockExchange.ASK_EVERY_MILLIS, clocks::askAll);
     }
-    quorum.listen(this::hear);
+    quorum.listen(this::queueMetadata);
     thread.execute(this::connect);
     thread.execute(() -> onTick(1));
     idleTimers.every(thread, TICK_MILLIS, Timeouts.HEARTBEAT_TICKS, this::onTick);
@@ -264,25 +268,28 @@ final class Membership {
     }
   }
 
-  /** At rest, a heartbeat without news waits for the next tick. Nothing is decided before that. */
+  /**
+   * Queues a heartbeat. While the node is idle, one without news waits for the next tick, because
+   * nothing is decided before that.
+   */
   void onHeartbeat(ProcessId from, HeartbeatMessage message) {
     reports.add(() -> {
       if (message.agreed() != null) {
         quorum.gossip().onController(from.nodeId());
         onGossip(from, message.agreed());
       }
-      compare(from, message.metadata());
+      checkDigest(from, message.metadata());
       member.onHeartbeat(from, message.heartbeat());
     });
     if (message.heartbeat().hasNews() || message.agreed() != null) {
       idleTimers.disturb();
     }
     if (!idleTimers.isResting()) {
-      thread.execute(this::takeReports);
+      thread.execute(this::handleReports);
     }
   }
 
-  private void compare(ProcessId from, MetadataDigests.Digest digest) {
+  private void checkDigest(ProcessId from, MetadataDigests.Digest digest) {
     if (digests.isOutvoted(from.nodeId(), digest, quorum.memberIds())) {
       failStop.fail(
           "This node's metadata differs from that of most others",
@@ -296,7 +303,7 @@ final class Membership {
     }
   }
 
-  /** The report waits for the next tick. */
+  /** Queues another node's report about its links, without waking the cluster's thread. */
   void onLinks(ProcessId from, LinkReport report) {
     reports.add(() -> member.onLinks(from, report));
   }
@@ -310,7 +317,7 @@ final class Membership {
       if (!encoded.isEmpty()) {
         ClusterMetadata told = MetadataCodec.decodeMetadata(encoded.toByteArray());
         quorum.gossip().onMetadata(told);
-        hear(told);
+        queueMetadata(told);
       }
     } catch (MetadataFormatException unknown) {
       LOG.debug("The metadata of node {} cannot be read", from.nodeId(), unknown);
@@ -319,10 +326,10 @@ final class Membership {
 
   private void report(Runnable report) {
     reports.add(report);
-    thread.execute(this::takeReports);
+    thread.execute(this::handleReports);
   }
 
-  private void takeReports() {
+  private void handleReports() {
     for (Runnable next = reports.poll(); next != null; next = reports.poll()) {
       next.run();
     }
@@ -330,7 +337,7 @@ final class Membership {
 
   /** See {@link ClusterMember#onSignOfLife}. */
   void onSignOfLife(ProcessId from) {
-    senders.add(from);
+    heardSinceTick.add(from);
   }
 
   /** The connection to a process broke. */
@@ -351,23 +358,23 @@ final class Membership {
    * hundreds of versions a second, and the thread must still send heartbeats. May be called from
    * any thread.
    */
-  private void hear(ClusterMetadata newer) {
+  private void queueMetadata(ClusterMetadata newer) {
     ClusterMetadata waiting =
-        heard.getAndAccumulate(
+        pendingMetadata.getAndAccumulate(
             newer,
             (known, other) ->
                 known != null && other != null && known.version() > other.version()
                     ? known
                     : other);
     if (waiting == null) {
-      thread.execute(() -> onMetadata(Objects.requireNonNull(heard.getAndSet(null))));
+      thread.execute(() -> onMetadata(Objects.requireNonNull(pendingMetadata.getAndSet(null))));
     }
   }
 
   private void onMetadata(ClusterMetadata newer) {
     if (newer.version() <= metadata.version()
         || !LevelCheck.passes(newer.level(), failStop)
-        || !hasNotedLevel(newer)) {
+        || !tryRecordLevel(newer)) {
       return;
     }
     logChanges(metadata, newer);
@@ -389,7 +396,7 @@ final class Membership {
    *
    * @return false if it failed, for example because the disk is full; it is tried again
    */
-  private boolean hasNotedLevel(ClusterMetadata newer) {
+  private boolean tryRecordLevel(ClusterMetadata newer) {
     try {
       if (newer.level() > directory.identity().level() && upkeep.disk().hangs()) {
         throw new IOException("the disk hangs, and heartbeats must not wait for it");
@@ -398,7 +405,7 @@ final class Membership {
       return true;
     } catch (IOException failed) {
       LOG.warn("The new feature level cannot be noted in the data directory", failed);
-      thread.after(LEVEL_AGAIN_MILLIS, () -> onMetadata(newer));
+      thread.after(LEVEL_RETRY_MILLIS, () -> onMetadata(newer));
       return false;
     }
   }
@@ -427,15 +434,15 @@ final class Membership {
   // Time
 
   private void onTick(int ticks) {
-    takeReports();
+    handleReports();
     if (failStop.hasFailed()) {
       return; // the others notice its silence, and it must not register again
     }
     if (!leaving) {
       registrar.tick(metadata.version());
     }
-    for (ProcessId sender : List.copyOf(senders)) {
-      senders.remove(sender);
+    for (ProcessId sender : List.copyOf(heardSinceTick)) {
+      heardSinceTick.remove(sender);
       member.onSignOfLife(sender);
     }
     member.tick(ticks);
@@ -453,7 +460,7 @@ final class Membership {
           if (failed != null) {
             LOG.debug("{} got no answer: {}", change, failed.toString());
           } else if (result instanceof ChangeResult.Applied applied) {
-            hear(applied.metadata()); // queued before the callback below
+            queueMetadata(applied.metadata()); // queued before the callback below
           }
           thread.execute(() -> then.accept(failed == null ? result : null));
         });

@@ -24,8 +24,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This node's access to the metadata quorum. It includes what {@link MetadataGossip} has learned
- * from other nodes, and lets {@link LeaderDrain} prepare each proposal.
+ * This node's access to the metadata quorum. It wraps the plain quorum and adds two things. Reads
+ * also include the newer metadata that {@link MetadataGossip} has learned from other nodes. And
+ * before a planned leader transfer is proposed, {@link LeaderDrain} lets the old leader commit its
+ * pending writes.
  */
 final class NodeQuorum implements MetadataQuorum, LeaderDrain.Host {
   private final MetadataQuorum quorum;

@@ -58,8 +58,8 @@ public final class Call<Q, A, R extends @Nullable Object> extends CompletableFut
   private boolean atSilentLeader;
 
   /**
-   * True if a retry could not recover the answer, so that the attempt does not time out even if the
-   * node is silent.
+   * True if attempts wait until the deadline even if the node is silent, because a retry could not
+   * recover the answer, such as the previous value of a key.
    */
   private boolean isPatient;
 
@@ -262,7 +262,10 @@ public final class Call<Q, A, R extends @Nullable Object> extends CompletableFut
     }
   }
 
-  /** Asks for the limits once more, because an operator may have raised them. */
+  /**
+   * Handles a request that exceeds the known limits. It fails only after they were fetched once
+   * more, because an operator may have raised them.
+   */
   private void onTooLarge(FailureStatus refusal) {
     if (lastFailure != null && lastFailure.failure() == refusal.failure()) {
       fail(refusal, null);
@@ -287,8 +290,9 @@ public final class Call<Q, A, R extends @Nullable Object> extends CompletableFut
   }
 
   /**
-   * The time for an attempt together with its wait in the client's own queue, or at a live node.
-   * Ending that wait early would only put a retry at the back of the same queue.
+   * Returns the longest time that an attempt may take while it waits in the client's own queue, or
+   * at a node that is alive. Ending that wait early would only put a retry at the back of the same
+   * queue.
    */
   long queuedTimeoutNanos() {
     return attempts >= client.options().maxAttempts() ? timeoutNanos() : leftNanos();
@@ -299,7 +303,10 @@ public final class Call<Q, A, R extends @Nullable Object> extends CompletableFut
     return rpc.retryRule().isWrite() && route.isToLeader();
   }
 
-  /** Returns how long an unanswered attempt waits before it asks again; not positive to end it. */
+  /**
+   * Called when an unanswered attempt reaches its deadline. Returns how much longer it should wait
+   * before it calls this again; not positive if it should time out.
+   */
   long patienceNanos(
       Exchange slow, Node node, ConnectionLiveness liveness, long sentNanos, long timeoutNanos) {
     if (route.isToLeader()) {

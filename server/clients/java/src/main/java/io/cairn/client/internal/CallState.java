@@ -17,16 +17,15 @@ import org.jspecify.annotations.Nullable;
  */
 public abstract class CallState {
 
-  /** One permit for each call that may be under way. */
-  private static final class Places extends Semaphore {
+  /**
+   * The slots for outstanding calls, one permit each. The semaphore is fair, because a thread that
+   * has waited long is near its deadline.
+   */
+  private static final class Slots extends Semaphore {
 
     private static final long serialVersionUID = 1L;
 
-    /**
-     * The slots for outstanding calls. The semaphore is fair, because a thread that has waited long
-     * is near its deadline.
-     */
-    Places(int count) {
+    Slots(int count) {
       super(count, true);
     }
 
@@ -46,13 +45,13 @@ public abstract class CallState {
   private final DoubleSupplier random;
   private final long clientId;
   private final AtomicLong lastSequence;
-  private final Places usualPlaces;
+  private final Slots usualSlots;
 
   /**
    * The slots for reads that any replica answers. They are separate, because calls that wait for a
    * leader can take all the others.
    */
-  private final Places replicaPlaces;
+  private final Slots replicaReadSlots;
 
   private final Cluster cluster;
   private final WaitingCalls waiting;
@@ -82,8 +81,8 @@ public abstract class CallState {
     this.timer = timer;
     this.random = random;
     this.clientId = clientId;
-    this.usualPlaces = new Places(options.maxOutstanding());
-    this.replicaPlaces = new Places(options.maxOutstanding());
+    this.usualSlots = new Slots(options.maxOutstanding());
+    this.replicaReadSlots = new Slots(options.maxOutstanding());
     this.cluster = new Cluster(nodes, timer, this::describe, this::onMap);
     this.waiting = new WaitingCalls(this);
     this.detours = new Detours(this);
@@ -99,8 +98,8 @@ public abstract class CallState {
     random = shared.random;
     clientId = shared.clientId;
     lastSequence = shared.lastSequence;
-    usualPlaces = shared.usualPlaces;
-    replicaPlaces = shared.replicaPlaces;
+    usualSlots = shared.usualSlots;
+    replicaReadSlots = shared.replicaReadSlots;
     cluster = shared.cluster;
     waiting = shared.waiting;
     detours = shared.detours;
@@ -137,15 +136,15 @@ public abstract class CallState {
    * @return why the call must fail; null if it may start
    */
   public @Nullable FailureStatus enterOrRefuse(boolean isReplicaRead, boolean mayWait) {
-    Places places = places(isReplicaRead);
+    Slots slots = slots(isReplicaRead);
     if (mayWait) {
       callbacks.requireMayBlock();
     }
     FailureStatus refusal = null;
-    if (!places.tryTake()) {
-      refusal = mayWait ? awaitPlace(places) : tooMany();
+    if (!slots.tryTake()) {
+      refusal = mayWait ? awaitSlot(slots) : tooMany();
       if (refusal != null) {
-        places.take();
+        slots.take();
       }
     }
     return refusal == null && isClosed()
@@ -153,13 +152,13 @@ public abstract class CallState {
         : refusal;
   }
 
-  private Places places(boolean isReplicaRead) {
-    return isReplicaRead ? replicaPlaces : usualPlaces;
+  private Slots slots(boolean isReplicaRead) {
+    return isReplicaRead ? replicaReadSlots : usualSlots;
   }
 
-  private @Nullable FailureStatus awaitPlace(Places places) {
+  private @Nullable FailureStatus awaitSlot(Slots slots) {
     try {
-      return places.tryAcquire(options.deadline().toNanos(), TimeUnit.NANOSECONDS)
+      return slots.tryAcquire(options.deadline().toNanos(), TimeUnit.NANOSECONDS)
           ? null
           : tooMany();
     } catch (InterruptedException e) {
@@ -179,12 +178,12 @@ public abstract class CallState {
 
   /** Counts an internal call of the client as outstanding. Such a call is never refused. */
   public void enter(boolean isReplicaRead) {
-    places(isReplicaRead).take();
+    slots(isReplicaRead).take();
   }
 
   /** A call has ended. */
   public void leave(boolean isReplicaRead) {
-    places(isReplicaRead).release();
+    slots(isReplicaRead).release();
   }
 
   public Nodes nodes() {

@@ -26,9 +26,9 @@ import org.jspecify.annotations.Nullable;
  * clusters. There is one exception. If the cluster has a single node and this node describes
  * another cluster, because its data directory was emptied, the client starts again with that one.
  *
- * <p>Clusters of the same name differ only in the random id of their descriptions. A stray node of
- * such a cluster has no controller. So the client commits itself to an id only when it has seen it
- * with a controller.
+ * <p>Clusters of the same name differ only in the random id in their descriptions. The first node
+ * that the client meets may be a stray node of another such cluster, which has no controller. So the
+ * client commits itself to an id only when it has seen that id together with a controller.
  */
 public final class Cluster implements AutoCloseable {
 
@@ -48,6 +48,8 @@ public final class Cluster implements AutoCloseable {
   private volatile @Nullable String foreigner;
 
   private @Nullable CompletableFuture<ShardMap> fetching; // guarded by this
+
+  /** The random id of the cluster that the client talks to; empty until a node has reported one. */
   private String randomId = ""; // guarded by this
   private boolean hasSeenController; // guarded by this
   private long nextFetchNanos; // guarded by this

@@ -9,7 +9,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * Tracks whether a connection is alive, to tell a slow node from a broken network path. If the
  * connection is quiet while calls wait, it gets a {@link Probe}. If it stays silent, a firewall may
  * have dropped it, so later calls get a new one. gRPC's keepalive would need 15 s to notice that.
- * Thread-safe.
+ *
+ * <p>A connection is <i>heard</i> whenever an answer arrives on it. {@link Node#pulse} returns the
+ * instance for a node's current connection. Thread-safe.
  */
 public final class ConnectionLiveness {
   /** A connection that was heard within this time needs no probe. */
@@ -23,12 +25,13 @@ public final class ConnectionLiveness {
   /** The time for a first answer, which follows the handshakes of TCP and TLS. */
   static final long CONNECT_NANOS = TimeUnit.SECONDS.toNanos(8);
 
+  /** The most extra time that a slow link gets. See {@link #slackNanos}. */
   private static final long MAX_SLACK_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   /** The result of a probe counts for this long. */
   private static final long MEMORY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /** The speed of a link of 5 Mbit/s. */
+  /** The assumed time to upload a byte, which is that of a link of 5 Mbit/s. */
   private static final long NANOS_PER_BYTE = 1_600;
 
   private final Node node;
@@ -37,7 +40,10 @@ public final class ConnectionLiveness {
   private volatile long heardNanos = createdNanos - TimeUnit.DAYS.toNanos(1);
   private volatile long probedNanos = heardNanos;
   private volatile long roundTripNanos;
+
+  /** True if the last probe found the node in contact with its cluster. */
   private volatile boolean isInCluster;
+
   private volatile boolean cannotServe;
 
   ConnectionLiveness(Node node) {
@@ -67,6 +73,7 @@ public final class ConnectionLiveness {
     return silenceNanos() >= QUIET_NANOS;
   }
 
+  /** True if the connection was heard as recently as a healthy one would be while writes wait. */
   boolean isBeating() {
     return silenceNanos() < BEAT_NANOS;
   }
@@ -80,15 +87,18 @@ public final class ConnectionLiveness {
     return cannotServe;
   }
 
-  /** True if the node forwards, but has lately said that it is cut off from its cluster. */
+  /**
+   * True if the node answers, but calls through it will not succeed: it has failed its health
+   * check, or it forwards calls and has recently reported that it is cut off from its cluster.
+   */
   boolean isDeadEnd() {
     return cannotServe
         || (node.forwards() && !isInCluster && System.nanoTime() - probedNanos < MEMORY_NANOS);
   }
 
   /**
-   * Returns how long an attempt waits before it asks again; not positive if the connection has been
-   * silent for the attempt's timeout.
+   * Returns how much longer an unanswered attempt should wait before it calls this again; not
+   * positive if the connection has been silent for the attempt's timeout.
    *
    * @param isUrgent true if an early retry does less harm than a late one
    */
@@ -106,7 +116,10 @@ public final class ConnectionLiveness {
     return Math.min(MAX_SLACK_NANOS, linkNanos + node.uploadingBytes() * NANOS_PER_BYTE);
   }
 
-  /** Probes the connection if it is quiet. Only a probe tells whether a forwarder is a dead end. */
+  /**
+   * Probes the connection if it is quiet. A node that forwards is probed even while it answers,
+   * because only a probe tells whether it is a dead end.
+   */
   public void check() {
     boolean isDue = node.forwards() ? System.nanoTime() - probedNanos >= QUIET_NANOS : isQuiet();
     if (isDue && equals(node.pulse()) && isProbing.compareAndSet(false, true)) {

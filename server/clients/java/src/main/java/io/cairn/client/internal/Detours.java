@@ -15,9 +15,10 @@ import org.jspecify.annotations.Nullable;
  * failed at a node, the node is probed until it answers. If it stays silent for a second, its calls
  * take a <i>detour</i> meanwhile: other nodes forward them. Thread-safe.
  *
- * <p>This holds only for a node that a controller counts as alive. A write that is forwarded to a
+ * <p>Detours lead only to nodes that a controller counts as alive. A write that is forwarded to a
  * dead node would end with an unknown outcome, whereas a refused connection proves that it was not
- * applied. The forwarding node need not count as alive, because it may only stand aside.
+ * applied. The forwarding node need not count as alive, because it may be listed as failed although
+ * it still runs ({@link ShardMap#standsAside}).
  *
  * <p>A member of the cluster takes detours too, as the {@linkplain CallState#isLastHop last hop}.
  */
@@ -58,7 +59,7 @@ public final class Detours {
       Outage outage = new Outage(origin);
       if (outages.putIfAbsent(origin, outage) == null) {
         outage.probe();
-        client.timer().schedule(outage::scout, SILENCE_NANOS / 2);
+        client.timer().schedule(outage::probeOthers, SILENCE_NANOS / 2);
       }
     }
   }
@@ -67,7 +68,7 @@ public final class Detours {
   public void onFailed(Node forwarder) {
     if (forwarder.forwards()) {
       outages.values().forEach(outage -> outage.leave(forwarder.origin()));
-      outages.values().forEach(Outage::scout);
+      outages.values().forEach(Outage::probeOthers);
     }
   }
 
@@ -98,17 +99,24 @@ public final class Detours {
     private final Node node;
     private final long lostNanos = client.timer().nanoTime();
     private volatile long usedNanos = lostNanos;
+
+    /** True once the node has been silent for long enough that its calls take a detour. */
     private volatile boolean isCutOff;
 
     /** The nodes whose detours have failed, the most recent last. */
     private final List<Node> tried = new ArrayList<>(); // guarded by this
 
+    /** The node that forwards the calls; null until one is chosen. */
     private @Nullable Node via; // guarded by this
 
     Outage(Node node) {
       this.node = node;
     }
 
+    /**
+     * Returns the node that forwards the calls; null if there is none. A new choice prefers nodes
+     * that were heard during this outage, and among them those that have not failed as a detour.
+     */
     synchronized @Nullable Node viaOrNull(ShardMap map) {
       if (via == null || isCutOff(via)) {
         via =
@@ -128,7 +136,7 @@ public final class Detours {
      * Finds out which other nodes answer, because a silent one costs seconds, whether it is asked
      * for a detour or for a newer map.
      */
-    void scout() {
+    void probeOthers() {
       if (!client.isClosed() && equals(outages.get(node))) {
         client.nodes().all().stream()
             .filter(other -> other.hasForwarder() && !other.equals(node))

@@ -20,11 +20,14 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The capabilities of the node behind one channel. Thread-safe.
+ * Keeps a request from reaching a node that is too old for it, and would ignore its new fields.
+ * This class knows the capabilities of the node behind one channel, and fetches them with a {@code
+ * Describe} call when a request needs one. Thread-safe.
  *
- * <p>They hold for one connection only. gRPC reconnects unnoticed, and the node may have been
- * rolled back meanwhile. Call credentials are gRPC's only hook between choosing a call's connection
- * and sending on it, so the check takes that form. A connection is known by its {@link Attributes}.
+ * <p>The capabilities hold for one connection only, because gRPC reconnects unnoticed, and the node
+ * may have been rolled back meanwhile. Call credentials are gRPC's only hook between choosing a
+ * call's connection and sending on it, so the check takes that form. A connection is identified by
+ * its {@link Attributes}.
  */
 final class Handshake {
   private static final long TIMEOUT_SECONDS = 10;

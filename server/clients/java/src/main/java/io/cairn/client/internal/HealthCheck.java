@@ -24,7 +24,10 @@ import java.util.function.Consumer;
 final class HealthCheck {
   private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** A wrapper has the encoding of each health message, which saves the user a dependency. */
+  /**
+   * gRPC's standard health check. Protobuf's wrapper types have the same encoding as its messages,
+   * which saves the user a dependency.
+   */
   private static final MethodDescriptor<StringValue, Int32Value> CHECK =
       MethodDescriptor.newBuilder(
               ProtoUtils.marshaller(StringValue.getDefaultInstance()),
@@ -44,6 +47,8 @@ final class HealthCheck {
   private final Node node;
   private final Timer timer;
   private final AtomicBoolean isRunning = new AtomicBoolean();
+
+  /** True if a request was sent since the last check. Polling stops while the node is idle. */
   private volatile boolean wasUsed;
 
   HealthCheck(Node node, Timer timer) {

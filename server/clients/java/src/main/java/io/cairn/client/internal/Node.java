@@ -32,7 +32,12 @@ import org.jspecify.annotations.Nullable;
  * with the next request. Thread-safe.
  *
  * <p>A node limits the calls on one connection, and a watch is a call that never ends. So watches
- * get half of that limit here. Further ones go through siblings, which have their own connections.
+ * get half of that limit here. Further ones go through <i>siblings</i>: other instances for the same
+ * address, which have their own connections. Calls that the node should pass on to other nodes use
+ * yet another instance, its <i>forwarder</i>.
+ *
+ * <p>The channel is replaced if it falls silent, if the node's name moves to another IP address, or
+ * if a {@link HealthCheck} finds a healthier node behind the same address.
  */
 public final class Node {
 
@@ -63,7 +68,7 @@ public final class Node {
 
   private final List<Node> siblings = new CopyOnWriteArrayList<>();
 
-  /** The same node as a way to other nodes; null until one is needed. */
+  /** The instance through which {@link Detours} reach other nodes; null until one is needed. */
   private volatile @Nullable Node forwarder;
 
   /** The node whose {@link #forwarder} this is; otherwise this node itself. */
@@ -88,7 +93,7 @@ public final class Node {
   private final Object streamLock = new Object();
 
   /** True if the node has answered that it does not support pipelined streams. */
-  private volatile boolean streamsUnknown;
+  private volatile boolean lacksPipelining;
 
   private final Set<SingleExchange<?, ?>> calls = ConcurrentHashMap.newKeySet();
   private final Deadlines deadlines = new Deadlines(() -> calls);
@@ -183,6 +188,7 @@ public final class Node {
     return address != null;
   }
 
+  /** True if this node can have a {@link #forwarder}, and so serve as a detour. */
   boolean hasForwarder() {
     return address != null && !forwards;
   }
@@ -207,8 +213,8 @@ public final class Node {
     return !equals(origin);
   }
 
-  /** Returns the other connections to this node. */
-  private Stream<Node> twins() {
+  /** Returns the siblings and the forwarder. */
+  private Stream<Node> otherConnections() {
     return Stream.concat(siblings.stream(), Stream.ofNullable(forwarder));
   }
 
@@ -276,7 +282,7 @@ public final class Node {
 
   /** The stream for a request of this size; null if the request needs a separate gRPC call. */
   public @Nullable NodeStream streamOrNull(int requestBytes, boolean isReplicaRead) {
-    if (streamsUnknown || requestBytes > NodeStream.MAX_REQUEST_BYTES) {
+    if (lacksPipelining || requestBytes > NodeStream.MAX_REQUEST_BYTES) {
       return null;
     }
     Lane lane = lane(isReplicaRead);
@@ -302,7 +308,7 @@ public final class Node {
   }
 
   void onStreamUnknown() {
-    streamsUnknown = true;
+    lacksPipelining = true;
   }
 
   /** Makes the gRPC call for a request. It fails unsent if the node is too old for the request. */
@@ -389,7 +395,7 @@ public final class Node {
    * pauses already.
    */
   public void reconnect() {
-    streamsUnknown = false; // the node may have another version by now
+    lacksPipelining = false; // the node may have another version by now
     long now = timer.nanoTime();
     long last = lastReconnectNanos.get();
     if (now - last >= RECONNECT_PAUSE_NANOS
@@ -399,7 +405,10 @@ public final class Node {
     }
   }
 
-  /** A call has failed in a way that a new address of the node's name would explain. */
+  /**
+   * Looks the node's name up again, after a failure that a new IP address would explain. The
+   * channel is replaced if the address may have changed.
+   */
   public void onLost() {
     if (address != null) {
       address.check(origin::replaceChannel);
@@ -407,8 +416,8 @@ public final class Node {
   }
 
   /**
-   * Called when calls wait long. A first lookup always replaces the channel, so a node that still
-   * answers is not looked up.
+   * Looks the node's name up again because calls have waited long. The first lookup always replaces
+   * the channel, so it is skipped while the node still answers.
    */
   void onSlow() {
     if (!liveness.isBeating() || (address != null && address.wasLookedUp())) {
@@ -420,7 +429,7 @@ public final class Node {
    * @param endsCalls true if the calls under way are certainly at the wrong address
    */
   private void replaceChannel(boolean endsCalls) {
-    twins().forEach(sibling -> sibling.replaceChannel(endsCalls));
+    otherConnections().forEach(sibling -> sibling.replaceChannel(endsCalls));
     if (endsCalls || !liveness.cannotServe()) { // otherwise a trial looks for a better one
       replaceOwnChannel(endsCalls);
     }
@@ -493,7 +502,7 @@ public final class Node {
   /** Takes no more calls. Those under way continue. */
   public void retire() {
     ManagedChannel open = closeOrNull();
-    twins().forEach(Node::retire);
+    otherConnections().forEach(Node::retire);
     if (open != null) {
       shutDown(open);
     }
@@ -507,7 +516,7 @@ public final class Node {
   /** Ends all calls. */
   void close() {
     ManagedChannel open = closeOrNull();
-    twins().forEach(Node::close);
+    otherConnections().forEach(Node::close);
     replaced.forEach(ManagedChannel::shutdownNow);
     if (open != null) {
       calls.forEach(call -> call.cancel("The client is closed.")); // some use no transport
@@ -527,7 +536,7 @@ public final class Node {
   boolean isTerminated() {
     ManagedChannel open = channel;
     return (open == null || open.isTerminated())
-        && twins().allMatch(Node::isTerminated)
+        && otherConnections().allMatch(Node::isTerminated)
         && replaced.stream().allMatch(ManagedChannel::isTerminated);
   }
 

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * The address of a node, whose name may move to another IP address, as that of a pod does.
  * Thread-safe.
  *
- * <p>gRPC and the JVM each remember a lookup for 30 s, twice the default deadline. A library must
+ * <p>gRPC and the JVM each cache a DNS lookup for 30 s, twice the default deadline. A library must
  * not change that for the whole program. But a new channel has an empty cache, and the JVM's cache
  * is case-sensitive, whereas DNS and TLS are not. So after a failure the name is looked up with
  * different capitalisation, and new channels use that one.
@@ -24,11 +24,16 @@ import org.jspecify.annotations.Nullable;
 public final class NodeAddress {
   private static final long LOOKUP_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** Gives 256 spellings, so each has left the cache before it comes again. */
+  /**
+   * The number of letters whose case varies. It gives 256 spellings, so each has left the JVM's
+   * cache before it is used again.
+   */
   private static final int VARIED_LETTERS = 8;
 
   private final Endpoints.Endpoint endpoint;
   private final Function<Endpoints.Endpoint, ManagedChannel> opener;
+
+  /** The host name, in the capitalisation that new channels use. */
   private volatile String spelling;
 
   /** The result of the last lookup; empty before the first. Used by one lookup at a time. */
@@ -52,7 +57,8 @@ public final class NodeAddress {
   /**
    * Looks the name up in the background, at most once a second.
    *
-   * @param onMoved called if the open channels may lead to a former address; with true if they do
+   * @param onMoved called if the open channels may lead to a former IP address. Its argument is
+   *     true if they certainly do.
    */
   synchronized void check(Consumer<Boolean> onMoved) {
     long nowNanos = System.nanoTime();

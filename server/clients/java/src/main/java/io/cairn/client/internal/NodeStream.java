@@ -27,7 +27,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A pipelined stream to a node, from its start to its end. Thread-safe.
+ * A pipelined stream to a node: one long-lived gRPC call that carries many requests, called
+ * operations, and matches the answers to them by id. When it ends, its unanswered operations fail,
+ * and the {@link Node} opens a new stream for later requests. Thread-safe.
  *
  * <p>Batches form naturally. An operation is sent at once if the network has accepted the previous
  * message. Otherwise it goes with the next message, as do operations that are added while answers
@@ -73,6 +75,8 @@ public final class NodeStream extends ClientCall.Listener<PipelineResponse> {
   private volatile long maxUnansweredBytes = Pipelining.INITIAL_UNANSWERED_BYTES;
   private volatile int maxMessageBytes = (int) Pipelining.INITIAL_UNANSWERED_BYTES;
   private volatile @Nullable Attributes connection;
+
+  /** When the last message arrived from the node. */
   private volatile long heardNanos = System.nanoTime();
 
   /** The id of an answered operation. All operations with lower ids have reached the node. */
@@ -81,12 +85,20 @@ public final class NodeStream extends ClientCall.Listener<PipelineResponse> {
   private volatile boolean started;
   private volatile boolean retired;
   private volatile @Nullable End end;
+
+  /** The connection's event loop; null until the node has sent its limits. */
   private volatile @Nullable EventExecutor loop;
+
   private final Runnable sendPlanned = this::sendPlanned;
   private boolean isSendPlanned; // only used on the loop
   private boolean halfClosed; // only used in write
   private @Nullable OutOfMemoryError lackOfMemory; // only used in write
 
+  /**
+   * Why the stream has ended.
+   *
+   * @param unknownMethod true if the node does not support pipelined streams
+   */
   private record End(FailureStatus failure, @Nullable Throwable cause, boolean unknownMethod) {}
 
   NodeStream(Node node) {
@@ -102,7 +114,10 @@ public final class NodeStream extends ClientCall.Listener<PipelineResponse> {
     outgoing.drain();
   }
 
-  /** Lists the queue first, so that an operation that leaves it meanwhile is not missed. */
+  /**
+   * Returns the queued and the unanswered operations. The queue comes first, so that an operation
+   * that is sent meanwhile is not missed.
+   */
   private Iterable<Operation<?>> operations() {
     return Iterables.concat(outgoing.waiting(), unanswered.values());
   }
@@ -162,7 +177,10 @@ public final class NodeStream extends ClientCall.Listener<PipelineResponse> {
     private long departedNanos; // published by the map of unanswered operations
     private final Backlog backlog;
     private long ticket; // published by the queue
+
+    /** True once the request may have reached the node. */
     private volatile boolean departed;
+
     private volatile boolean over;
 
     Operation(
@@ -308,7 +326,11 @@ public final class NodeStream extends ClientCall.Listener<PipelineResponse> {
     }
   }
 
-  /** On the network thread, sends when that has read the answers of all nodes; else at once. */
+  /**
+   * Sends the queued operations. On the connection's event loop, it first lets the loop read the
+   * answers of all nodes, so that the requests which they trigger share a message. Other threads
+   * send at once.
+   */
   private void sendSoon() {
     EventExecutor own = loop;
     if (own == null || !own.inEventLoop() || own.isShuttingDown()) {

@@ -49,7 +49,9 @@ public final class Nodes implements AutoCloseable {
   private volatile List<Node> candidates;
 
   private final Map<String, Node> byAddress = new HashMap<>(); // guarded by this
-  private final Map<Integer, Seed> seedOf = new HashMap<>(); // guarded by this
+  private final Map<Integer, Seed> seedsByNodeId = new HashMap<>(); // guarded by this
+
+  /** Nodes that have left the cluster, and may still be finishing their calls. */
   private final Set<Node> retired = new LinkedHashSet<>(); // guarded by this
   private boolean closed; // guarded by this
 
@@ -120,9 +122,11 @@ public final class Nodes implements AutoCloseable {
   }
 
   /**
-   * Unless the preferred node has answered since then, prefers the next one that has, if any.
+   * Moves on to the next node that has answered since {@code nanos}, if there is one, unless the
+   * preferred node has answered itself.
    *
-   * @param timedOut does not count, because it may have answered just before it fell silent
+   * @param timedOut counts as silent in any case, because it may have answered just before it fell
+   *     silent
    */
   synchronized void preferOneHeardSince(long nanos, Node timedOut) {
     Set<Node> silent = new HashSet<>(candidates);
@@ -175,7 +179,7 @@ public final class Nodes implements AutoCloseable {
     if (by.forwards()) {
       return null;
     }
-    for (Seed seed : seedOf.values()) {
+    for (Seed seed : seedsByNodeId.values()) {
       if (seed.address.equals(address) && !seed.node.equals(by)) {
         return seed.node;
       }
@@ -218,15 +222,16 @@ public final class Nodes implements AutoCloseable {
     Node here = embedded;
     if (here != null) {
       int id = here.embeddedId();
-      seedOf.put(id, new Seed(here, addresses.getOrDefault(id, "")));
+      seedsByNodeId.put(id, new Seed(here, addresses.getOrDefault(id, "")));
     } else if (fromId != 0 && seeds.contains(from) && !addresses.containsValue(from.name())) {
-      seedOf.values().removeIf(seed -> seed.node.equals(from)); // a seed may reach several in turn
-      seedOf.put(fromId, new Seed(from, addresses.getOrDefault(fromId, "")));
+      // A seed's address may reach several nodes in turn.
+      seedsByNodeId.values().removeIf(seed -> seed.node.equals(from));
+      seedsByNodeId.put(fromId, new Seed(from, addresses.getOrDefault(fromId, "")));
     }
-    seedOf.entrySet().removeIf(e -> !e.getValue().address.equals(addresses.get(e.getKey())));
+    seedsByNodeId.entrySet().removeIf(e -> !e.getValue().address.equals(addresses.get(e.getKey())));
     Map<Integer, Node> members = new LinkedHashMap<>();
     addresses.forEach((id, address) -> {
-      Seed seed = seedOf.get(id);
+      Seed seed = seedsByNodeId.get(id);
       Node node = seed == null ? atOrNull(address) : seed.node;
       if (node != null) {
         members.put(id, node);

@@ -38,13 +38,17 @@ public final class Route {
 
   private final boolean toLeader;
 
-  private @Nullable Node named;
+  /** The node for the next attempt only, after a redirect; null to follow the shard map. */
+  private @Nullable Node hintedLeader;
 
   /** The node that the attempt is meant for. On a detour it is sent to another. */
-  private volatile @Nullable Node meant;
+  private volatile @Nullable Node target;
 
+  /** True if the attempt under way took no detour. */
   private volatile boolean isDirect;
-  private @Nullable Node failed;
+
+  /** The leader at which the call last failed. A map that names another ends the pause. */
+  private @Nullable Node failedLeader;
 
   /** The last leader that seemed unable to serve at all. */
   private @Nullable Node lostLeader;
@@ -53,7 +57,10 @@ public final class Route {
   private int soughtShard = NONE;
   private int attemptedShard = NONE;
   private int redirections;
+
+  /** Counts the failures after which the call has moved on to the next node. */
   private int lostNodes;
+
   private int pauses;
 
   // Only for a call without keys
@@ -110,7 +117,7 @@ public final class Route {
 
   /** True if the attempt under way went straight to a node to which there is a detour by now. */
   boolean missesDetour() {
-    Node node = meant;
+    Node node = target;
     return node != null && isDirect && !client.wayTo(node).equals(node);
   }
 
@@ -127,17 +134,17 @@ public final class Route {
   @Nullable Node nextNodeOrNull() {
     awaitsLeader = false;
     soughtShard = NONE;
-    Node node = meantOrNull();
+    Node node = targetOrNull();
     Node way = node == null || keys.isEmpty() ? node : client.wayTo(node);
-    meant = node;
+    target = node;
     isDirect = Objects.equals(way, node);
     return way;
   }
 
-  private @Nullable Node meantOrNull() {
-    Node node = named;
+  private @Nullable Node targetOrNull() {
+    Node node = hintedLeader;
     if (node != null) {
-      named = null;
+      hintedLeader = null;
       return node;
     }
     if (keys.isEmpty()) {
@@ -178,8 +185,8 @@ public final class Route {
     if (!Failures.isTheNodes(failure)) {
       return backoffNanos(failure);
     }
-    if (node != null && !node.equals(meant)) {
-      return toLeader ? leaderFailedNanos(meant, failure) : nodeFailedNanos(meant, failure);
+    if (node != null && !node.equals(target)) {
+      return toLeader ? leaderFailedNanos(target, failure) : nodeFailedNanos(target, failure);
     }
     if (failure.failure() == Failure.NOT_LEADER && node != null && !keys.isEmpty()) {
       return redirectedNanos(node, failure);
@@ -202,11 +209,11 @@ public final class Route {
     }
     boolean corrected = map().correct(shard(), node, leader, epoch);
     if (leader != null && !leader.equals(node) && epoch < 0) {
-      named = leader; // worth one attempt, but no reason to change the map
+      hintedLeader = leader; // worth one attempt, but no reason to change the map
     } else if (!corrected) {
       return toLeader ? leaderFailedNanos(node, failure) : nodeFailedNanos(node, failure);
     } else if (!toLeader) {
-      named = map().leaderOrNull(shard()); // certainly has the shard
+      hintedLeader = map().leaderOrNull(shard()); // certainly has the shard
     }
     redirections++;
     if (redirections == 1) {
@@ -231,7 +238,7 @@ public final class Route {
       lostLeader = node;
     }
     client.cluster().refresh();
-    failed = node;
+    failedLeader = node;
     awaitsLeader = true;
     soughtShard = shard();
     long nanos = backoffNanos(failure);
@@ -262,18 +269,18 @@ public final class Route {
   /** True if this shard map names a leader other than the one at which the call failed. */
   boolean goesElsewhere(ShardMap newer) {
     Node leader = newer.leaderOrNull(shardIn(newer));
-    return leader != null && !leader.equals(failed);
+    return leader != null && !leader.equals(failedLeader);
   }
 
   /** True if the attempt under way goes to another node than the map's leader, if it has one. */
   boolean missesLeader(ShardMap newer) {
     Node leader = newer.leaderOrNull(shardIn(newer));
-    return leader != null && !leader.equals(meant);
+    return leader != null && !leader.equals(target);
   }
 
   /** Adds the leader at which this call failed, if any, to {@code nodes}. */
   void addFailed(Set<Node> nodes) {
-    Node node = failed;
+    Node node = failedLeader;
     if (node != null) {
       nodes.add(node);
     }
@@ -289,7 +296,7 @@ public final class Route {
    * another call.
    */
   void onLeaderFound() {
-    named = null;
+    hintedLeader = null;
   }
 
   /**
@@ -298,7 +305,7 @@ public final class Route {
    * @param positions as from {@link Rpc#positionsOrNull}
    */
   void onAnswer(ResponseHeader header, @Nullable List<Seen> positions) {
-    if (lostLeader != null && !lostLeader.equals(meant)) {
+    if (lostLeader != null && !lostLeader.equals(target)) {
       client.nodes().leaveAsReplica(lostLeader); // the cluster works, so the fault was that node's
     }
     if (positions != null) {

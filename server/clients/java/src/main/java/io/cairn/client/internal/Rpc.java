@@ -179,7 +179,10 @@ public record Rpc<Q, A, R extends @Nullable Object>(
     return new Rpc<>(method, retryRule, header, other, pipedOrNull, name);
   }
 
-  /** Returns how far an answer has seen its keys; null if it is of a kind that has one key. */
+  /**
+   * Returns the log positions at which an answer has seen its keys; null for the kinds of answer
+   * that report their position only in the header.
+   */
   static @Nullable List<Seen> positionsOrNull(Object answer) {
     if (answer instanceof TxnResponse txn) {
       return txn.getSeenList();

@@ -73,7 +73,7 @@ public final class ShardMap {
   /** The keys and the epoch of each shard, as they were described. */
   private final Frontier layout;
 
-  /** All maps of a cluster share it. */
+  /** The log positions that the client has seen. All maps of a cluster share this instance. */
   private final Session session;
 
   /**
@@ -114,14 +114,20 @@ public final class ShardMap {
     session.onMap(layout);
   }
 
-  /** A node that lists itself as failed has news of a controller, even if it hears none itself. */
+  /**
+   * True if the answering node lists itself as failed. Such a node has news of a controller, even
+   * if it hears none itself, so its list of live nodes can be trusted.
+   */
   static boolean standsAside(DescribeResponse answer) {
     String id = answer.getHeader().getNodeId();
     return answer.getNodesList().stream()
         .anyMatch(node -> !node.getAlive() && id.equals(Integer.toString(node.getNodeId())));
   }
 
-  /** Before the cluster has shards, calls wait for the leader of one that has every key. */
+  /**
+   * Returns the shards in key order. If the cluster has none yet, returns a placeholder that covers
+   * all keys and has no leader, so that calls wait for one.
+   */
   private static List<ShardDescription> inKeyOrder(DescribeResponse answer) {
     return answer.getShardsCount() == 0
         ? List.of(ShardDescription.getDefaultInstance())
@@ -295,7 +301,7 @@ public final class ShardMap {
     return session.seen(keys).spans().stream().map(Positions::toWire).toList();
   }
 
-  /** Notes the answer to a request for several keys. */
+  /** Advances the session by the answer to a request for several keys. */
   public void saw(ResponseHeader header, List<Seen> positions) {
     positions.forEach(seen -> session.onAnswer(Positions.span(seen)));
     if (header.getEpoch() > 0
@@ -305,8 +311,9 @@ public final class ShardMap {
   }
 
   /**
-   * Places the bound of a header, which names no keys. In an epoch that this map does not know, the
-   * shard may have any keys. Too many cost only reads at a leader.
+   * Returns the keys to which the log position in a response header applies, because a header names
+   * only its shard. In an epoch that this map does not know, the shard may have any keys, so all
+   * keys are assumed. That is safe, and only sends some reads to a leader.
    */
   private Span spanOf(Bound bound) {
     return layout.spans().stream()

@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Exchange {
 
+  /** With this many calls under way at the node, a request gets a gRPC deadline. */
   private static final int MANY_CALLS = 64;
 
   /** gRPC's deadline ends this much later than the exchange's own. */
@@ -72,10 +73,12 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
   private boolean isQueued; // guarded by this
   private final ClientCall<Q, A> call;
   private @Nullable A answer;
-  private volatile boolean late;
+  private volatile boolean timedOut;
   private volatile @Nullable OutOfMemoryError lackOfMemory;
 
   private boolean sent; // guarded by this
+
+  /** The reason for a cancellation that has to wait until the request is sent. */
   private @Nullable String cancelledWhy; // guarded by this
   private volatile @Nullable Status end;
   private @Nullable Metadata trailers;
@@ -192,7 +195,7 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
 
   @Override
   public boolean isOver() {
-    return late || end != null;
+    return timedOut || end != null;
   }
 
   @Override
@@ -206,7 +209,7 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
     if (leftNanos > 0) {
       deadlineNanos = nowNanos + leftNanos;
     } else {
-      late = true;
+      timedOut = true;
       cancel("Its deadline has passed.");
     }
   }
@@ -259,7 +262,7 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
     if (status.isOk()) {
       return FailureStatus.ofRead(Failure.UNRECOGNISED, node.name() + " gave no answer.");
     }
-    return late && status.getCode() == Status.Code.CANCELLED
+    return timedOut && status.getCode() == Status.Code.CANCELLED
         ? Failures.noAnswer(node.name())
         : Failures.read(
             lackOfMemory == null ? status : status.withCause(lackOfMemory), trailers, node.name());

@@ -40,7 +40,10 @@ final class SlowLeaderCalls {
       return System.nanoTime() - sentNanos;
     }
 
-    /** A healthy node that forwards finds the next leader by itself. */
+    /**
+     * True if the attempt is slow enough to look for another leader. That is not needed at a
+     * healthy node that forwards, which finds the next leader by itself.
+     */
     boolean needsMap() {
       return waitedNanos() >= SLOW_NANOS
           && (!node.forwards() || pulse.isDeadEnd() || !pulse.isBeating());

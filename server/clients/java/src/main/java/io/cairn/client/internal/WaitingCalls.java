@@ -9,7 +9,8 @@ import java.util.concurrent.ConcurrentHashMap;
 /**
  * The calls that wait between two attempts. Each continues when its pause has ended, or earlier if
  * the client learns where the leader is: from a new map, or because the leader answers another
- * call. Thread-safe.
+ * call. This class also tracks the attempts that are under way at a leader that may be hung, and
+ * ends them when a new map names another leader. Thread-safe.
  */
 final class WaitingCalls {
 

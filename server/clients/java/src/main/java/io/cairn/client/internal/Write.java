@@ -21,7 +21,7 @@ public final class Write {
   private final int keyBytes;
   private final int valueBytes;
 
-  /** The number of the first attempt if somebody else has made the id; otherwise 0. */
+  /** For a forwarded write that came with an id, the attempt number in that id; otherwise 0. */
   private final int givenAttempt;
 
   private long seenOffset;

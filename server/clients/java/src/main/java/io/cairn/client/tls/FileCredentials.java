@@ -35,8 +35,10 @@ public final class FileCredentials {
   private FileCredentials() {}
 
   /**
-   * @param authorities null for those of the JDK
-   * @param certificate null to show none
+   * Returns TLS credentials from PEM files.
+   *
+   * @param authorities the trusted CA certificates; null for those of the JDK
+   * @param certificate the client's certificate for mTLS; null for none
    */
   public static ChannelCredentials tls(
       @Nullable Path authorities, @Nullable Path certificate, @Nullable Path key) {
@@ -44,12 +46,12 @@ public final class FileCredentials {
     if ((certificate == null) != (key == null)) {
       throw new IllegalArgumentException("A certificate and its key must be given together.");
     }
-    CredentialFile trusted = fileOrNull(authorities);
-    CredentialFile shown = fileOrNull(certificate);
-    CredentialFile secret = fileOrNull(key);
+    CredentialFile caFile = fileOrNull(authorities);
+    CredentialFile certificateFile = fileOrNull(certificate);
+    CredentialFile keyFile = fileOrNull(key);
     return NettySslContextChannelCredentials.create(
         new CurrentContext(
-            new Newest<>(() -> context(trusted, shown, secret), trusted, shown, secret)));
+            new Newest<>(() -> context(caFile, certificateFile, keyFile), caFile, certificateFile, keyFile)));
   }
 
   private static @Nullable CredentialFile fileOrNull(@Nullable Path path) {
@@ -61,17 +63,17 @@ public final class FileCredentials {
   }
 
   private static SslContext context(
-      @Nullable CredentialFile trusted,
-      @Nullable CredentialFile shown,
-      @Nullable CredentialFile secret) {
+      @Nullable CredentialFile caFile,
+      @Nullable CredentialFile certificateFile,
+      @Nullable CredentialFile keyFile) {
     SslContextBuilder builder = GrpcSslContexts.forClient();
-    if (trusted != null) {
-      List<X509Certificate> authorities = trusted.parse(Pem::certificates);
+    if (caFile != null) {
+      List<X509Certificate> authorities = caFile.parse(Pem::certificates);
       builder.trustManager(authorities);
     }
-    if (shown != null && secret != null) {
-      List<X509Certificate> chain = shown.parse(Pem::certificates);
-      PrivateKey key = secret.parse(file -> Pem.key(file, chain.getFirst(), "the certificate"));
+    if (certificateFile != null && keyFile != null) {
+      List<X509Certificate> chain = certificateFile.parse(Pem::certificates);
+      PrivateKey key = keyFile.parse(file -> Pem.key(file, chain.getFirst(), "the certificate"));
       builder.keyManager(key, chain);
     }
     try {
@@ -97,7 +99,10 @@ public final class FileCredentials {
     return new TokenCredentials(byConnection::getUnchecked, insecure).addTo(credentials);
   }
 
-  /** The value of the newest files that could be used. Thread-safe. */
+  /**
+   * A value that is parsed again when its files have changed. If the new contents cannot be used,
+   * it logs a warning and keeps the previous value. Thread-safe.
+   */
   private static final class Newest<T> implements Supplier<T> {
     private final Supplier<T> parser;
     private final List<CredentialFile> files;

@@ -75,13 +75,13 @@ public final class Pem {
     if (blocks.isEmpty()) {
       throw new GeneralSecurityException("has no line -----BEGIN PRIVATE KEY-----");
     }
-    PublicKey open = owner.getPublicKey();
-    if (!List.of("RSA", "EC").contains(open.getAlgorithm())) {
+    PublicKey publicKey = owner.getPublicKey();
+    if (!List.of("RSA", "EC").contains(publicKey.getAlgorithm())) {
       throw new GeneralSecurityException(
-          "must be an RSA or EC key, but " + ownerName + " is for " + open.getAlgorithm());
+          "must be an RSA or EC key, but " + ownerName + " is for " + publicKey.getAlgorithm());
     }
-    for (byte[] encoded : List.of(blocks.getFirst(), asPkcs8(blocks.getFirst(), open))) {
-      PrivateKey key = fittingKeyOrNull(encoded, open);
+    for (byte[] encoded : List.of(blocks.getFirst(), asPkcs8(blocks.getFirst(), publicKey))) {
+      PrivateKey key = fittingKeyOrNull(encoded, publicKey);
       if (key != null) {
         return key;
       }
@@ -90,16 +90,16 @@ public final class Pem {
         "is not the key of " + ownerName + " (the first in its file; RSA, P-256 or P-384)");
   }
 
-  /** Signs with the key to prove that the two belong together. */
-  private static @Nullable PrivateKey fittingKeyOrNull(byte[] pkcs8, PublicKey open) {
-    String type = open.getAlgorithm();
+  /** Returns the private key if it belongs to the public key, which a test signature proves. */
+  private static @Nullable PrivateKey fittingKeyOrNull(byte[] pkcs8, PublicKey publicKey) {
+    String type = publicKey.getAlgorithm();
     try {
       PrivateKey key = KeyFactory.getInstance(type).generatePrivate(new PKCS8EncodedKeySpec(pkcs8));
       Signature signature =
           Signature.getInstance("SHA256with" + (type.equals("EC") ? "ECDSA" : type));
       signature.initSign(key);
       byte[] signed = signature.sign();
-      signature.initVerify(open);
+      signature.initVerify(publicKey);
       return signature.verify(signed) ? key : null;
     } catch (GeneralSecurityException | RuntimeException unfit) { // damaged numbers cause either
       return null;
@@ -107,9 +107,9 @@ public final class Pem {
   }
 
   /** PKCS#8 is a PKCS#1 or SEC1 key behind the name of its algorithm, so the JDK can parse it. */
-  private static byte[] asPkcs8(byte[] bare, PublicKey open) throws GeneralSecurityException {
+  private static byte[] asPkcs8(byte[] bare, PublicKey publicKey) throws GeneralSecurityException {
     byte[] algorithm = RSA_ALGORITHM;
-    if (open instanceof ECPublicKey ec) {
+    if (publicKey instanceof ECPublicKey ec) {
       AlgorithmParameters curve = AlgorithmParameters.getInstance("EC");
       curve.init(ec.getParams());
       try {
