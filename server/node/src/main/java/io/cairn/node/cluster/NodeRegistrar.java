@@ -17,8 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Registers this process with its cluster, and stops the node if {@link Registration} finds that it
- * must not run. Used only by the cluster's thread.
+ * Registers this process in the cluster metadata, and stops the node if {@link Registration} finds
+ * that it must not run, for example because its data directory is an old copy. The registration is
+ * proposed again and again until the metadata shows it. Used only by the cluster's thread.
  */
 final class NodeRegistrar {
 
@@ -27,7 +28,7 @@ final class NodeRegistrar {
   /** How long registration waits for this node's previous process to end, in failure timeouts. */
   private static final int PATIENCE_TIMEOUTS = 10;
 
-  /** The problem of a node that is not registered. */
+  /** The message for the operator while the node is not registered. */
   static final String NOT_TAKEN_IN =
       "This node has not been taken in by its cluster: a majority of the nodes that agree on the"
           + " metadata must run, and reach it. If they are lost for good, keep this node's data"
@@ -36,6 +37,7 @@ final class NodeRegistrar {
   /** A failure to register is logged once it has lasted this long. */
   private static final long NOT_TAKEN_IN_TICKS = 15_000 / Shards.TICK_MILLIS;
 
+  /** Proposes a change of the metadata, and passes on the result, or null if there was none. */
   interface Proposer {
     void propose(MetadataChange change, Consumer<@Nullable ChangeResult> then);
   }
@@ -74,7 +76,7 @@ final class NodeRegistrar {
     return isRegistered;
   }
 
-  /** Returns false if the node must stop. */
+  /** Reads this process's standing from new metadata. Returns false if the node must stop. */
   boolean onMetadata(ClusterMetadata newer) {
     Registration.Standing standing = registration.onMetadata(newer);
     isRegistered = standing == Registration.Standing.REGISTERED;

@@ -23,10 +23,12 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps a node that has no access file or client CA from serving the data of a secured
  * (<i>closed</i>) cluster. An empty data directory cannot remember that the cluster is secured, so
- * a new node polls the members. It serves no client until most of them have answered, and stops if
- * any is stricter than itself. A node that has passed this check stops only if most members become
- * stricter, so that one stray file cannot stop a cluster. A node with users is checked only once,
- * so that a cluster can add a client CA node by node.
+ * a new node polls the members of the metadata quorum. It serves no client until a majority of them
+ * has answered, and stops if any is stricter than itself.
+ *
+ * <p>A node that has passed this check stops only if a majority of the members becomes stricter, so
+ * that one stray configuration file cannot stop a cluster. A node with an access file is checked
+ * only once, so that a cluster can add a client CA node by node.
  *
  * <p>Runs on a thread of its own.
  */
@@ -45,9 +47,15 @@ public final class OpenNodeCheck implements AutoCloseable {
   /** The answers of the current poll, by node id. Empty for a member that has failed to answer. */
   private final Map<Integer, CompletableFuture<Optional<AccessAnswer>>> poll = new TreeMap<>();
 
+  /**
+   * True once a majority was found to be no stricter than this node, also by an earlier process.
+   */
   private boolean hasPassed;
 
-  /** True for a node of a cluster with TLS that may be more open than it was told to be. */
+  /**
+   * True for a node of a cluster with TLS that lacks an access file or a client CA, unless its
+   * configuration says that this is intended.
+   */
   public static boolean isNeeded(NodeConfig config) {
     NodeConfig.Network network = config.network();
     return config.cluster() != null
@@ -85,16 +93,18 @@ public final class OpenNodeCheck implements AutoCloseable {
     }
     if (poll.values().stream().allMatch(CompletableFuture::isDone)) {
       List<Integer> members = cluster.quorum().memberIds();
-      judge(members);
-      ask(members);
+      evaluatePoll(members);
+      startPoll(members);
     }
     thread.after(hasPassed ? SERVING_PAUSE_MILLIS : WAITING_PAUSE_MILLIS, this::turn);
   }
 
   /**
+   * Evaluates the finished poll: stops the node, lets it serve, or leaves the question open.
+   *
    * @param members empty until the node has found its metadata quorum
    */
-  private void judge(List<Integer> members) {
+  private void evaluatePoll(List<Integer> members) {
     int open = members.contains(config.nodeId()) ? 1 : 0;
     List<Integer> closed = new ArrayList<>();
     String lacking = "";
@@ -150,7 +160,7 @@ public final class OpenNodeCheck implements AutoCloseable {
     }
   }
 
-  private void ask(List<Integer> members) {
+  private void startPoll(List<Integer> members) {
     Set<Integer> others = new TreeSet<>(members);
     if (others.isEmpty() && config.cluster() != null) {
       config.cluster().members().forEach(member -> others.add(member.nodeId()));

@@ -48,6 +48,8 @@ final class PeerRouter implements ReplicaLinks, Repairer.Links, PeerNetwork.List
   private volatile @Nullable SnapshotFetcher fetcher;
   private volatile @Nullable Membership membership;
   private volatile @Nullable Commits commits;
+
+  /** Until it is attached, this machine's clock stands in for it. */
   private volatile @Nullable ClusterClock clock;
 
   /** The last proposal of each replica here, by shard, so that each is logged once. */
@@ -274,7 +276,7 @@ final class PeerRouter implements ReplicaLinks, Repairer.Links, PeerNetwork.List
     tellMembership(started -> started.onLost(from));
   }
 
-  /** Another node has called. */
+  /** Passes on the address at which a node that has called this one can be reached. */
   void onHello(Hello caller) {
     tellMembership(started -> started.onTold(caller.getNodeId(), caller.getPeerAddress()));
   }

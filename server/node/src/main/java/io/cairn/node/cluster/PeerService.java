@@ -34,10 +34,21 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Answers the calls of other nodes. Runs on the threads of the network and never waits. */
+/**
+ * The gRPC service of the peer port. It checks that the caller belongs to this cluster, and passes
+ * the call on: message streams go to the {@link PeerRouter}, calls to the metadata quorum go to
+ * {@link QuorumAnswers}, and requests for a copy of a store go to the {@link SnapshotSource}. Runs
+ * on the threads of the network and never waits.
+ */
 final class PeerService extends PeerGrpc.PeerImplBase {
 
-  /** The parts that compare what nodes keep outside the metadata. */
+  /**
+   * The handlers of questions about what each node keeps outside the metadata.
+   *
+   * @param notes merges another node's notes about backups with this node's
+   * @param access answers questions about this node's access settings
+   * @param objections answers whether this node objects to a planned change
+   */
   record Exchanges(BackupNoteExchange notes, AccessExchange access, ChangePreflight objections) {}
 
   private final String clusterId;
@@ -193,7 +204,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
     observer.onError(Status.FAILED_PRECONDITION.withDescription(problem).asRuntimeException());
   }
 
-  /** Refuses the call of another cluster's node, and returns false then. */
+  /** Returns true if the caller belongs to this cluster. Otherwise refuses the call. */
   private boolean admits(String otherCluster, StreamObserver<?> observer) {
     String problem = clusterProblemOrNull(otherCluster);
     if (problem != null) {

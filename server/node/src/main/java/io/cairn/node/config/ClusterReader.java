@@ -9,10 +9,16 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the settings that make a node part of a cluster. */
+/**
+ * Reads and validates the settings that make a node part of a cluster, for {@link ConfigReader}.
+ *
+ * @param problems receives a sentence for each invalid setting
+ */
 record ClusterReader(List<String> problems) {
+  /** One entry of {@code cluster.members}: {@code node-id=host:peer-port/metadata-port}. */
   private static final Pattern MEMBER = Pattern.compile("(\\d{1,5})=(.+):(\\d{1,5})/(\\d{1,5})");
 
+  /** Returns null for a standalone node. May also return null if any setting is invalid. */
   NodeConfig.@Nullable Cluster clusterOrNull(ConfigReader reader, int nodeId) {
     String text = reader.text(Settings.CLUSTER_MEMBERS);
     String name = reader.text(Settings.CLUSTER_NAME);
@@ -83,7 +89,7 @@ record ClusterReader(List<String> problems) {
     return reader.flag(Settings.DISTANT) ? Distant.TRUE : Distant.FALSE;
   }
 
-  /** The gRPC inside of Ratis cannot call such a host. */
+  /** Refuses a host name with an underscore, which the gRPC inside Ratis cannot call. */
   private void checkHost(Address peer, Setting setting) {
     if (peer.host().contains("_")) {
       problems.add(

@@ -23,8 +23,9 @@ import org.yaml.snakeyaml.nodes.SequenceNode;
 import org.yaml.snakeyaml.nodes.Tag;
 
 /**
- * The settings in a YAML file, nested or with dots. It reads YAML's nodes and not its values,
- * because YAML would turn the name {@code no} into false and the key {@code 010} into 8.
+ * Reads a node's YAML configuration file into a map from setting keys to texts. Keys may be nested
+ * or written with dots. The class walks YAML's syntax tree instead of loading typed values, because
+ * YAML would turn the cluster name {@code no} into false and the split key {@code 010} into 8.
  */
 final class ConfigFile {
 
@@ -34,12 +35,17 @@ final class ConfigFile {
   /** Longer than any setting's name, and than any number or date. */
   private static final int MAX_WORD_CHARS = 200;
 
+  /** The settings that may be written as a YAML list, whose items are then joined with commas. */
   private static final List<Setting> LISTS = List.of(Settings.CLUSTER_MEMBERS, Settings.SPLIT_KEYS);
 
   private final Path file;
   private final List<String> problems;
   private final Map<String, String> texts = new HashMap<>();
+
+  /** Each scalar as YAML's typing rules read it, by key; see {@link #formerTextOrNull}. */
   private final Map<String, String> yamlValues = new HashMap<>();
+
+  /** The line that sets each key, for reporting a key that is set twice. */
   private final Map<String, Integer> lines = new HashMap<>();
 
   /** Reads the file, and adds what is wrong to the list. */

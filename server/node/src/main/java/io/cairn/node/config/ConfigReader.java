@@ -9,7 +9,14 @@ import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Converts texts into a configuration. Collects all problems before it throws. */
+/**
+ * Parses the texts of all settings into a {@link NodeConfig}. It collects all problems before it
+ * throws, so that the operator can fix them at once. The methods that parse one setting therefore
+ * add a problem and return a placeholder if its text is invalid.
+ *
+ * @param values the text of every setting and where it came from, by key
+ * @param problems the problems found so far, to which this class adds
+ */
 record ConfigReader(Map<String, LoadedConfig.Value> values, List<String> problems) {
   private static final int MAX_SPLIT_KEYS = 1_000;
 

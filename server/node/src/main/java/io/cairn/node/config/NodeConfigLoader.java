@@ -42,7 +42,7 @@ public final class NodeConfigLoader {
           "CAIRN_LOG",
           "CAIRN_DEBUG");
 
-  /** Replaces the default of data-dir. Unlike CAIRN_DATA_DIR, it lets the file count. */
+  /** Replaces the default of data-dir. Unlike CAIRN_DATA_DIR, it does not override the file. */
   private static final String DEFAULT_DATA_DIR = "CAIRN_DEFAULT_DATA_DIR";
 
   /** The variables that Kubernetes sets for each Service, such as one named cairn-cluster. */
@@ -77,9 +77,9 @@ public final class NodeConfigLoader {
     Map<String, Value> values = new LinkedHashMap<>();
     Settings.ALL.forEach(s -> values.put(s.key(), new Value(s, s.defaultText(), DEFAULT)));
     override(values, defaults, DEFAULT);
-    String usualFolder = environment.getOrDefault(DEFAULT_DATA_DIR, "");
-    if (!usualFolder.isEmpty()) {
-      override(values, Map.of(Settings.DATA_DIR.key(), usualFolder), DEFAULT);
+    String defaultDataDir = environment.getOrDefault(DEFAULT_DATA_DIR, "");
+    if (!defaultDataDir.isEmpty()) {
+      override(values, Map.of(Settings.DATA_DIR.key(), defaultDataDir), DEFAULT);
     }
     String named = environment.getOrDefault("CAIRN_CONFIG", "");
     Path yaml = file == null && !named.isEmpty() ? Path.of(named) : file;
@@ -100,7 +100,7 @@ public final class NodeConfigLoader {
             "CAIRN_DATA_DIR (%s) overrides data-dir (%s) of the configuration file."
                 .formatted(used.value(), inFile));
       }
-      checkNotAmiss(used, List.of(usualFolder, inFile, besideFile(yaml, inFile)), problems);
+      checkNoDataElsewhere(used, List.of(defaultDataDir, inFile, besideFile(yaml, inFile)), problems);
     }
     NodeConfig config = new ConfigReader(values, problems).read();
     return new LoadedConfig(config, List.copyOf(values.values()), List.copyOf(warnings));
@@ -118,7 +118,11 @@ public final class NodeConfigLoader {
     return Objects.requireNonNull(values.get(setting.key()));
   }
 
-  /** A cluster that was founded with {@code cluster.name: no} is called "false", and must open. */
+  /**
+   * Keeps the cluster name that an earlier release read from the file. Those releases applied
+   * YAML's typing rules, so a cluster that was founded with {@code cluster.name: no} is called
+   * "false", and its data directories must still open.
+   */
   private static void keepFormerName(
       Map<String, Value> values, ConfigFile content, List<String> warnings) {
     Value name = value(values, Settings.CLUSTER_NAME);
@@ -140,7 +144,7 @@ public final class NodeConfigLoader {
    * would look as if it had lost everything. A directory that is given as a flag is always
    * accepted.
    */
-  private static void checkNotAmiss(Value used, List<String> others, List<String> problems) {
+  private static void checkNoDataElsewhere(Value used, List<String> others, List<String> problems) {
     if (used.source().equals(FLAG) || !identityIn(used.value()).isEmpty()) {
       return;
     }
@@ -155,7 +159,7 @@ public final class NodeConfigLoader {
                     .formatted(used.value(), used.source(), other)));
   }
 
-  /** Returns where a relative path leads for a node that is started next to its file. */
+  /** Resolves a relative path against the directory of the configuration file. */
   private static String besideFile(Path yaml, String path) {
     try {
       return yaml.toAbsolutePath().resolveSibling(path.trim()).toString();

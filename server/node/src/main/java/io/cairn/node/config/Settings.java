@@ -421,21 +421,21 @@ public final class Settings {
     return add(new Setting(key, kind, defaultText, 0, 0, meaning));
   }
 
-  private static Setting number(String key, long normal, long min, long max, String meaning) {
-    return ranged(key, Kind.NUMBER, normal, min, max, meaning);
+  private static Setting number(String key, long defaultValue, long min, long max, String meaning) {
+    return ranged(key, Kind.NUMBER, defaultValue, min, max, meaning);
   }
 
-  private static Setting size(String key, long normal, long min, long max, String meaning) {
-    return ranged(key, Kind.SIZE, normal, min, max, meaning);
+  private static Setting size(String key, long defaultValue, long min, long max, String meaning) {
+    return ranged(key, Kind.SIZE, defaultValue, min, max, meaning);
   }
 
-  private static Setting duration(String key, long normal, long min, long max, String meaning) {
-    return ranged(key, Kind.DURATION, normal, min, max, meaning);
+  private static Setting duration(String key, long defaultValue, long min, long max, String meaning) {
+    return ranged(key, Kind.DURATION, defaultValue, min, max, meaning);
   }
 
   private static Setting ranged(
-      String key, Kind kind, long normal, long min, long max, String meaning) {
-    return add(new Setting(key, kind, Values.format(kind, normal), min, max, meaning));
+      String key, Kind kind, long defaultValue, long min, long max, String meaning) {
+    return add(new Setting(key, kind, Values.format(kind, defaultValue), min, max, meaning));
   }
 
   private static Setting add(Setting setting) {

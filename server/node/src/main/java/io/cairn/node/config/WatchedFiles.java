@@ -15,9 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A value that is loaded from files, and reloaded when their contents change. If the new contents
- * cannot be used, the value stays as it is. One thread calls {@link #maybeReload}; any thread may
- * read the value.
+ * A value that is loaded from files, and reloaded when their contents change, such as the TLS
+ * certificates or the access rules. If the new contents cannot be used, the value stays as it is.
+ * One thread calls {@link #maybeReload}; any thread may read the value.
  */
 public final class WatchedFiles<T> {
   private static final Logger LOG = LoggerFactory.getLogger(WatchedFiles.class);
@@ -36,8 +36,13 @@ public final class WatchedFiles<T> {
   private final String name;
   private final Map<Setting, Path> files;
   private final Parser<T> parser;
+
+  /** The contents from which the current value was parsed. */
   private Map<Setting, byte[]> used;
+
+  /** The contents at the last read; empty if that read failed. */
   private Map<Setting, byte[]> seen;
+
   private volatile T value;
   private volatile @Nullable String problem;
 
@@ -70,8 +75,8 @@ public final class WatchedFiles<T> {
   }
 
   /**
-   * Reads the files again, and returns true if the value is new. Contents count only when two reads
-   * in a row find them, because half of a file may be valid too.
+   * Reads the files again, and returns true if the value is new. New contents are used only when
+   * two reads in a row find them, because a half-written file may be valid too.
    */
   public boolean maybeReload() {
     try {

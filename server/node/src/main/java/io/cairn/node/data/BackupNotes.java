@@ -29,8 +29,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This node's copy of the notes about its cluster's backups, and their file. Copies may be merged
- * in any order: the newest note about each subject wins.
+ * This node's record of its cluster's backups and restores, kept in the file {@code backup-notes}.
+ * A <i>note</i> is the newest fact about one <i>subject</i>: the last stored restore point
+ * (<i>cut</i>), the restore of one key range, or the id that the cluster had as a standalone node.
+ * The nodes exchange their notes, and may merge them in any order, because the note with the
+ * highest <i>stamp</i> wins. A finished subject keeps an <i>ended</i> note, as a tombstone.
  *
  * <p>The note of a restore is also its lease. Of overlapping restores, only the one that began last
  * holds its lease, so all nodes agree on the holder even if two began at once.
@@ -41,10 +44,13 @@ import org.slf4j.LoggerFactory;
 public final class BackupNotes {
   private static final Logger LOG = LoggerFactory.getLogger(BackupNotes.class);
 
-  /** The limit of unfinished restores, and that of ended notes. */
+  /** The maximum number of unfinished restores, and also of ended notes that are kept. */
   public static final int MAX_RESTORES = 64;
 
+  /** A continuous backup is overdue after two of its intervals plus this time. */
   private static final long GRACE_MILLIS = Duration.ofMinutes(10).toMillis();
+
+  /** A backup without an interval is assumed to run daily, and is overdue after this time. */
   private static final long NIGHTLY_MILLIS = Duration.ofHours(26).toMillis();
 
   private static final Comparator<BackupNote> NEWEST_FIRST =
@@ -55,10 +61,15 @@ public final class BackupNotes {
   private final Path file;
   private final InstantSource clock;
 
+  /** Sorted by stamp, the newest first. */
   private volatile List<BackupNote> notes = List.of();
+
+  /** The notes that the file holds. */
   private List<BackupNote> saved;
 
-  /** Reads the file in a data directory. A damaged one counts as empty, and stops no start. */
+  /**
+   * Reads the file in a data directory. A damaged file counts as empty, so the node still starts.
+   */
   public BackupNotes(Path directory, InstantSource clock) {
     this.file = directory.resolve("backup-notes");
     this.clock = clock;
@@ -109,7 +120,7 @@ public final class BackupNotes {
       case STORED_CUT ->
           add(
               BackupNote.newBuilder()
-                  .setCut(known(request.getStoredCut()))
+                  .setCut(withoutUnknownFields(request.getStoredCut()))
                   .setTimeMillis(clock.millis() - request.getStoredCut().getAgeMillis()));
       case DISMISS_CUT -> end(note -> note.hasCut() && request.getDismissCut());
       case BEGIN_RESTORE -> {
@@ -122,7 +133,7 @@ public final class BackupNotes {
   }
 
   /** Drops unknown fields, whose size nobody has checked. */
-  private static LastCut.Builder known(LastCut cut) {
+  private static LastCut.Builder withoutUnknownFields(LastCut cut) {
     return cut.toBuilder().setUnknownFields(UnknownFieldSet.getDefaultInstance());
   }
 
@@ -157,6 +168,7 @@ public final class BackupNotes {
     return true;
   }
 
+  /** True if the note is about a restore that overlaps the keys, and began after the stamp. */
   private static boolean beganAfter(BackupNote note, long stamp, Range keys) {
     long began = note.getRestore().getStamp();
     if (began == 0 && !note.getEnded()) {
@@ -213,7 +225,10 @@ public final class BackupNotes {
     merge(List.of(note.setStamp(Math.max(nextStamp(), note.getRestore().getStamp())).build()));
   }
 
-  /** The clock orders only notes whose authors did not know of each other. */
+  /**
+   * Returns a stamp above all known ones. The clock therefore only decides between notes whose
+   * authors did not know of each other.
+   */
   private long nextStamp() {
     return Math.max(newestStamp() + 1, clock.millis());
   }
@@ -248,7 +263,7 @@ public final class BackupNotes {
             status.setLastCut(
                 note.getCut().toBuilder()
                     .setAgeMillis(ageMillis)
-                    .setOverdue(ageMillis > dueMillis(note.getCut())));
+                    .setOverdue(ageMillis > overdueAfterMillis(note.getCut())));
         case RESTORE -> {
           long lease = note.getRestore().getLease();
           status.addUnfinishedRestores(
@@ -263,7 +278,7 @@ public final class BackupNotes {
     return status.build();
   }
 
-  private static long dueMillis(LastCut cut) {
+  private static long overdueAfterMillis(LastCut cut) {
     return cut.getIntervalMillis() == 0
         ? NIGHTLY_MILLIS
         : 2 * cut.getIntervalMillis() + GRACE_MILLIS;

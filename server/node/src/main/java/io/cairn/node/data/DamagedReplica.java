@@ -21,9 +21,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The log and the store of a damaged replica that is closed, and about to be replaced or deleted.
- * They may be the last copy of acknowledged writes, because a leader was elected without them. So
- * they are set aside unless the rule of {@link DamagedReplicaState} shows that they are not (I16).
+ * Preserves the log and the store of a closed, damaged replica before they are replaced or deleted.
+ * They may be the last copy of acknowledged writes, if a leader was elected without those writes.
+ * So they are moved to a folder of their own (<i>set aside</i>), unless {@link DamagedReplicaState}
+ * shows that the replica which takes over (the <i>successor</i>) lacks no such write (invariant
+ * I16).
  *
  * <pre>
  *   shards/N.set-aside     while it is filled; after a crash the next attempt continues
@@ -34,12 +36,12 @@ public final class DamagedReplica {
   private static final Logger LOG = LoggerFactory.getLogger(DamagedReplica.class);
   static final String SET_ASIDE = ".set-aside";
 
-  /** Stands for the damage of a replica whose files are sound, but have diverged from the shard. */
+  /** The text that is recorded as the damage if a replica's files are intact, but have diverged. */
   public static final String DIVERGED =
       "it has writes that its leader lacks, because a leader was forced, or another node runs on an"
           + " old copy of its disk";
 
-  /** Stands for the damage of a sound replica that cannot run, until its copy has arrived. */
+  /** The text that is recorded as the damage while a replica without a store waits for its copy. */
   public static final String STORE_DELETED =
       "it was out of sync, and its store was deleted to make room for a copy";
 
@@ -49,9 +51,11 @@ public final class DamagedReplica {
   private final @Nullable Saved saved;
   private final Path log;
   private final Path store;
+
+  /** The set-aside folder while it is being filled. */
   private final Path draft;
 
-  /** The end of a log that is in the {@link CutOffFile}: the offsets from the first one on. */
+  /** The tail of the log that is already saved in the {@link CutOffFile}. */
   public record Saved(long firstOffset, long lastEpoch, long endOffset) {}
 
   /**
@@ -70,7 +74,8 @@ public final class DamagedReplica {
   }
 
   /**
-   * Moves log and store out of the shard's folder, unless the successor makes them needless.
+   * Moves log and store out of the shard's folder, unless the successor has all their acknowledged
+   * writes.
    *
    * @return the unconfirmed records that the caller must save before it deletes the log
    */
@@ -102,6 +107,7 @@ public final class DamagedReplica {
     }
   }
 
+  /** Works out from all surviving files which records the replica had, and which were committed. */
   private DamagedReplicaState examine(LogSalvager logged, ReplicaHistory successor)
       throws IOException {
     long epoch = Math.max(logged.lastEpoch(), applied.epoch());
@@ -131,6 +137,9 @@ public final class DamagedReplica {
         new ReplicaHistory(ends, crcs, 0), applied, committed, end, Files.exists(store));
   }
 
+  /**
+   * Returns the store's applied offset, or 0 if it is unreadable or the log makes it irrelevant.
+   */
   private long storedOffset(LogSalvager remains) throws IOException {
     try {
       return StoreVerifier.appliedOffset(store);

@@ -42,14 +42,17 @@ import java.util.stream.Stream;
  * </pre>
  */
 public final class DataDirectory implements AutoCloseable {
-  /** The file that the process locks which uses the directory. */
+  /** The file that a process locks while it uses the directory. */
   public static final String LOCK = "LOCK";
 
   /** A directory with only these entries counts as empty. Systems and file browsers add them. */
   public static final Set<String> HARMLESS =
       Set.of(LOCK, "lost+found", ".DS_Store", "desktop.ini", "Thumbs.db");
 
-  /** The locked byte lies after the process id, because on Windows nobody else can read it. */
+  /**
+   * The position of the locked byte in the lock file. It lies after the process id, because on
+   * Windows other processes cannot read a locked region.
+   */
   private static final long LOCKED_POSITION = 1 << 20;
 
   /**
@@ -78,6 +81,8 @@ public final class DataDirectory implements AutoCloseable {
   private final QuarantinedFolders setAside;
   private final InDoubtReports doubts;
   private final HistoryFiles historyFiles;
+
+  /** The number of shards with which a new cluster starts, according to {@code split-keys}. */
   private final int firstShards;
 
   /**
@@ -134,7 +139,10 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /** An earlier release changes the journal and the quorum's log, but not the notes about them. */
+  /**
+   * Deletes the side files that describe the journal and the quorum's log. They are stale after an
+   * earlier release has run here, because it changes those logs without updating the side files.
+   */
   private static void dropStaleNotes(Path path) throws IOException {
     for (Path note :
         List.of(
@@ -386,10 +394,12 @@ public final class DataDirectory implements AutoCloseable {
     return historyFiles;
   }
 
+  /** The reports about writes in doubt, which are kept in the folder {@code cut-off}. */
   public InDoubtReports doubts() {
     return doubts;
   }
 
+  /** The folders in which the files of damaged replicas were set aside. */
   public QuarantinedFolders setAside() {
     return setAside;
   }

@@ -14,7 +14,8 @@ import java.util.Properties;
 import java.util.UUID;
 
 /**
- * The identity of a data directory.
+ * The identity of a data directory, as stored in its file {@code node.properties}: the cluster and
+ * the node that it belongs to, and the formats that it may contain.
  *
  * @param clusterId 32 hex digits, by which clients and cursors name the cluster. It never changes,
  *     because a client refuses the answers of another.
@@ -59,8 +60,9 @@ public record NodeIdentity(
   }
 
   /**
-   * Also raises the level, so that an earlier release refuses the directory. It would not find the
-   * quorum's data, and would vote a second time.
+   * Returns this identity with the cluster's random id. Also raises the feature level, so that an
+   * earlier release refuses the directory. That release would not find the quorum's data, and would
+   * vote a second time.
    */
   NodeIdentity withRandomId(String id) {
     int needed = Math.max(level, FeatureLevel.CLUSTER_ID);

@@ -17,7 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tests at start what the node needs from the disk, so that problems show before data is at risk.
+ * Tests at start that the data directory can be written, fsynced and read back, so that problems
+ * show before data is at risk. Also warns about file systems that weaken durability.
  */
 public final class SelfTest {
   private static final Logger LOG = LoggerFactory.getLogger(SelfTest.class);

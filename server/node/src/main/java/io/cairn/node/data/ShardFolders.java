@@ -25,9 +25,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The folders of a node's shards. Each appears and disappears by one rename. The {@link
- * CommittedEnds} outside them reveal a folder that is missing, was emptied, or was restored from an
- * older copy, before the node serves less than it has confirmed.
+ * Creates, checks and deletes the folders of a node's shards. A split creates a folder, and a
+ * deletion removes it, by one atomic rename.
+ *
+ * <p>The list of shards and their committed end offsets ({@link CommittedEnds}) is kept outside the
+ * folders. It reveals a folder that is missing, was emptied, or was restored from an older copy,
+ * before the node serves less than it has acknowledged.
  *
  * <pre>
  *   shards/N/owner        the store id of the data directory to which the folder belongs
@@ -44,6 +47,8 @@ public final class ShardFolders {
   private static final String DELETED = ".deleted";
   private static final String OWNER = "owner";
   private static final String DAMAGED = "damaged";
+
+  /** One call of {@link #deleteMore} stops after deleting this many bytes. */
   private static final long DELETED_AT_ONCE = 64 << 20;
 
   private final Path directory;
@@ -54,7 +59,7 @@ public final class ShardFolders {
   private final Set<Integer> numbers = new ConcurrentSkipListSet<>();
 
   /** Deleted shards whose folder could not be renamed yet. */
-  private final Set<Integer> doomed = new TreeSet<>();
+  private final Set<Integer> awaitingRename = new TreeSet<>();
 
   /** Folders that still have files to delete. */
   private final Deque<Path> deleted = new ArrayDeque<>();
@@ -97,7 +102,7 @@ public final class ShardFolders {
     return ends.wasRead();
   }
 
-  /** Insists on a shard's folder, although the list of shards is lost. */
+  /** Requires this shard's folder to exist, although the list of shards is lost. */
   synchronized void expect(int shard) {
     // A folder of release 0.1 has data, but no owner.
     if (numbers.add(shard)
@@ -153,8 +158,8 @@ public final class ShardFolders {
   }
 
   /**
-   * Store ids are random, so a text that matches three quarters of this one is a damaged copy of
-   * it.
+   * True if the text of an owner file names this data directory. Store ids are random, so a text
+   * that matches three quarters of the store id is a damaged copy of it.
    */
   private boolean isOurs(String owner) {
     long same =
@@ -165,8 +170,11 @@ public final class ShardFolders {
   }
 
   /**
-   * Refuses a folder that is not this directory's. No copy may replace it, because it could have
-   * the last replica of another cluster. Changes nothing, and returns the {@link #ownerText}.
+   * Throws if the folder belongs to another data directory. No copy may replace such a folder,
+   * because it could have the last replica of another cluster. Changes nothing, and returns the
+   * {@link #ownerText}.
+   *
+   * @param refusesMissing true to throw also if a folder that held data is missing or has no owner
    */
   synchronized String inspect(int shard, boolean refusesMissing) throws IOException {
     String text = ownerText(shard);
@@ -199,7 +207,10 @@ public final class ShardFolders {
             ": mount its disk, or put the folder back.");
   }
 
-  /** The cause tells a member to copy the shard from its leader. Only a standalone node stops. */
+  /**
+   * Returns the failure for a damaged folder. Its cause makes a node of a cluster copy the shard
+   * from its leader. Only a standalone node stops.
+   */
   private static NodeStartException damage(String finding, String cure) {
     return new NodeStartException(
         finding + cure + " Nothing was changed.", new ReplicaLog.LogCorruptedException(finding));
@@ -231,7 +242,7 @@ public final class ShardFolders {
     synchronized (this) {
       inspect(shard, false);
       deleted.remove(draft);
-      doomed.add(shard);
+      awaitingRename.add(shard);
       finishDeletion(shard);
     }
     DurableFiles.delete(draft);
@@ -293,7 +304,7 @@ public final class ShardFolders {
    * #deleteMore} deletes its files later.
    */
   public synchronized void delete(int shard) {
-    doomed.add(shard);
+    awaitingRename.add(shard);
     try {
       finishDeletion(shard);
     } catch (IOException failed) {
@@ -302,7 +313,7 @@ public final class ShardFolders {
   }
 
   private void finishDeletion(int shard) throws IOException {
-    if (!doomed.contains(shard)) {
+    if (!awaitingRename.contains(shard)) {
       return;
     }
     Path folder = folder(shard);
@@ -319,7 +330,7 @@ public final class ShardFolders {
     numbers.remove(shard);
     ends.remove(shard);
     ends.write();
-    doomed.remove(shard);
+    awaitingRename.remove(shard);
   }
 
   /**
@@ -338,7 +349,7 @@ public final class ShardFolders {
           deleted.remove(folder);
         }
       }
-      for (int shard : List.copyOf(doomed)) {
+      for (int shard : List.copyOf(awaitingRename)) {
         finishDeletion(shard);
       }
       hasWarned &= !deleted.isEmpty();
@@ -348,7 +359,7 @@ public final class ShardFolders {
       }
       hasWarned = true;
     }
-    return !deleted.isEmpty() || !doomed.isEmpty();
+    return !deleted.isEmpty() || !awaitingRename.isEmpty();
   }
 
   /** Returns true if the folder is empty now. */

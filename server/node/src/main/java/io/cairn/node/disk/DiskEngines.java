@@ -44,14 +44,20 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Provides Chronicle Queue logs and RocksDB stores in the node's data directory. */
+/**
+ * The production {@link Engines}: opens each shard's Chronicle Queue log and RocksDB store in the
+ * node's data directory. It owns what all shards share: the journal, the stores' resources and the
+ * commit marks. It also gives the shards access to their other files, such as received snapshots
+ * and the records that a truncation has cut off.
+ */
 public final class DiskEngines implements Engines {
   /** Chosen so that a record of the default {@code log.max-record} fits in a quarter block. */
   private static final int BLOCK_BYTES = 32 << 20;
 
   /**
-   * Tests set this, so that a large disk which other files have nearly filled counts as a small one
-   * with room. Placement would otherwise refuse to move shards there.
+   * Caps the size and the free space that the node reports for its disk. Tests set this, so that a
+   * large disk which other files have nearly filled counts as a small one with room. Placement
+   * would otherwise refuse to move shards there.
    */
   private static final long MAX_DISK_BYTES =
       (long) Integer.getInteger("cairn.disk.gib", 1 << 30) << 30;
@@ -95,7 +101,7 @@ public final class DiskEngines implements Engines {
     }
   }
 
-  private int shards() {
+  private int shardCount() {
     return Math.max(1, directory.shardNumbers().size());
   }
 
@@ -309,14 +315,14 @@ public final class DiskEngines implements Engines {
   public KeyValueStore openStore(int shard) {
     new ShardFiles(directory, config, journal, shard).check();
     return RocksDbStore.open(
-        directory.store(shard), storeOptions, storeResources, files.tableFiles(shards()));
+        directory.store(shard), storeOptions, storeResources, files.tableFiles(shardCount()));
   }
 
   @Override
   public KeyValueStore reopenStore(int shard, long logStartOffset, Consumer<KeyValueStore> replay) {
     new ShardFiles(directory, config, journal, shard).checkStore(logStartOffset);
     return RocksDbStore.reopen(
-        directory.store(shard), storeOptions, storeResources, files.tableFiles(shards()), replay);
+        directory.store(shard), storeOptions, storeResources, files.tableFiles(shardCount()), replay);
   }
 
   @Override

@@ -18,8 +18,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks the log and the store of a closed shard against each other. Opening either one deletes
- * what looks like the leftovers of a crash, so damage must be found before that.
+ * Checks the log and the store of a closed shard against each other, and repairs a damaged log if
+ * the store has its writes. {@link DiskEngines} runs the check before it opens the store. Opening a
+ * log or a store deletes what looks like the leftovers of a crash, so damage must be found before
+ * that.
  */
 final class ShardFiles {
   /**
@@ -33,7 +35,7 @@ final class ShardFiles {
   private final int shard;
   private final boolean isAlone;
   private final Path store;
-  private final Path consent;
+  private final Path acceptLossFile;
   private final LogRepair log;
 
   ShardFiles(DataDirectory directory, NodeConfig config, SharedJournal journal, int shard) {
@@ -41,7 +43,7 @@ final class ShardFiles {
     this.shard = shard;
     isAlone = config.cluster() == null;
     store = folders.log(shard).resolveSibling("store");
-    consent = store.resolveSibling(ACCEPT_LOSS);
+    acceptLossFile = store.resolveSibling(ACCEPT_LOSS);
     log = new LogRepair(folders.log(shard), journal);
   }
 
@@ -55,7 +57,7 @@ final class ShardFiles {
         log.maybeCreate();
       }
       long stored = StoreVerifier.appliedOffset(store);
-      if (isAlone && Files.exists(consent)) {
+      if (isAlone && Files.exists(acceptLossFile)) {
         acceptLoss();
       }
       checkContinues(stored, log.check(stored));
@@ -88,7 +90,10 @@ final class ShardFiles {
     }
   }
 
-  /** A repair drops the records below this offset. With a damaged store they are the last copy. */
+  /**
+   * Returns the store's applied offset, after verifying its files. A repair drops the log's records
+   * below this offset, and if the store were damaged, they would be the last copy.
+   */
   private long verifiedOffset() throws IOException {
     return StoreVerifier.appliedOffset(store) == 0 ? 0 : StoreVerifier.verify(store);
   }
@@ -101,10 +106,10 @@ final class ShardFiles {
           "Shard {} gives up any writes from offset {} on, because {} exists.",
           shard,
           kept.endOffset(),
-          consent);
+          acceptLossFile);
     }
-    DurableFiles.delete(consent);
-    DurableFiles.fsyncDirectory(consent.resolveSibling(""));
+    DurableFiles.delete(acceptLossFile);
+    DurableFiles.fsyncDirectory(acceptLossFile.resolveSibling(""));
   }
 
   /** See {@link io.cairn.node.shard.Engines#repairLog}. */
@@ -128,7 +133,7 @@ final class ShardFiles {
       throw withCure(
           refused,
           "Or, to give up the newest writes of this shard, copy the data directory, create the empty file "
-              + consent
+              + acceptLossFile
               + " and start again.");
     }
     return "Shard "
@@ -146,7 +151,10 @@ final class ShardFiles {
         + " Check the disk.";
   }
 
-  /** Adds a cure for a standalone node. A member is copied anew. */
+  /**
+   * Adds advice to the failure on a standalone node. A node of a cluster needs none, because it
+   * copies the shard from another node.
+   */
   private NodeStartException withCure(NodeStartException refused, String cure) {
     return isAlone
         ? new NodeStartException(

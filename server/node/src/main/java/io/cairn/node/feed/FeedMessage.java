@@ -14,7 +14,11 @@ import io.cairn.v1.Value;
 import io.cairn.v1.WatchResponse;
 import java.util.Set;
 
-/** Gathers changes of one shard for one message. Copies no keys and values. */
+/**
+ * Collects what a {@link ShardFeed} reads from one shard for one watch response: <i>changes</i>
+ * from the log, and <i>entries</i> from the store if the watch begins with a copy of the existing
+ * keys. Keys and values are wrapped, not copied.
+ */
 final class FeedMessage implements ShardFeed.Sink {
 
   /**
@@ -36,7 +40,9 @@ final class FeedMessage implements ShardFeed.Sink {
    */
   static final int BYTES = 16 << 10;
 
-  /** The same for a message with entries, for each of which the store is searched anew. */
+  /**
+   * The larger size of a message with entries, because each such message costs a seek in the store.
+   */
   private static final int COPY_BYTES = 128 << 10;
 
   /** The approximate size of a change in a message, without its key and value. */
@@ -46,6 +52,8 @@ final class FeedMessage implements ShardFeed.Sink {
   private final ShardClock clock;
   private final WatchResponse.Builder message = WatchResponse.newBuilder();
   private long bytes;
+
+  /** The size at which this message is full. It rises when the first entry is added. */
   private int fullBytes = BYTES;
 
   /**
@@ -70,7 +78,10 @@ final class FeedMessage implements ShardFeed.Sink {
     return fullBytes == COPY_BYTES;
   }
 
-  /** Its size. A short message counts as a full one, because it is nearly as much work. */
+  /**
+   * Returns the cost for scheduling: the size, but at least {@link #BYTES}, because a short message
+   * is nearly as much work as a full one.
+   */
   long costBytes() {
     return Math.max(bytes, BYTES);
   }

@@ -30,8 +30,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All change feeds of the node: admits them, limits their memory and open files, and ends them.
- * Thread-safe.
+ * All change feeds (watches) of the node: admits them, limits their memory and open files, and ends
+ * them. A feed is either a {@link Subscription}, which reads this node's replicas, or a {@link
+ * ForwardedFeed}, which reads through other nodes. Thread-safe.
  */
 final class Feeds implements AutoCloseable {
 
@@ -40,11 +41,15 @@ final class Feeds implements AutoCloseable {
           "The open change feeds take a third of this node's heap, or all that its other work"
               + " leaves: watch fewer keys or shards, try another node, or raise CAIRN_HEAP.");
 
-  /** Each kept log reader has an open file, and a buffer of this size. */
+  /** The most log readers that feeds keep between messages. Each has an open file. */
   private static final int MAX_READERS = 64;
 
+  /** The buffer of a log reader. */
   private static final long READER_BYTES = 256 << 10;
+
+  /** How long {@link #close} waits for the feeds to end. */
   private static final long END_MILLIS = 2_000;
+
   private static final long END_CHECK_MILLIS = 5;
 
   private final CallContext callContext;
@@ -61,12 +66,21 @@ final class Feeds implements AutoCloseable {
   private final Map<Integer, ShardFeeds> byShard = new ConcurrentHashMap<>();
   private final Set<OpenFeed> open = ConcurrentHashMap.newKeySet();
 
-  /** These have a limit of their own, because each may need a subscription on this node too. */
+  /**
+   * The number of forwarded feeds. They have a limit of their own, because each may need a
+   * subscription on this node too.
+   */
   private final AtomicInteger forwarded = new AtomicInteger();
 
+  /** The bytes of messages that were passed to gRPC, and that clients may not have read yet. */
   private final Account unsent;
+
+  /** The heap of the open feeds' requests and positions. */
   private final Account held;
+
+  /** The heap of the log readers that feeds keep between messages. */
   private final Account readers;
+
   private volatile boolean closed;
 
   Feeds(CallContext callContext, String clusterId, NodeMetrics metrics, FailStop failStop) {
@@ -183,11 +197,14 @@ final class Feeds implements AutoCloseable {
     return 0;
   }
 
+  /** Releases the bytes that {@link #keepOrRelease} charged for a reader. */
   void onReaderTaken(long bytes) {
     readers.giveBack(bytes);
   }
 
-  /** True if another message may be sent. If too many are unread, an idle feed gives way. */
+  /**
+   * True if another message may be sent. If too many are unread, evicts the idlest feed, if any.
+   */
   boolean hasRoom() {
     if (!unsent.isFull()) {
       return true;
@@ -204,6 +221,7 @@ final class Feeds implements AutoCloseable {
     unsent.used().addAndGet(bytes);
   }
 
+  /** Releases the bytes of messages that a client has read, or never will. */
   void onTaken(long bytes) {
     if (bytes > 0) {
       unsent.giveBack(bytes);
@@ -237,6 +255,9 @@ final class Feeds implements AutoCloseable {
     }
   }
 
+  /**
+   * Ends the feeds of clients that use plain gRPC stubs, without forwarding them to another node.
+   */
   void dismissPlainStubs(FailureStatus status) {
     for (OpenFeed feed : open) {
       if (feed.caller.isPlain()) {

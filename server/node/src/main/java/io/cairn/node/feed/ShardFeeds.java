@@ -24,7 +24,11 @@ final class ShardFeeds {
   private final ParkedFeeds feeds = new ParkedFeeds(); // guarded by this
   private final IdentityHashMap<ShardFeed, Runnable> wakeUps =
       new IdentityHashMap<>(); // guarded by this
+
+  /** True while a call of {@link #advance} is queued on the feed threads. */
   private final AtomicBoolean scheduled = new AtomicBoolean();
+
+  /** The replica's source at the last {@link #advance}, by which a tick notices a new replica. */
   private volatile @Nullable FeedSource lastSource;
 
   ShardFeeds(Shard shard, Executor threads) {

@@ -16,7 +16,16 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A change feed from the replicas of this node. */
+/**
+ * Serves one watch from the replicas of this node. It has a {@link Part} for each watched shard,
+ * and reads their logs in rotation. Each response carries a cursor with the positions
+ * (<i>places</i>) in all these shards, from which the client can resume.
+ *
+ * <p>A watch may begin with the <i>initial copy</i>, which sends the existing keys from the stores.
+ * Meanwhile, shards whose logs have unread changes get extra steps, out of rotation.
+ *
+ * <p>{@link OpenFeed} schedules the work in turns, which never overlap.
+ */
 final class Subscription extends OpenFeed {
 
   /** The feed of one shard. */
@@ -65,22 +74,41 @@ final class Subscription extends OpenFeed {
    */
   private static final int CHANGES_PER_COPY = 7;
 
-  /** A shard that is behind sends so much in a row, because its reader may be closed afterwards. */
+  /**
+   * A shard that is behind may send this many bytes before the next shard's step, because its log
+   * reader may be closed afterwards.
+   */
   private static final int BURST_BYTES = 256 << 10;
 
-  /** Limits a turn that joins the changes of many shards. */
+  /** The most steps in a turn, if one message combines the changes of many shards. */
   private static final int MAX_GROUPS = 128;
 
   private final FeedMessage.Options options;
   private volatile List<Part> parts = List.of();
+
+  /** True if any part kept an open log reader after the last turn. */
   private volatile boolean keepsFiles;
+
   // Used only in turns
+
+  /** The request, until its feeds are open. */
   private @Nullable WatchRequest unanswered;
+
+  /** Positions in merged shards, which have no part but must stay in the cursor. */
   private List<FeedPosition> waiting = List.of();
+
+  /** The index of the part that is next in the rotation. */
   private int nextPart;
+
+  /** The index of the last part that was considered for an extra step. */
   private int nextBehind;
+
+  /** The bytes left for extra steps; see {@link #CHANGES_PER_COPY}. */
   private long outOfTurnBytes;
+
+  /** The cost of the messages that {@link #current} has sent in a row. */
   private long burstBytes;
+
   private final UnsentChanges unsent;
 
   /** The part that sent the last message. Only its reader may be open without a charge. */
@@ -139,7 +167,7 @@ final class Subscription extends OpenFeed {
               ? current
               : switchTo(nextOrNull());
       if (part == null) {
-        maybeShowLife();
+        maybeSendHeartbeat();
         return false;
       }
       if (!all.hasRoom()) {
@@ -150,7 +178,7 @@ final class Subscription extends OpenFeed {
         return false;
       }
     }
-    maybeShowLife();
+    maybeSendHeartbeat();
     return true;
   }
 
@@ -204,19 +232,20 @@ final class Subscription extends OpenFeed {
     return null;
   }
 
+  /** Makes a part the current one. The previous part's log reader is charged or closed. */
   private @Nullable Part switchTo(@Nullable Part next) {
     if (current != null && !current.parked) {
       current.readerBytes = all.keepOrRelease(current.feed);
     }
     if (next != null) {
-      takeReader(next);
+      unchargeReader(next);
     }
     current = next;
     burstBytes = 0;
     return next;
   }
 
-  private void takeReader(Part part) {
+  private void unchargeReader(Part part) {
     all.onReaderTaken(part.readerBytes);
     part.readerBytes = 0;
   }
@@ -294,7 +323,7 @@ final class Subscription extends OpenFeed {
    * Sends the cursor now and then even if no key changes, so that the client's cursor does not fall
    * behind the trimmed log.
    */
-  private void maybeShowLife() {
+  private void maybeSendHeartbeat() {
     if (isHeartbeatDue()) {
       sendCursor(places());
     }
@@ -320,7 +349,7 @@ final class Subscription extends OpenFeed {
     }
   }
 
-  /** The places lie after the unsent changes, so these go along. */
+  /** Sends a cursor together with the unsent changes, because its places lie after them. */
   private void sendCursor(List<FeedPosition> places) {
     send(unsent.take(this::header), places);
   }
@@ -345,7 +374,7 @@ final class Subscription extends OpenFeed {
     for (Part part : parts) {
       part.feeds.remove(part.feed);
       part.feed.release();
-      takeReader(part);
+      unchargeReader(part);
     }
   }
 
@@ -358,7 +387,7 @@ final class Subscription extends OpenFeed {
     for (Part part : parts) {
       if (isStalled && part.readerBytes > 0) {
         part.feed.release();
-        takeReader(part);
+        unchargeReader(part);
       }
       keepsAny |= part.readerBytes > 0;
     }

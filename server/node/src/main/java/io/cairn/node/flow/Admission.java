@@ -12,9 +12,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The node's budget of bytes in flight, which bounds all queues that requests pass through. A call
- * that returns values holds its {@link Share} until the answer has been sent. Other writes hold
- * their bytes until they are answered. Thread-safe.
+ * Admission control: the node's budget for the bytes of requests and responses in flight ({@code
+ * limits.max-in-flight}). A call that does not fit is refused, which bounds all queues that
+ * requests pass through. A call that returns values holds its {@link Share} until the answer has
+ * been sent. Other writes hold their bytes until they are answered. A shutdown closes the budget,
+ * and waits until all bytes are returned. Thread-safe.
  */
 public final class Admission {
   /**
@@ -35,7 +37,10 @@ public final class Admission {
   }
 
   private final Account heap;
+
+  /** Opens once the budget is closed and no bytes are in flight. */
   private final CountDownLatch empty = new CountDownLatch(1);
+
   private final List<Collection<? extends Results>> streams = new CopyOnWriteArrayList<>();
   private volatile long unreadBytes;
   private volatile boolean closed;
@@ -62,6 +67,7 @@ public final class Admission {
     return heap.tryTake(bytes, unreadBytes);
   }
 
+  /** Like {@link #tryTake}, with three times the usual maximum; see {@link Share#tryCover}. */
   boolean tryOverdraw(long bytes) {
     return heap.tryTake(bytes, 2 * mostBytes());
   }
@@ -77,6 +83,8 @@ public final class Admission {
   }
 
   /**
+   * Registers streams whose unread results {@link #onTick} measures, and may evict.
+   *
    * @param open a live view of the streams of one kind
    */
   public void watch(Collection<? extends Results> open) {
@@ -84,9 +92,9 @@ public final class Admission {
   }
 
   /**
-   * Keeps results that their clients do not read from displacing other calls. They raise the limit,
-   * to twice its size if the heap has room. Beyond that their streams give way. Only one thread may
-   * call it.
+   * Keeps results that their clients do not read from displacing other calls. Their bytes are added
+   * to the limit, up to twice its size if the heap has room. Beyond that, the idlest streams are
+   * evicted. Only one thread may call it.
    */
   public void onTick(long nowNanos) {
     Map<Results, Long> unread = new HashMap<>();
@@ -111,6 +119,7 @@ public final class Admission {
     }
   }
 
+  /** Returns bytes that a call has taken. */
   public void leave(long bytes) {
     if (heap.used().addAndGet(-bytes) == 0 && closed) {
       empty.countDown();

@@ -13,7 +13,11 @@ import io.grpc.netty.shaded.io.netty.util.AttributeKey;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Holds the connections of a port to the limit of a {@link ConnectionTable}. */
+/**
+ * The Netty handler of a listening socket that limits its connections. It passes an accepted
+ * connection on only if the {@link ConnectionTable} admits it. On a full port, the table makes room
+ * by closing an idle connection.
+ */
 @SuppressWarnings("FutureReturnValueIgnored") // the listeners handle the futures
 public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
 
@@ -30,7 +34,7 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     this.queues = queues;
   }
 
-  /** Returns ports that refuse a new connection if they are full and none is idle. */
+  /** Returns a factory of ports that refuse a new connection if they are full and none is idle. */
   public static ChannelFactory<ServerChannel> of(
       ChannelFactory<? extends ServerChannel> unlimited, ConnectionTable table) {
     return () -> {
@@ -41,8 +45,9 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
   }
 
   /**
-   * Returns ports on which such a connection waits for its turn instead, with later ones behind it
-   * in the backlog. For short connections that share the event loop of their port.
+   * Like {@link #of}, but the new connection waits for room instead of being refused, and later
+   * ones wait behind it in the listen backlog. For short connections that share the event loop of
+   * their port.
    */
   public static ChannelFactory<ServerChannel> queueing(
       ChannelFactory<? extends ServerChannel> unlimited, ConnectionTable table) {
@@ -97,7 +102,10 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     return true;
   }
 
-  /** Reads the counters of another event loop. A stale value only makes the choice less exact. */
+  /**
+   * An accepted connection, as the table sees it. It reads counters that belong to another event
+   * loop, but a stale value only makes the choice of an idle connection less exact.
+   */
   private record Accepted(Channel listening, Channel channel)
       implements ConnectionTable.Connection {
     @Override

@@ -13,8 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Divides the files that the process may open among the stores, and warns before they run out. A
- * node that cannot open a file of its log stops. One thread calls {@link #check}.
+ * Divides the process's limit of file descriptors among the stores' table files and the
+ * connections, and warns before they run out. A node that cannot open a file of its log stops. One
+ * thread calls {@link #check}.
  */
 public final class FileBudget {
   private static final Logger LOG = LoggerFactory.getLogger(FileBudget.class);
@@ -35,10 +36,15 @@ public final class FileBudget {
   private static final int SMALL_PORT_FILES = 64 + 32;
 
   private final long limit;
+
+  /** Counts the file descriptors that the process has open. */
   private final LongSupplier open;
+
   private volatile @Nullable String problem;
   private volatile long mostConnections;
   private final ConnectionTable clients = new ConnectionTable(() -> mostConnections);
+
+  /** The count of client connections that were closed or refused, as of the last check. */
   private long overflows;
 
   FileBudget(long limit, LongSupplier open) {
@@ -76,7 +82,10 @@ public final class FileBudget {
     return Math.clamp(limit / 8, 128, 1_024);
   }
 
-  /** A node whose limit is too low for its shards still takes some clients. */
+  /**
+   * Returns the limit of client connections. It is at least a sixteenth of all descriptors, so a
+   * node whose limit is too low for its shards still takes some clients.
+   */
   private long mostConnections(int shards, long ownFiles) {
     long spare = SPARE_FILES + SMALL_PORT_FILES + mostPeerConnections();
     return Math.max(limit / 16, limit - Math.max(neededFiles(shards), ownFiles + spare));
@@ -89,13 +98,14 @@ public final class FileBudget {
   /** Returns how many table files each of this many stores may keep open. */
   public int tableFiles(int shards) {
     long left = limit - NODE_FILES - (long) SHARD_FILES * shards;
-    // At least half is left for clients. A power of two seldom changes, and each change writes a
-    // file.
+    // At least half is left for clients. The share is rounded to a power of two so that it seldom
+    // changes, because each change makes the store write a file.
     long forTables = Math.max(0, Math.min(left / 2, left - clients.size()));
     long share = Math.max(MIN_TABLE_FILES, Long.highestOneBit(forTables / shards));
     return (int) Math.min(Integer.MAX_VALUE, share);
   }
 
+  /** Recomputes the limits of the stores and the client port, and updates the warning. */
   public void check(List<KeyValueStore> stores) {
     int shards = Math.max(1, stores.size());
     for (KeyValueStore store : stores) {

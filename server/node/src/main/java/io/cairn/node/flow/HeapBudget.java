@@ -5,8 +5,9 @@ import io.cairn.replication.core.replica.NodeBudget;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sizes of the {@link HeapAccount}, and of the few caches beside it. A setting can lower a
- * size, but not raise it.
+ * Divides the Java heap: computes the maximum and the guaranteed reserve of each kind of work in
+ * the {@link HeapAccount}, and the sizes of the few caches outside that account. Most sizes are
+ * fractions of the heap. A setting can lower a size, but not raise it.
  */
 public record HeapBudget(long heapBytes, NodeConfig config) {
   /** The heap of a shard without pending writes: its queues, its metrics, and two open segments. */
@@ -19,9 +20,12 @@ public record HeapBudget(long heapBytes, NodeConfig config) {
     return new HeapBudget(Runtime.getRuntime().maxMemory(), config);
   }
 
-  /** A fifth of the heap stays free, for the collector and for short-lived copies. */
+  /**
+   * Returns the size of the whole account. A fifth of the heap stays free, for the garbage
+   * collector and for short-lived copies.
+   */
   long accountBytes() {
-    long besideBytes = NODE_BYTES + windowBytes() + recentBytes() + gapsBytes();
+    long besideBytes = NODE_BYTES + retryWindowHeapBytes() + recentBytes() + gapsBytes();
     return heapBytes / 5 * 4 - besideBytes - replicationBytes();
   }
 
@@ -50,7 +54,7 @@ public record HeapBudget(long heapBytes, NodeConfig config) {
     return mostBytes(HeapAccount.Use.REQUESTS);
   }
 
-  /** The largest request and a scan always fit. */
+  /** Returns enough for the largest request and a scan, so that these always fit. */
   private long leastRequestBytes() {
     return 3L * config.limits().maxMessageBytes() / 2 + 2L * config.limits().scanChunkBytes();
   }
@@ -64,16 +68,17 @@ public record HeapBudget(long heapBytes, NodeConfig config) {
     return Math.min(replicas().pendingBytes(), heapBytes / 12);
   }
 
+  /** Returns the limits that the replicas share, for pending writes and for their retry windows. */
   public NodeBudget.Limits replicas() {
     long pending = Math.min(config.limits().maxUnappliedBytes(), heapBytes / 6);
     return new NodeBudget.Limits(
         pending,
         Math.min(3 * pending, heapBytes / 3),
-        windowBytes() / NodeBudget.WINDOW_ENTRY_BYTES,
+        retryWindowHeapBytes() / NodeBudget.WINDOW_ENTRY_BYTES,
         Math.max(config.log().retryWindowBytes(), config.log().retentionBytes()));
   }
 
-  private long windowBytes() {
+  private long retryWindowHeapBytes() {
     return heapBytes / 16;
   }
 

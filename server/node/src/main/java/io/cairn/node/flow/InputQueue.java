@@ -32,6 +32,7 @@ public final class InputQueue extends ChannelInboundHandlerAdapter {
 
   private static final ThreadLocal<Loop> LOOP = ThreadLocal.withInitial(Loop::new);
 
+  /** The state that all connections of one event loop share. */
   private static final class Loop {
     long queuedBytes;
 
@@ -42,6 +43,11 @@ public final class InputQueue extends ChannelInboundHandlerAdapter {
     @Nullable Channel channel;
   }
 
+  /**
+   * A buffer that was read from the socket, but not decoded yet.
+   *
+   * @param formerNanos how long the head of the queue had waited when this buffer joined it
+   */
   private record Queued(ByteBuf buffer, long sinceNanos, long formerNanos) {}
 
   private final Executor afterPoll;
@@ -51,7 +57,7 @@ public final class InputQueue extends ChannelInboundHandlerAdapter {
   /** True if a buffer has been decoded in this pass of the loop. */
   private boolean hasDecoded;
 
-  private boolean isPlanned;
+  private boolean isTurnPlanned;
 
   /**
    * @param afterPoll runs a task on the event loop, but no task twice without a poll in between
@@ -122,14 +128,14 @@ public final class InputQueue extends ChannelInboundHandlerAdapter {
   }
 
   private void planTurn(ChannelHandlerContext context) {
-    if (!isPlanned) {
-      isPlanned = true;
+    if (!isTurnPlanned) {
+      isTurnPlanned = true;
       afterPoll.execute(() -> onTurn(context));
     }
   }
 
   private void onTurn(ChannelHandlerContext context) {
-    isPlanned = false;
+    isTurnPlanned = false;
     if (!hasDecoded && !queue.isEmpty()) {
       decodeOldest(context);
       context.fireChannelReadComplete();

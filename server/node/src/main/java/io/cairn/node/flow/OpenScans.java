@@ -58,7 +58,7 @@ public final class OpenScans {
     }
   }
 
-  /** The place of one scan. */
+  /** The slot of one scan. It tracks how long the scan's client has not read. */
   public final class Place implements Admission.Results {
     private volatile Runnable onLost = () -> {};
     private volatile LongSupplier heldBytes = () -> 0;

@@ -13,9 +13,10 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the memory of the scans' messages that clients have not taken yet. A message stays until
- * its stream closes, which may be long after the scan has ended and given up its slot. Beyond the
- * limit, streams are reset, and the clients resume them.
+ * Limits the memory of the scans' messages that clients have not read yet. A message stays until
+ * its stream closes, which may be long after the scan has ended and given up its slot. Each stream
+ * has a {@link Claim}, which is charged for its latest message. Beyond the limit, streams are
+ * reset, and the clients resume them.
  *
  * <p>Only idle streams should be reset: scans that are being read would resume at once, and reset
  * each other again before any message arrives. So a large message needs a reservation, and waits in
@@ -31,22 +32,30 @@ public final class ScanMemory {
    */
   public static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-  /** Heartbeats change a window too, but by much less. */
+  /**
+   * A client counts as reading if its HTTP/2 flow-control window changes by this much. Heartbeats
+   * change a window too, but by much less.
+   */
   private static final int MIN_MOVE_BYTES = 1 << 10;
 
   private final long limitBytes;
   private final LongSupplier nanoTime;
 
   // Guarded by this
-  private final Set<Claim> holders = new LinkedHashSet<>();
+  private final Set<Claim> holders = new LinkedHashSet<>(); // the claims that are charged
+
+  /**
+   * The claims that wait for a reservation, oldest first, each with the task that wakes its scan.
+   */
   private final Map<Claim, Runnable> line = new LinkedHashMap<>();
+
   private long usedBytes;
-  private long rollCallNanos;
+  private long lastCheckNanos;
 
   public ScanMemory(long limitBytes, LongSupplier nanoTime) {
     this.limitBytes = limitBytes;
     this.nanoTime = nanoTime;
-    rollCallNanos = nanoTime.getAsLong();
+    lastCheckNanos = nanoTime.getAsLong();
   }
 
   /**
@@ -56,14 +65,15 @@ public final class ScanMemory {
     return new Claim(responseFlow, reset);
   }
 
+  /** Once per {@link #TURN_NANOS}, notes which clients are reading, and wakes the scans in line. */
   public void onTick() {
     List<Runnable> waiting;
     synchronized (this) {
       long nowNanos = nanoTime.getAsLong();
-      if (nowNanos - rollCallNanos < TURN_NANOS) {
+      if (nowNanos - lastCheckNanos < TURN_NANOS) {
         return;
       }
-      rollCallNanos = nowNanos;
+      lastCheckNanos = nowNanos;
       for (Claim holder : holders) {
         int window = holder.responseFlow.window().getAsInt();
         if (Math.abs((long) window - holder.window) >= MIN_MOVE_BYTES) {
@@ -79,23 +89,23 @@ public final class ScanMemory {
   private void wakeNext() {
     Runnable wake;
     synchronized (this) {
-      wake = line.isEmpty() ? null : line.get(nextOrNull(new Moving()));
+      wake = line.isEmpty() ? null : line.get(nextOrNull(new ActiveBytes()));
     }
     if (wake != null) {
       wake.run();
     }
   }
 
-  private @Nullable Claim nextOrNull(Moving moving) {
-    return line.keySet().stream().filter(moving::leaveRoomFor).findFirst().orElse(null);
+  private @Nullable Claim nextOrNull(ActiveBytes active) {
+    return line.keySet().stream().filter(active::leaveRoomFor).findFirst().orElse(null);
   }
 
   /** The bytes of the streams that are not idle. */
-  private final class Moving {
+  private final class ActiveBytes {
     private final Map<Object, Long> byConnection = new HashMap<>();
     private long allBytes;
 
-    Moving() {
+    ActiveBytes() {
       for (Claim holder : holders) {
         if (holder.idleNanos(nanoTime.getAsLong()) < Holder.IDLE_NANOS) {
           byConnection.merge(holder.responseFlow.connection(), holder.bytes, Long::sum);
@@ -121,10 +131,10 @@ public final class ScanMemory {
     }
     release(claim);
     long nowNanos = nanoTime.getAsLong();
-    Moving moving = new Moving();
+    ActiveBytes active = new ActiveBytes();
     line.putIfAbsent(claim, wake);
-    if (nowNanos - claim.turnEndNanos >= 0 || !moving.leaveRoomFor(claim)) {
-      if (!claim.equals(nextOrNull(moving))) {
+    if (nowNanos - claim.turnEndNanos >= 0 || !active.leaveRoomFor(claim)) {
+      if (!claim.equals(nextOrNull(active))) {
         return false;
       }
       claim.turnEndNanos = nowNanos + TURN_NANOS;
@@ -139,7 +149,10 @@ public final class ScanMemory {
     claim.bytes = 0;
   }
 
-  /** Returns the claims that must go. The limit is hard, so they need not be idle for long. */
+  /**
+   * Charges a claim, and returns the claims that the caller must evict to stay within the limit.
+   * The limit is hard, so these need not have been idle for long.
+   */
   private synchronized List<Claim> charge(Claim claim, long bytes) {
     if (claim.ended) {
       return List.of();
@@ -166,9 +179,9 @@ public final class ScanMemory {
     // Guarded by the ScanMemory
     private boolean ended;
     private long bytes;
-    private int window;
-    private long movedNanos;
-    private long turnEndNanos = nanoTime.getAsLong();
+    private int window; // the flow-control window when the client last made progress
+    private long movedNanos; // the time of that progress, or of the last charge
+    private long turnEndNanos = nanoTime.getAsLong(); // until then it may skip the line
 
     private Claim(ResponseFlow responseFlow, Runnable reset) {
       this.responseFlow = responseFlow;

@@ -18,14 +18,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Limits what slow readers hold in the stores, whether they are scans, snapshot reads or digests.
- * Used by one thread.
+ * Limits the memory and disk space that slow readers hold in the stores, whether they are scans,
+ * snapshot reads or digests. One thread calls {@link #check} periodically.
  *
- * <p>Each check unpins all cursors, so none keeps a write buffer or a compacted file for longer. A
+ * <p>Each check unpins all cursors, so none keeps a memtable or a compacted file for longer. A
  * cursor then holds only its snapshot, which keeps overwritten and deleted values on disk. These
- * are {@linkplain KeyValueStore#keptBytes measured}, and may take a few times the size of their
- * stores, and a few times the room that is left. Beyond that, the cursors that have gone unread the
- * longest lose their snapshots.
+ * <i>kept</i> values are {@linkplain KeyValueStore#keptBytes measured} by sampling. They may take a
+ * few times the size of their stores, and a few times the free space above the disk reserve (the
+ * <i>room</i>). Beyond either limit, the cursors that have gone unread the longest lose their
+ * snapshots.
  */
 public final class SlowCursors {
   private static final Logger LOG = LoggerFactory.getLogger(SlowCursors.class);
@@ -41,7 +42,10 @@ public final class SlowCursors {
   /** However small the stores are, kept values may take this much of a disk that has room. */
   private static final long ALLOWED_BYTES = 256 << 20;
 
-  /** The last fifth of the room is for the writes that come before a compaction frees the rest. */
+  /**
+   * Kept values may take this many times the room that is left, which is four fifths of the room
+   * without them. The last fifth is for the writes that come before a compaction frees the rest.
+   */
   private static final int TIMES_THE_ROOM = 4;
 
   /** Even on a full disk, readers may keep the reserve divided by this number. */
@@ -56,19 +60,26 @@ public final class SlowCursors {
   /** Measurements take at most the elapsed time divided by this number. */
   private static final int TIME_PARTS = 10;
 
+  /** The numbers of the checks that first saw a cursor, and that last found it read. */
   private record Reader(long firstCheck, long lastReadCheck) {}
 
-  /** A store with slow readers. Their share of it changes only when one of these does. */
-  private record Subject(KeyValueStore store, List<OpenCursor> slow, long diskBytes, long offset) {}
+  /**
+   * A store with slow cursors. What they keep changes only when one of these components does, so an
+   * equal record can reuse the last measurement.
+   */
+  private record SlowStore(KeyValueStore store, List<OpenCursor> slow, long diskBytes, long offset) {}
 
-  private record Sampling(Subject subject, int samples) {}
+  private record Sampling(SlowStore slowStore, int samples) {}
 
   private final long allowedBytes;
   private final long reserveBytes;
   private final LongSupplier nanos;
   private final DutyCycle measuring;
   private Map<OpenCursor, Reader> readers = new HashMap<>();
+
+  /** The last measurement of each store: the bytes that each group of cursors keeps together. */
   private Map<Sampling, Map<Set<OpenCursor>, Long>> measured = Map.of();
+
   private long checks;
 
   /**
@@ -87,27 +98,27 @@ public final class SlowCursors {
   }
 
   public void check(List<KeyValueStore> stores, long freeBytes) {
-    List<Subject> subjects = unpin(stores);
+    List<SlowStore> slowStores = unpin(stores);
     long limitBytes =
         Math.max(TIMES_THE_ROOM * (freeBytes - reserveBytes), reserveBytes / RESERVE_PARTS);
-    long diskBytes = subjects.stream().mapToLong(Subject::diskBytes).sum();
+    long diskBytes = slowStores.stream().mapToLong(SlowStore::diskBytes).sum();
     // No reader keeps more than one copy, and no store keeps more than it has.
     boolean mayHaveTooManyCopies =
-        diskBytes > allowedBytes && subjects.stream().anyMatch(s -> s.slow.size() > MAX_COPIES);
+        diskBytes > allowedBytes && slowStores.stream().anyMatch(s -> s.slow.size() > MAX_COPIES);
     long began = nanos.getAsLong();
     if (diskBytes <= limitBytes && !mayHaveTooManyCopies) {
       measured = Map.of();
     } else if (measuring.isDue(began)) {
-      measure(subjects, Math.min(limitBytes, diskBytes) / SAMPLES_PER_LIMIT);
+      measure(slowStores, Math.min(limitBytes, diskBytes) / SAMPLES_PER_LIMIT);
       measuring.onWork(began, nanos.getAsLong() - began);
       revokeBeyond(Math.min(limitBytes, Math.max(allowedBytes, MAX_COPIES * copyBytes())));
     }
   }
 
-  private List<Subject> unpin(List<KeyValueStore> stores) {
+  private List<SlowStore> unpin(List<KeyValueStore> stores) {
     checks++;
     Map<OpenCursor, Reader> open = new HashMap<>();
-    List<Subject> subjects = new ArrayList<>();
+    List<SlowStore> slowStores = new ArrayList<>();
     for (KeyValueStore store : stores) {
       try {
         List<OpenCursor> slow = new ArrayList<>();
@@ -119,26 +130,26 @@ public final class SlowCursors {
           }
         }
         if (!slow.isEmpty()) {
-          subjects.add(
-              new Subject(store, slow, store.statistics().diskBytes(), store.appliedOffset()));
+          slowStores.add(
+              new SlowStore(store, slow, store.statistics().diskBytes(), store.appliedOffset()));
         }
       } catch (StoreClosedException | StoreException failed) {
         LOG.debug("The cursors of a store are not checked: {}", failed.getMessage());
       }
     }
     readers = open;
-    return subjects;
+    return slowStores;
   }
 
-  private void measure(List<Subject> subjects, long sampleBytes) {
+  private void measure(List<SlowStore> slowStores, long sampleBytes) {
     Map<Sampling, Map<Set<OpenCursor>, Long>> newer = new HashMap<>();
-    for (Subject subject : subjects) {
-      long wanted = 2 * Long.highestOneBit(subject.diskBytes / Math.max(1, sampleBytes));
+    for (SlowStore slowStore : slowStores) {
+      long wanted = 2 * Long.highestOneBit(slowStore.diskBytes / Math.max(1, sampleBytes));
       int samples = Math.clamp(wanted, MIN_SAMPLES, MAX_SAMPLES);
-      Sampling sampling = new Sampling(subject, samples);
+      Sampling sampling = new Sampling(slowStore, samples);
       try {
         Map<Set<OpenCursor>, Long> known = measured.get(sampling);
-        newer.put(sampling, known != null ? known : subject.store.keptBytes(subject.slow, samples));
+        newer.put(sampling, known != null ? known : slowStore.store.keptBytes(slowStore.slow, samples));
       } catch (StoreClosedException | StoreException failed) {
         LOG.debug("The snapshots of a store are not measured: {}", failed.getMessage());
       }
@@ -160,7 +171,7 @@ public final class SlowCursors {
   private void revokeBeyond(long limitBytes) {
     Set<OpenCursor> holders = new HashSet<>();
     measured.values().forEach(shares -> shares.keySet().forEach(holders::addAll));
-    List<OpenCursor> inTurn =
+    List<OpenCursor> idlestFirst =
         readers.entrySet().stream()
             .filter(reader -> holders.contains(reader.getKey()))
             .sorted(
@@ -170,9 +181,10 @@ public final class SlowCursors {
             .map(Map.Entry::getKey)
             .toList();
     int revoked = 0;
-    // A cursor that is in a step gets its turn again, and nobody else need go in its place.
-    while (keptBy(holders) > limitBytes && inTurn.get(revoked).revoke()) {
-      holders.remove(inTurn.get(revoked++));
+    // A cursor cannot be revoked during a step. A later check tries it again, so stop there instead
+    // of revoking another cursor in its place.
+    while (keptBy(holders) > limitBytes && idlestFirst.get(revoked).revoke()) {
+      holders.remove(idlestFirst.get(revoked++));
     }
     if (revoked > 0) {
       LOG.info("Slow reads kept too much overwritten data on disk, so {} were ended", revoked);

@@ -10,8 +10,9 @@ import java.util.function.Consumer;
  * grows, and so it settles where compactions keep up. The writes themselves are not delayed, so no
  * read, split or new leader waits for them.
  *
- * <p>Items leave in their order, and after a limited time whatever the rate. That bounds the queue.
- * Used by the thread that runs the replica.
+ * <p>It is a token bucket in front of a queue of <i>items</i>, the acknowledgements. Items leave in
+ * their order, and after a limited time whatever the rate. That bounds the queue. Used by the
+ * thread that runs the replica.
  */
 public final class Throttle<T> {
   /** The backlog from which writers are slowed down, and their rate then. */
@@ -44,7 +45,9 @@ public final class Throttle<T> {
   /** The number of items that were added since the last release. */
   private int added;
 
+  /** The tokens in the bucket, in seconds at the current rate. Negative after a large item. */
   private double savedSeconds;
+
   private long savedAtNanos;
 
   /**
@@ -65,7 +68,7 @@ public final class Throttle<T> {
         : FIRST_BYTES_PER_SECOND * Math.pow(0.5, (backlog - FIRST_BACKLOG) / HALVING_FILES);
   }
 
-  /** True if an item may pass by, without {@link #add}. */
+  /** True if nothing is throttled or queued, so that the caller may skip {@link #add}. */
   public boolean isOpen() {
     return bytesPerSecond == 0 && held.isEmpty();
   }

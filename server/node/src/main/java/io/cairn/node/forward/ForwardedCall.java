@@ -48,7 +48,7 @@ final class ForwardedCall<Q, R> extends FailureFilter<R> implements Runnable {
   /** The id that this node has given to its own attempt. */
   private @Nullable WriteId ownId;
 
-  /** Releases what the present attempt holds. */
+  /** Releases what the current attempt holds, such as its memory. */
   private @Nullable Runnable release; // guarded by this
 
   private boolean ended; // guarded by this
@@ -71,14 +71,17 @@ final class ForwardedCall<Q, R> extends FailureFilter<R> implements Runnable {
   void begin(CallDefinition.Action<Q, Caller<R>> local) {
     caller.whenEnded(this);
     if (rule.isLocal().test(request)) {
-      local.begin(identified(), bytes, this);
+      local.begin(withWriteId(), bytes, this);
     } else {
       forward(request, new Share(forwarder.callContext().admission(), bytes), false);
     }
   }
 
-  /** Only an id lets another leader find out whether this one has applied the write. */
-  private Q identified() {
+  /**
+   * Returns the request for the local attempt, with a write id if it needs one. Only an id lets
+   * another leader find out whether this one has applied the write.
+   */
+  private Q withWriteId() {
     ForwardingRule.Ids<Q> ids = rule.ids();
     if (ids == null
         || ids.id().apply(request).getAttempt() != 0
@@ -93,7 +96,7 @@ final class ForwardedCall<Q, R> extends FailureFilter<R> implements Runnable {
     return ids.withId().apply(request, id);
   }
 
-  /** This node's own attempt has failed. */
+  /** Handles the failure of the local attempt: forwards the call if that is safe and may help. */
   @Override
   public void fail(FailureStatus status) {
     boolean isCurable =
@@ -112,6 +115,7 @@ final class ForwardedCall<Q, R> extends FailureFilter<R> implements Runnable {
     }
   }
 
+  /** Returns the request marked as a retry; null if it has no write id that makes a retry safe. */
   private @Nullable Q secondAttemptOrNull() {
     ForwardingRule.Ids<Q> ids = rule.ids();
     if (ids == null) {
@@ -146,7 +150,7 @@ final class ForwardedCall<Q, R> extends FailureFilter<R> implements Runnable {
     });
   }
 
-  /** The wait for the relay. */
+  /** The wait for the relay, as a span in the call's trace. */
   private final class Relayed extends Span {
     @Nullable Message answer;
 
@@ -222,7 +226,7 @@ final class ForwardedCall<Q, R> extends FailureFilter<R> implements Runnable {
     forwarder.callContext().answers().refuseRead(caller, told);
   }
 
-  /** Ends the attempt before, if there was one. */
+  /** Registers the cleanup of a new attempt, and runs that of the previous attempt, if any. */
   @Override
   public void whenEnded(Runnable task) {
     Runnable due;

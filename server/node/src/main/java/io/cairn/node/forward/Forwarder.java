@@ -37,9 +37,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state that all forwarded calls share. Its {@link Relay} is made for the first of them,
- * because many nodes never forward. It calls other nodes in the name of each caller, and with
- * forwarding turned off, or as the {@linkplain Routing#LAST_HOP last hop} of a detour. Thread-safe.
+ * Lets a node pass calls that it cannot serve on to other nodes. It owns what all forwarded calls,
+ * scans and watches share: the {@link Relay}, which is the Java client's router, and the threads
+ * that wait for it. The relay is created on first use, because many nodes never forward.
+ *
+ * <p>The relay calls other nodes in the name of each caller. It turns forwarding off at the
+ * receiver, so that calls cannot loop. If it cannot reach a leader, it takes a <i>detour</i>
+ * through another node, which forwards the call once more, as the {@linkplain Routing#LAST_HOP last
+ * hop}. Thread-safe.
  */
 public final class Forwarder implements AutoCloseable {
 
@@ -63,7 +68,10 @@ public final class Forwarder implements AutoCloseable {
   private final FailStop failStop;
   private final Counter forwarded;
   private final ExecutorService threads;
+
+  /** The client id in the write ids that this node assigns. Never 0, which is invalid. */
   private final long clientId = new SecureRandom().nextLong() | 1;
+
   private final AtomicLong lastSequence = new AtomicLong();
   private volatile @Nullable Relay relay; // written under the lock
   private List<Integer> unreached = List.of(); // used only by the thread that ticks
@@ -114,7 +122,7 @@ public final class Forwarder implements AutoCloseable {
         .build();
   }
 
-  /** True if this node's failure may pass, or another node may do better. */
+  /** True if forwarding may help: the local failure is temporary, or specific to this node. */
   public boolean mayOvercome(FailureStatus failure) {
     return !closed
         && !failStop.hasFailed()
@@ -174,7 +182,10 @@ public final class Forwarder implements AutoCloseable {
     return open != null && routing == Routing.LAST_HOP ? open.asLastHop() : open;
   }
 
-  /** Prepares detours to these nodes. A client on a detour has already lost seconds itself. */
+  /**
+   * Tells the relay which nodes are unreachable, so that it prepares detours to them. A client
+   * whose call arrives here on a detour has already lost seconds itself.
+   */
   public void onUnreached(List<Integer> nodeIds) {
     boolean isNews = !unreached.containsAll(nodeIds);
     unreached = nodeIds;
@@ -197,7 +208,9 @@ public final class Forwarder implements AutoCloseable {
   }
 
   /**
-   * Returns the failure of a relayed call, with a reason that nodes send and that fits its outcome.
+   * Converts the failure of a relayed call into the status for its client. Reasons that only a
+   * client library produces are replaced by reasons that nodes send, and that fit the write's
+   * outcome.
    */
   public static FailureStatus statusOf(Throwable thrown) {
     if (thrown instanceof ForwardedClear.PartlyDoneException partly) {
@@ -220,7 +233,10 @@ public final class Forwarder implements AutoCloseable {
     return failed.outcomeUnknown() ? asUnknown(told) : told;
   }
 
-  /** A reason that asks for a retry must not suggest that nothing was done. */
+  /**
+   * Marks the write's outcome as unknown. A retryable reason that suggests that nothing was applied
+   * is replaced by one that does not.
+   */
   static FailureStatus asUnknown(FailureStatus status) {
     Failure reason = status.failure();
     boolean misleads =

@@ -26,9 +26,12 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Adds forwarding to the calls of the node's table. Only their actions change, so a request has
- * passed all checks and limits before it is passed on.
+ * Wraps the call definitions of the key-value service, so that a request which this node cannot
+ * serve becomes a {@link ForwardedCall}. Each public method takes the local definition ({@code
+ * own}), and returns the forwarding one. Only the action changes, so a request has passed all
+ * checks and limits before it is passed on.
  *
+ * @param routing whether the client or the node routes the calls
  * @param pipelined true for the table of pipelined streams
  */
 public record Forwards(Forwarder forwarder, Routing routing, boolean pipelined) {
@@ -58,6 +61,8 @@ public record Forwards(Forwarder forwarder, Routing routing, boolean pipelined) 
   }
 
   /**
+   * Adds forwarding to a multi-get, whose answer may be joined from those of several shards.
+   *
    * @param maxAnswerBytes the limit of the joined answer
    */
   public PipelinedCall<MultiGetRequest, MultiGetResponse> multiGet(
@@ -142,6 +147,10 @@ public record Forwards(Forwarder forwarder, Routing routing, boolean pipelined) 
     return own.with(own.call().withAction(action));
   }
 
+  /**
+   * True if this node should try the key itself: its replica can serve it, or there is no other
+   * node.
+   */
   private boolean serves(ByteString key, Consistency level) {
     return forwarder.isAlone()
         || serves(forwarder.callContext().shards().of(key.toByteArray()), level);

@@ -54,8 +54,9 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The table of all calls that read or write data. Each is declared once, for single calls and for
- * pipelined streams.
+ * The table of all calls that read or write data. Each entry declares a call's latency timer,
+ * whether it reads or writes, its validation, the memory that admission control charges for it, and
+ * its handler. {@link KvService} uses the same entries for unary calls and for pipelined streams.
  */
 final class Calls implements PipelinePath.Table {
   /**
@@ -235,7 +236,7 @@ final class Calls implements PipelinePath.Table {
             scans::begin);
   }
 
-  /** The same table, for clients whose requests may be passed on to other nodes. */
+  /** Copies a table, and adds forwarding to other nodes to each of its calls. */
   Calls(Calls own, Forwards via, ForwardedScans scans) {
     limits = own.limits;
     get = via.read(own.get, Relay::get, GetRequest::getKey, GetRequest::getConsistency);

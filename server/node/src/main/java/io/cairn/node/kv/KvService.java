@@ -40,14 +40,20 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongPredicate;
 
-/** The key-value service. Called on event loops; nothing here waits. */
+/**
+ * The key-value gRPC service. It binds each method to its entry in {@link Calls}, so that every
+ * request passes the {@link Gate}, whether it is a unary call, a scan or an operation on a
+ * pipelined stream. Called on event loops; nothing here waits.
+ */
 public final class KvService implements BindableService {
+  /** The calls as this node serves them itself, without forwarding. */
   private final Calls own;
+
   private final Gate gate;
   private final PipelinePath pipelines;
   private final int scanChunkBytes;
 
-  /** The answers of single calls that have not left yet. */
+  /** The unary calls whose large answers are still being sent, and may be evicted if unread. */
   private final Set<Admission.Results> leaving = ConcurrentHashMap.newKeySet();
 
   public KvService(

@@ -39,9 +39,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A small HTTP server for requests without a body. Each connection has one request, and a thread
- * while it is answered. The JDK's server is not used, because it cannot close an idle connection in
- * favour of a new one, as the {@link ConnectionLimit} does.
+ * A small HTTP server for requests without a body, which serves the metrics and the health probes.
+ * Each connection has one request, and a thread while it is answered. The JDK's server is not used,
+ * because it cannot close an idle connection in favour of a new one, as the {@link ConnectionLimit}
+ * does.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // nothing is left to do if a close fails
 public final class HttpPort implements AutoCloseable {

@@ -74,7 +74,10 @@ public final class NodeMetrics implements AutoCloseable {
   private final TickingClock clock;
   private final PrometheusMeterRegistry registry;
   private final Map<Integer, ShardMetrics> shards = new ConcurrentHashMap<>();
+
+  /** One permit for each further shard that may get histograms of its own. */
   private final Semaphore freeHistograms;
+
   private final Map<Call, Timer> calls = new EnumMap<>(Call.class);
   private final Map<Failure, Counter> refused = new EnumMap<>(Failure.class);
   private final LimitCounts limits;
@@ -159,6 +162,9 @@ public final class NodeMetrics implements AutoCloseable {
         .build();
   }
 
+  /**
+   * Returns the number of these calls in each latency bucket. The last bucket has no upper bound.
+   */
   private List<Long> buckets(Call... kinds) {
     long[] sums = new long[LATENCIES.length + 1];
     for (Call kind : kinds) {
@@ -270,7 +276,7 @@ public final class NodeMetrics implements AutoCloseable {
         .forEach(registry::remove);
   }
 
-  /** Updates the clock. */
+  /** Advances the coarse clock that the timers read. */
   public void tick() {
     clock.tick();
   }

@@ -26,9 +26,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Refuses calls between nodes of different clusters, even if the clusters have the same name. Each
- * call and each response has a header with the sender's store id and the random id of its cluster.
- * Thread-safe.
+ * A gRPC interceptor for both ends of a call between nodes. It refuses calls between nodes of
+ * different clusters, even if the clusters have the same name. Each call and each response has a
+ * header with the sender's store id, which identifies its <i>disk</i>, and the random id of its
+ * cluster. Thread-safe.
  *
  * <p>A node without an id may still belong here: it is new, or it was away when the cluster got its
  * id. In the second case the others know its disk, and it takes the id from their answer.
@@ -36,6 +37,8 @@ import org.slf4j.LoggerFactory;
 public final class ClusterIdCheck implements ClientInterceptor, ServerInterceptor {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterIdCheck.class);
   private static final Metadata.Key<String> SENDER = key("cairn-sender");
+
+  /** The trailer that marks a refusal by this check. */
   private static final Metadata.Key<String> STRANGER = key("cairn-stranger");
 
   private static final int MAX_LOGGED = 100;
@@ -102,7 +105,7 @@ public final class ClusterIdCheck implements ClientInterceptor, ServerIntercepto
   }
 
   private Sender self() {
-    boolean isFounded = clusterIdentity.isFounded(); // first, because a founder notes its id before
+    boolean isFounded = clusterIdentity.isFounded(); // read first: a founder saves its id earlier
     NodeIdentity identity = directory.identity();
     String id = identity.randomId();
     return new Sender(
@@ -116,7 +119,7 @@ public final class ClusterIdCheck implements ClientInterceptor, ServerIntercepto
     Sender self = self();
     Sender caller = Sender.ofOrNull(headers);
     if (caller == null || !accepts(self, caller)) {
-      String problem = caller == null ? OldPeers.UNNAMED_REFUSAL : stranger(self, caller);
+      String problem = caller == null ? OldPeers.UNNAMED_REFUSAL : refusalMessage(self, caller);
       if (logged.size() < MAX_LOGGED && logged.add(problem)) {
         LOG.warn("Another node is refused: {}", problem);
       }
@@ -145,7 +148,7 @@ public final class ClusterIdCheck implements ClientInterceptor, ServerIntercepto
     return !(self.hasId() && caller.hasId()) && clusterIdentity.knows(caller.disk());
   }
 
-  private static String stranger(Sender self, Sender caller) {
+  private static String refusalMessage(Sender self, Sender caller) {
     return String.format(
         "node %s (random id %s) belongs to another cluster than node %s (random id %s), even if"
             + " both have the same cluster.name: give each cluster addresses of its own, or start"

@@ -84,7 +84,7 @@ final class PeerAddresses {
         ClusterIdCheck.isRefusal(failed) ? Status.fromThrowable(failed).getDescription() : null;
   }
 
-  /** Notes why an address has failed. Returns true if it failed for another reason before. */
+  /** Notes why an address has failed. Returns true if that reason is new for the address. */
   synchronized boolean onProblem(String at, String reason) {
     return !reason.equals(problems.put(at, reason));
   }

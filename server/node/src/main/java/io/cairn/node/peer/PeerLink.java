@@ -33,13 +33,15 @@ import org.slf4j.LoggerFactory;
  * closed. Messages sent while it is disconnected are dropped, as the protocol allows. Any thread
  * may send.
  *
- * <p>A connected link has a {@link PeerSession} with two streams, which end together.
+ * <p>Each {@link Attempt} to connect begins with an exchange of {@code Hello} messages, the
+ * <i>greeting</i>. A connected link has a {@link PeerSession} with two streams, which end together.
+ * The link also sends the probes and markers with which its {@link LinkMeter} measures it.
  */
 final class PeerLink implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(PeerLink.class);
 
-  private static final long LAST_WORDS_MILLIS = 100;
+  private static final long CLOSE_WAIT_MILLIS = 100;
 
   /**
    * Padding that fills a jumbo frame, and fits in TCP's initial window. The greeting has it, and so
@@ -52,7 +54,10 @@ final class PeerLink implements AutoCloseable {
   private final PeerAddresses addresses;
   private final Function<String, PeerConnection> newConnection;
   private final Executor loop;
+
+  /** The memory budget for messages that wait to be sent. */
   private final Account backlog;
+
   private final Runnable wakeLoop = this::wakeLoop;
   private final Runnable drain = this::drain;
   private final Hello hello;
@@ -65,10 +70,19 @@ final class PeerLink implements AutoCloseable {
   // Guarded by this
   private final LinkMeter meter;
   private @Nullable PeerSession session;
+
+  /** The other node's last accepted greeting, which outlasts the connection. */
   private Hello lastAnswer = Hello.getDefaultInstance();
+
   private long attempts;
   private boolean isDrainPlanned;
+
+  /**
+   * True while a task that measures the event loop's delay is queued there. The next two fields
+   * hold when it was queued, and the longest delay so far.
+   */
   private boolean isLoopAwaited;
+
   private long loopAwaitedNanos;
   private long longestLoopWaitNanos;
   private boolean closed;
@@ -112,6 +126,7 @@ final class PeerLink implements AutoCloseable {
     return lastAnswer.getMetadataPort();
   }
 
+  /** True if the process that last answered for this node is a different one. */
   synchronized boolean isReplaced(ProcessId process) {
     return lastAnswer.getNodeId() != 0 && lastAnswer.getIncarnation() != process.incarnation();
   }
@@ -173,6 +188,9 @@ final class PeerLink implements AutoCloseable {
     dialer.maybeGiveUp();
   }
 
+  /**
+   * Sends a probe on the control stream if the meter allows one, and optionally queues a marker.
+   */
   synchronized void probe(Probe.Builder probe, boolean withMarker) {
     PeerSession open = session;
     if (open != null && meter.maybeProbe()) {
@@ -237,7 +255,7 @@ final class PeerLink implements AutoCloseable {
     }
     // Lets the last messages arrive, such as the notice that this node leaves.
     channels.forEach(ManagedChannel::shutdown);
-    long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(LAST_WORDS_MILLIS);
+    long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(CLOSE_WAIT_MILLIS);
     try {
       for (ManagedChannel channel : channels) {
         channel.awaitTermination(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
@@ -248,12 +266,17 @@ final class PeerLink implements AutoCloseable {
     channels.forEach(ManagedChannel::shutdownNow);
   }
 
+  /**
+   * One attempt to connect, at one address. It opens the stream for records, and once the other
+   * node has greeted, the control stream. It then receives the events of both streams until they
+   * end.
+   */
   private final class Attempt
       implements Dialer.Attempt,
           ClientResponseObserver<PeerMessage, Hello>,
           ControlStream.Listener {
-    private final String at = addresses.address();
-    private final PeerConnection on = addresses.connection();
+    private final String address = addresses.address();
+    private final PeerConnection recordConnection = addresses.connection();
     private final PeerMessage greeting;
     private volatile boolean greeted;
     private volatile boolean hasRefused;
@@ -266,7 +289,7 @@ final class PeerLink implements AutoCloseable {
 
     @Override
     public void begin() {
-      PeerGrpc.newStub(on.channel()).stream(this).onNext(greeting);
+      PeerGrpc.newStub(recordConnection.channel()).stream(this).onNext(greeting);
     }
 
     @Override
@@ -275,7 +298,7 @@ final class PeerLink implements AutoCloseable {
       synchronized (PeerLink.this) {
         open = opened;
       }
-      return open != null && (on.isDead() || open.control.connection().isDead());
+      return open != null && (recordConnection.isDead() || open.control.connection().isDead());
     }
 
     private ClientCallStreamObserver<PeerMessage> requests() {
@@ -337,7 +360,7 @@ final class PeerLink implements AutoCloseable {
         if (closed) {
           return;
         }
-        ControlStream control = new ControlStream(newConnection.apply(at), answer, this);
+        ControlStream control = new ControlStream(newConnection.apply(address), answer, this);
         opened = new PeerSession(process, requests(), control, meter, backlog);
         session = opened;
         lastAnswer = answer;
@@ -346,8 +369,8 @@ final class PeerLink implements AutoCloseable {
         dialer.onGreeted();
         control.open(greeting);
       }
-      LOG.info("Connected to {} at {}", process, at);
-      listener.onConnected(process, at, answer);
+      LOG.info("Connected to {} at {}", process, address);
+      listener.onConnected(process, address, answer);
     }
 
     @Override
@@ -402,7 +425,7 @@ final class PeerLink implements AutoCloseable {
           lost.discard();
         }
         meter.onDisconnected();
-        boolean hasChanged = addresses.onProblem(at, reason);
+        boolean hasChanged = addresses.onProblem(address, reason);
         isNew = !hasLoggedOutage || (isRefusal && hasChanged);
         hasLoggedOutage = true;
         if (closed) {
@@ -412,22 +435,22 @@ final class PeerLink implements AutoCloseable {
           return;
         }
         if (lost != null) {
-          addresses.connectAnew(at); // gRPC would reuse a connection that is dead
+          addresses.connectAnew(address); // gRPC would reuse a connection that is dead
         } else {
           triedAll = addresses.tryNext();
         }
       }
-      if (on.equals(addresses.connection())) {
-        on.channel().resetConnectBackoff();
+      if (recordConnection.equals(addresses.connection())) {
+        recordConnection.channel().resetConnectBackoff();
       } else {
-        on.channel().shutdownNow();
+        recordConnection.channel().shutdownNow();
       }
       if (lost != null) {
         lost.control.connection().channel().shutdownNow();
-        LOG.warn("The connection to {} at {} is lost: {}", lost.peer, at, reason);
+        LOG.warn("The connection to {} at {} is lost: {}", lost.peer, address, reason);
         listener.onDisconnected(lost.peer);
       } else if (isNew) {
-        LOG.info("Node {} at {} cannot be reached: {}", nodeId, at, reason);
+        LOG.info("Node {} at {} cannot be reached: {}", nodeId, address, reason);
       }
       if (triedAll) {
         listener.onUnreachable(nodeId);

@@ -68,11 +68,14 @@ public final class PeerNetwork implements LinkHost, AutoCloseable {
   static final int MAX_MESSAGE_BYTES = 256 << 20;
 
   private final @Nullable TlsFiles tls;
-  private final ClusterIdCheck strangers;
+  private final ClusterIdCheck clusterIdCheck;
   private final PeerChannels channels;
   private final ClientPorts clientPorts;
   private final Scheduler timer;
+
+  /** The memory budget for messages that wait to be sent, which all links share. */
   private final Account backlog;
+
   private final Listener listener;
   private final Map<Integer, PeerLink> links = new ConcurrentHashMap<>();
   private final AnswerBytes answerBytes = new AnswerBytes();
@@ -88,7 +91,7 @@ public final class PeerNetwork implements LinkHost, AutoCloseable {
 
   public PeerNetwork(
       Hello hello,
-      ClusterIdCheck strangers,
+      ClusterIdCheck clusterIdCheck,
       @Nullable TlsFiles tls,
       Scheduler timer,
       FailStop failStop,
@@ -96,7 +99,7 @@ public final class PeerNetwork implements LinkHost, AutoCloseable {
       Listener listener) {
     this.hello = hello;
     this.tls = tls;
-    this.strangers = strangers;
+    this.clusterIdCheck = clusterIdCheck;
     channels = new PeerChannels(tls, failStop);
     clientPorts = new ClientPorts(failStop);
     this.timer = timer;
@@ -126,7 +129,7 @@ public final class PeerNetwork implements LinkHost, AutoCloseable {
               .permitKeepAliveWithoutCalls(true)
               .addService(service)
               .addStreamTracerFactory(answerBytes)
-              .intercept(strangers)
+              .intercept(clusterIdCheck)
               .build()
               .start();
       server = started;
@@ -187,7 +190,7 @@ public final class PeerNetwork implements LinkHost, AutoCloseable {
           new PeerLink(
               nodeId,
               places,
-              address -> channels.open(loop, address, strangers),
+              address -> channels.open(loop, address, clusterIdCheck),
               loop,
               hello.toBuilder().setToNodeId(nodeId).build(),
               timer,
@@ -199,7 +202,7 @@ public final class PeerNetwork implements LinkHost, AutoCloseable {
   }
 
   public ManagedChannel newChannel(String address) {
-    return channels.open(address, strangers);
+    return channels.open(address, clusterIdCheck);
   }
 
   /**
@@ -350,13 +353,15 @@ public final class PeerNetwork implements LinkHost, AutoCloseable {
     return absent;
   }
 
-  /** Returns why the node at this one's address is of another cluster, or null. */
+  /**
+   * Returns the refusal if a node of another cluster answers at the given node's address, or null.
+   */
   public @Nullable String strangerOrNull(int nodeId) {
     PeerLink link = links.get(nodeId);
     return link == null ? null : link.addresses().strangerOrNull();
   }
 
-  /** The nodes that cannot be reached, one sentence for each address. */
+  /** Returns a sentence for each address that cannot be reached, mapped to the id of its node. */
   public Map<String, Integer> unreachable() {
     Map<String, Integer> problems = new TreeMap<>();
     links.forEach(

@@ -32,7 +32,9 @@ final class PeerSession {
   private long sentBytes;
 
   // An Ack must not overtake a Join, or the leader would conclude that the follower has lost
-  // records.
+  // records. So nothing overtakes while a Join may still be in the stream of records. A Join is
+  // known to have arrived once the peer echoes a marker that was sent after it. These fields tell
+  // whether such an unconfirmed Join was queued after, or before, the latest marker.
   private boolean hasJoinAfterMarker;
   private boolean hasJoinBeforeMarker;
 

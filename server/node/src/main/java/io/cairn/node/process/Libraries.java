@@ -19,8 +19,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses other versions of the libraries that keep the data, and explains errors that come from a
- * library whose version does not work with Cairn.
+ * Guards a node that is embedded in a program whose build chose other library versions. At start,
+ * it refuses untested versions of RocksDB, Chronicle Queue and Ratis, which keep the data. It also
+ * turns a {@link LinkageError} into a message that names the library version to use.
  */
 public final class Libraries {
 
@@ -58,7 +59,7 @@ public final class Libraries {
    */
   static void check(String artifact, @Nullable String found) {
     List<String> names = List.of(artifact.split(":", -1));
-    String library = read().getProperty(names.get(0)); // null if shading has renamed the group
+    String library = builtVersions().getProperty(names.get(0)); // null if shading has renamed the group
     if (found == null || library == null) {
       return;
     }
@@ -80,14 +81,17 @@ public final class Libraries {
     }
   }
 
-  /** Reads Maven's note in the jar that provides the class. Another jar's note says nothing. */
+  /**
+   * Reads the version from the {@code pom.properties} in the jar that provides the class. The same
+   * file in another jar does not tell which version is loaded.
+   */
   private static @Nullable String versionOrNull(String artifact, String className) {
     ClassLoader loader = Libraries.class.getClassLoader();
     String classFile = className + ".class";
-    String note = "META-INF/maven/" + artifact.replace(':', '/') + "/pom.properties";
+    String pomProperties = "META-INF/maven/" + artifact.replace(':', '/') + "/pom.properties";
     try {
-      String beside = String.valueOf(loader.getResource(classFile)).replace(classFile, note);
-      for (URL url : Collections.list(loader.getResources(note))) {
+      String beside = String.valueOf(loader.getResource(classFile)).replace(classFile, pomProperties);
+      for (URL url : Collections.list(loader.getResources(pomProperties))) {
         if (url.toString().equals(beside)) {
           URLConnection connection = url.openConnection();
           connection.setUseCaches(false); // else the jar stays open after the program is unloaded
@@ -119,7 +123,7 @@ public final class Libraries {
     }
     String all = missing + " " + first;
     Map<String, String> versions = new TreeMap<>();
-    read().forEach((name, version) -> versions.put(name + ".", (String) version));
+    builtVersions().forEach((name, version) -> versions.put(name + ".", (String) version));
     return new NodeStartException(
         "The class path has a library in a version that Cairn does not work with: use "
             + firstOf(versions, owner::startsWith)
@@ -138,7 +142,8 @@ public final class Libraries {
         .findFirst();
   }
 
-  private static Properties read() {
+  /** Returns the name and version of each library that Cairn was built with, by package prefix. */
+  private static Properties builtVersions() {
     Properties versions = new Properties();
     try (InputStream file =
         Libraries.class.getResourceAsStream("/io/cairn/node/libraries.properties")) {

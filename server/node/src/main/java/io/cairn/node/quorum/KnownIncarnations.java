@@ -15,9 +15,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The newest known process of each node, kept on disk. Before a member of the metadata quorum
- * votes, it asks the others which of its incarnations they saw last, to find out whether its data
- * directory is an old copy. Such a copy must not vote, because it has forgotten earlier votes.
+ * The newest known process of each node, kept in the file {@code newest-starts}. A process is
+ * identified by its node id, the store id of its data directory (its <i>disk</i>), and the random
+ * <i>incarnation</i> that it drew at its start.
+ *
+ * <p>Before a member of the metadata quorum votes, it asks the others which of its incarnations
+ * they saw last, to find out whether its data directory is an old copy. Such a copy must not vote,
+ * because it has forgotten earlier votes. The others answer from this class.
  */
 final class KnownIncarnations {
   private static final Logger LOG = LoggerFactory.getLogger(KnownIncarnations.class);
@@ -25,7 +29,10 @@ final class KnownIncarnations {
   /** Starts the line with the checksum of the others. Earlier releases read it as one more node. */
   private static final String CHECKSUM = "0 " + new UUID(0, 0) + " ";
 
-  /** Marks the line with the version, which earlier releases also read as a node. */
+  /**
+   * The store id of a pseudo node 0, whose line holds the metadata version in place of an
+   * incarnation. Earlier releases also read that line as a node.
+   */
   private static final UUID VERSION = new UUID(0, 1);
 
   /**
@@ -104,7 +111,10 @@ final class KnownIncarnations {
     return existed;
   }
 
-  /** Ignores the old versions that a start replays. Called by one thread at a time. */
+  /**
+   * Saves the processes that the metadata names. Ignores the old versions that a start replays.
+   * Called by one thread at a time.
+   */
   void onMetadata(ClusterMetadata newer) {
     List<ProcessId> named = processesOf(newer);
     if (named.isEmpty() || newer.version() < newest.version()) {
@@ -122,6 +132,7 @@ final class KnownIncarnations {
     file.keep(withChecksum(text.toString()));
   }
 
+  /** Rewrites the file if it is damaged, and returns a sentence then. */
   List<String> check() {
     return file.check();
   }

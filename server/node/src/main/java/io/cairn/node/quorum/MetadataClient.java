@@ -33,20 +33,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The metadata on a node outside the metadata quorum. A member of the quorum streams it to this
- * node. If that member fails, falls silent or loses the controller, this node asks the other nodes
- * that it knows in turn, because the members may have changed. Nodes that are not members refuse
- * the call.
+ * Gives a node outside the metadata quorum its copy of the cluster metadata, and forwards its
+ * proposals. A member of the quorum streams the metadata to this node. If that member fails, falls
+ * silent or loses the controller, this node asks the other nodes that it knows in turn, because the
+ * members may have changed. Nodes that are not members refuse the call.
  */
 public final class MetadataClient implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MetadataClient.class);
-  private static final long AGAIN_MILLIS = 200;
+  private static final long RETRY_MILLIS = 200;
   private static final long PROPOSE_MILLIS = 5_000;
 
   /** Waits are counted in checks, so that a pause of this process does not count. */
   private static final long CHECK_MILLIS = 500;
 
+  /** A member that has answered before is pinged after this many checks without a message. */
   private static final int PING_CHECKS = 2;
+
+  /** A member that stays silent for this many checks is given up. */
   private static final int SILENT_CHECKS = 6;
 
   /** A member that knows no controller for this long is probably cut off from the others. */
@@ -108,7 +111,7 @@ public final class MetadataClient implements AutoCloseable {
   }
 
   /** Switches to the next node, unless this has already happened. */
-  private synchronized void leave(ManagedChannel left) {
+  private synchronized void switchAwayFrom(ManagedChannel left) {
     if (closed || !left.equals(channel)) {
       return;
     }
@@ -200,8 +203,8 @@ public final class MetadataClient implements AutoCloseable {
 
     private void watchAnother() {
       call.close();
-      leave(asked);
-      timer.after(AGAIN_MILLIS, MetadataClient.this::watch);
+      switchAwayFrom(asked);
+      timer.after(RETRY_MILLIS, MetadataClient.this::watch);
     }
   }
 
@@ -219,7 +222,7 @@ public final class MetadataClient implements AutoCloseable {
         (stub, answer) -> stub.propose(request, answer),
         (answer, status) -> {
           if (answer == null) {
-            leave(asked); // a member that is cut off from the others learns nothing new either
+            switchAwayFrom(asked); // a member that is cut off from the others learns nothing new either
             asked.shutdownNow();
             Exception failed = status.asRuntimeException();
             result.completeExceptionally(

@@ -22,11 +22,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * On a member of the metadata quorum, answers the calls that other nodes make to the quorum. Runs
- * on the threads of the network and never waits. The callers have been checked.
+ * On a member of the metadata quorum, answers the calls that other nodes make to the quorum. Nodes
+ * outside the quorum propose changes and watch the metadata. Other members ask how the quorum was
+ * founded, and ask to leave or join Raft's configuration (to vacate or take a <i>seat</i>). Runs on
+ * the threads of the network and never waits. The peer service has already checked the callers.
  */
 public final class QuorumAnswers {
-  /** Sends a node outside the quorum to another member, because this one may learn nothing. */
+  /**
+   * The refusal of a member that stands aside, and whose metadata may therefore be stale. It makes
+   * a node outside the quorum ask another member.
+   */
   private static final Status ASIDE =
       Status.UNAVAILABLE.withDescription("this member of the metadata quorum stands aside");
 

@@ -36,8 +36,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs {@link MemberLifecycle} on the quorum's thread, and carries out its effects with files, gRPC
- * calls and Ratis.
+ * Brings this member into the metadata quorum. It founds the quorum of a new cluster, restarts Raft
+ * on an intact disk, or rejoins after the disk was lost or damaged. To rejoin, a member first has
+ * its <i>seat</i>, its entry in Raft's configuration, vacated, and then takes a new one.
+ *
+ * <p>{@link MemberLifecycle} makes the decisions. This class runs it on the quorum's thread, and
+ * carries out its effects with files, gRPC calls and Ratis.
  */
 final class QuorumBootstrap implements MemberHost {
 
@@ -60,7 +64,7 @@ final class QuorumBootstrap implements MemberHost {
   private final RatisMetadata metadata;
   private final Predicate<Throwable> isFullDisk;
   private final FailStop failStop;
-  private final MemberLifecycle life;
+  private final MemberLifecycle lifecycle;
 
   private volatile @Nullable String damage;
 
@@ -96,7 +100,7 @@ final class QuorumBootstrap implements MemberHost {
             starts);
     damage = disk.hasLostRaftFiles() ? directory + " is missing or has lost its data" : null;
     List<Integer> others = peers.others().stream().map(NodeConfig.Member::nodeId).toList();
-    life = new MemberLifecycle(others, disk, peers.failureTimeoutMillis(), this);
+    lifecycle = new MemberLifecycle(others, disk, peers.failureTimeoutMillis(), this);
   }
 
   /** Starts the member at once if there are no other members to ask. */
@@ -108,7 +112,7 @@ final class QuorumBootstrap implements MemberHost {
       throw new IOException(damage + ". " + QuorumFiles.CURE);
     }
     try {
-      life.tick();
+      lifecycle.tick();
     } catch (UncheckedIOException failed) {
       throw Objects.requireNonNull(failed.getCause());
     }
@@ -120,7 +124,7 @@ final class QuorumBootstrap implements MemberHost {
       return;
     }
     metadata.whenDamaged(findings -> peers.later(() -> onDamaged(findings), 0));
-    metadata.whenRemoved(() -> peers.later(() -> input(life::onRemoved), 0));
+    metadata.whenRemoved(() -> peers.later(() -> input(lifecycle::onRemoved), 0));
     String lost = damage;
     if (lost != null) {
       peers.later(() -> onDamaged(lost), 0);
@@ -131,17 +135,20 @@ final class QuorumBootstrap implements MemberHost {
   }
 
   private void tick() {
-    input(life::tick);
+    input(lifecycle::tick);
     peers.later(this::tick, MemberLifecycle.TICK_MILLIS);
   }
 
   private void onDamaged(String findings) {
     damage = findings;
     LOG.warn("This member of the metadata quorum joins it anew, because {}", findings);
-    input(life::onDamaged);
+    input(lifecycle::onDamaged);
   }
 
-  /** The timer would swallow an exception, and leave the member halfway through a step. */
+  /**
+   * Feeds an input to the lifecycle, and stops the node if that throws. The timer would swallow the
+   * exception, and leave the member halfway through a step.
+   */
   private synchronized void input(Runnable input) {
     try {
       if (!failStop.hasFailed()) {
@@ -163,17 +170,17 @@ final class QuorumBootstrap implements MemberHost {
 
   /** True if the disk records how it became part of a quorum. */
   boolean isFounded() {
-    return life.recordOrNull() != null;
+    return lifecycle.recordOrNull() != null;
   }
 
   boolean isLate() {
-    return life.isLate();
+    return lifecycle.isLate();
   }
 
   /** True if the disk is that of another founder, or a node's newest. */
   boolean knows(IsrMember disk) {
     return knownIncarnations.of(disk.nodeId(), disk.storeId()) != 0
-        || life.foundingFor(disk) == MemberAnswer.Founding.WITH_ASKER;
+        || lifecycle.foundingFor(disk) == MemberAnswer.Founding.WITH_ASKER;
   }
 
   /** Returns the damage that keeps this member from voting, or null. */
@@ -181,10 +188,12 @@ final class QuorumBootstrap implements MemberHost {
     return damage;
   }
 
-  /** Rewrites the damaged ones of its files, and names them. Only while the member runs. */
+  /**
+   * Rewrites damaged files, and returns a sentence for each. Call it only while the member runs.
+   */
   synchronized List<String> check() {
     List<String> findings = new ArrayList<>(knownIncarnations.check());
-    findings.addAll(FoundingFile.check(Objects.requireNonNull(life.recordOrNull()), directory));
+    findings.addAll(FoundingFile.check(Objects.requireNonNull(lifecycle.recordOrNull()), directory));
     return findings;
   }
 
@@ -193,7 +202,7 @@ final class QuorumBootstrap implements MemberHost {
     NodeMetadata rival = QuorumReconfiguration.rivalOrNull(nodeId, storeId, metadata.current());
     return FoundingAnswer.newBuilder()
         .setFounding(
-            switch (life.foundingFor(new IsrMember(nodeId, storeId))) {
+            switch (lifecycle.foundingFor(new IsrMember(nodeId, storeId))) {
               case NOT_BEGUN -> Founding.FOUNDING_NOT_BEGUN;
               case WITH_ASKER -> Founding.FOUNDING_WITH_ASKER;
               case WITHOUT_ASKER -> Founding.FOUNDING_WITHOUT_ASKER;
@@ -244,7 +253,7 @@ final class QuorumBootstrap implements MemberHost {
             answer.getTakenAt(),
             answer.getRandomId(),
             answer.getNewestLevel());
-    input(() -> life.onAnswer(decoded));
+    input(() -> lifecycle.onAnswer(decoded));
   }
 
   @Override
@@ -255,8 +264,8 @@ final class QuorumBootstrap implements MemberHost {
         other,
         SEAT_MILLIS,
         (stub, answer) -> stub.vacateSeat(request, answer),
-        vacated -> input(() -> life.onVacated(round, vacated.getRandomId())),
-        () -> input(() -> life.onNotVacated(round)));
+        vacated -> input(() -> lifecycle.onVacated(round, vacated.getRandomId())),
+        () -> input(() -> lifecycle.onNotVacated(round)));
   }
 
   @Override
@@ -308,6 +317,7 @@ final class QuorumBootstrap implements MemberHost {
     return true;
   }
 
+  /** Runs a step. Returns false if the disk is full and the member can wait for space. */
   private boolean attempt(DiskStep step) {
     try {
       step.run();

@@ -27,12 +27,22 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** This node as a member of the metadata quorum. Any thread may call it. */
+/**
+ * This node as a member of the metadata quorum. It owns the Raft server ({@link RatisMetadata}) and
+ * the parts around it: {@link QuorumBootstrap} founds or joins the quorum, {@link
+ * QuorumReconfiguration} changes its members, and {@link QuorumAnswers} serves other nodes. It also
+ * polls the other members, to notice blocked metadata ports ({@link ClosedPorts}) and a forked
+ * history of the metadata ({@link ForkCheck}). Any thread may call it.
+ */
 public final class QuorumMember {
   private static final long TICK_MILLIS = 1_000;
   private static final long ANSWER_MILLIS = 2_000;
 
-  /** A fork can only have happened while this member was away, so it is looked for afterwards. */
+  /**
+   * The other members are polled until the cluster has worked under one controller for this many
+   * ticks. A fork can only have happened while this member was away, so it need not look for
+   * longer.
+   */
   private static final long FORK_TICKS = 10;
 
   private final RatisMetadata metadata;
@@ -46,6 +56,7 @@ public final class QuorumMember {
   private final ClosedPorts closedPorts;
   private final ForkCheck forkCheck;
 
+  /** The controller at the last tick. */
   private int controller = NodeMetadata.NONE;
 
   /** The ticks for which the cluster has worked under that controller. */
@@ -219,14 +230,17 @@ public final class QuorumMember {
     try {
       randomId.tick();
       seats.maybeForget();
-      checkPorts();
+      checkOtherMembers();
     } catch (RuntimeException failed) {
       failStop.fail("The members of the metadata quorum cannot be changed", failed);
     }
   }
 
-  /** A node of a cluster that works has no problem of its own: the status names broken links. */
-  private void checkPorts() {
+  /**
+   * Looks for closed ports and forks. Closed ports are reported only while the cluster does not
+   * work. Otherwise they are not this node's problem, and the status names the broken links.
+   */
+  private void checkOtherMembers() {
     int before = controller;
     controller = metadata.controllerOrNone();
     boolean works = controller != NodeMetadata.NONE && !metadata.current().shards().isEmpty();

@@ -19,7 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Calls the other members of the metadata quorum. The answers are handled on the quorum's thread.
+ * The gRPC client with which a member of the metadata quorum calls the other members, on their peer
+ * ports. Raft's own traffic does not pass here. The answers are handled on the quorum's thread,
+ * which is the {@code timer}.
  */
 final class QuorumPeers {
   private static final Logger LOG = LoggerFactory.getLogger(QuorumPeers.class);
@@ -120,6 +122,7 @@ final class QuorumPeers {
     timer.after(millis, task);
   }
 
+  /** Closes the channels, which cancels the calls under way. A later call opens a new channel. */
   void close() {
     channels.values().forEach(ManagedChannel::shutdownNow);
     channels.clear();

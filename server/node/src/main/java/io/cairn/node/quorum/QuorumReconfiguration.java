@@ -56,7 +56,9 @@ final class QuorumReconfiguration {
     return change(members);
   }
 
-  /** Returns the node if it counts as running with another disk than this one. */
+  /**
+   * Returns the node's entry in the metadata if that shows it alive on another disk, or else null.
+   */
   static @Nullable NodeMetadata rivalOrNull(int nodeId, UUID storeId, ClusterMetadata metadata) {
     NodeMetadata known = metadata.nodes().get(nodeId);
     return known != null && known.alive() && !known.storeId().equals(storeId) ? known : null;

@@ -33,13 +33,19 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Builds the headers of responses, and turns failures into error messages for clients. */
+/**
+ * Builds the headers of responses, and converts the failures of replicas, logs and stores into
+ * statuses for clients. Calls also send their refusals through this class, which counts them in the
+ * metrics. Thread-safe.
+ */
 public final class Answers {
   private static final Logger LOG = LoggerFactory.getLogger(Answers.class);
-  private static final int HEADERS = 256;
+  private static final int HEADER_CACHE_SLOTS = 256;
 
   private final ByteString clusterId;
   private final ByteString nodeId;
+
+  /** The header without a shard and offset, for an answer that is not from exactly one shard. */
   private final ResponseHeader ofSeveral;
 
   /**
@@ -47,7 +53,7 @@ public final class Answers {
    * of writes. Several shards may share a slot.
    */
   private final AtomicReferenceArray<@Nullable ResponseHeader> latest =
-      new AtomicReferenceArray<>(HEADERS);
+      new AtomicReferenceArray<>(HEADER_CACHE_SLOTS);
 
   private final NodeMetrics metrics;
   private final Admission admission;
@@ -79,7 +85,7 @@ public final class Answers {
     // The offset is read first, so the epoch is never older than the one that committed it.
     long offset = status.highWatermark();
     long epoch = status.epoch();
-    int place = shard.number() % HEADERS;
+    int place = shard.number() % HEADER_CACHE_SLOTS;
     ResponseHeader header = latest.get(place);
     if (header == null
         || header.getOffset() != offset
@@ -121,6 +127,7 @@ public final class Answers {
     }
   }
 
+  /** Counts a refusal, and sends it with the write outcome that the status already has, if any. */
   public void refuseRead(Refusable caller, FailureStatus status) {
     metrics.refused(status.failure());
     Limit limit = Limit.causeOrNull(status);
@@ -145,6 +152,7 @@ public final class Answers {
     return limit.refusal("Too many reads wait for this node's disk: try again later.");
   }
 
+  /** Returns the refusal of a call that {@link Admission} has turned away. */
   public FailureStatus notAdmitted(Failure failure) {
     return failure == Failure.SHUTTING_DOWN
         ? FailureStatus.ofRead(failure, "The node is shutting down.")

@@ -48,6 +48,7 @@ public final class Intake extends ServerStreamTracer.Factory {
     return new RequestMemory(partial, open, counts);
   }
 
+  /** Returns the service with the parser and the memory accounting added to each of its methods. */
   public ServerServiceDefinition guard(ServerServiceDefinition service) {
     List<ServerMethodDefinition<?, ?>> methods =
         service.getMethods().stream().<ServerMethodDefinition<?, ?>>map(this::guard).toList();
@@ -113,7 +114,11 @@ public final class Intake extends ServerStreamTracer.Factory {
     }
   }
 
-  /** The lock keeps a refusal apart from the answers, which any thread may send. */
+  /**
+   * A streaming call, which releases a request's heap when the service asks for the next one. It
+   * drops what the service sends after a refusal has closed the call. The lock keeps a refusal
+   * apart from the answers, which any thread may send.
+   */
   private static final class Stream<Q, R> extends SimpleForwardingServerCall<Q, R> {
     private final RequestMemory requestMemory;
     private boolean isClosed; // guarded by this

@@ -18,9 +18,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request of this process to its own node, seen from both sides: for the client it is a call like
- * those to other nodes, and for the node it is the receiver of the answer. An answer that is known
- * at once arrives before {@link #sendMessage} returns.
+ * A unary call from a client in this process to its own node, which bypasses gRPC. To the client it
+ * is a {@link ClientCall} like those to other nodes, and to the node it is the {@link Caller} that
+ * receives the answer. An answer that is known at once arrives before {@link #sendMessage} returns.
  */
 final class LocalCall<Q, R> extends ClientCall<Q, R> implements Caller<R> {
   private final Gate gate;
@@ -102,19 +102,19 @@ final class LocalCall<Q, R> extends ClientCall<Q, R> implements Caller<R> {
     }
     Executor executor = options.getExecutor();
     if (executor == null) {
-      tell(response, status, trailers);
+      notifyListener(response, status, trailers);
     } else {
       // A blocking stub wakes up only when a task arrives on its executor.
-      executor.execute(() -> tell(response, status, trailers));
+      executor.execute(() -> notifyListener(response, status, trailers));
     }
   }
 
-  private void tell(@Nullable R response, Status status, Metadata trailers) {
-    Listener<R> told = Objects.requireNonNull(listener, "not started");
+  private void notifyListener(@Nullable R response, Status status, Metadata trailers) {
+    Listener<R> started = Objects.requireNonNull(listener, "not started");
     if (response != null) {
-      told.onMessage(response);
+      started.onMessage(response);
     }
-    told.onClose(status, trailers);
+    started.onClose(status, trailers);
   }
 
   @Override

@@ -16,8 +16,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The pipelined streams of the node. Their operations pass the same {@link Gate} as single calls;
- * only their answers take a different path.
+ * Opens the node's pipelined streams, each of which carries many operations, and dispatches each
+ * operation to its call's handler. It also keeps the open {@link PipelineStream}s, to time out
+ * their operations and to end them at shutdown. Operations pass the same {@link Gate} as unary
+ * calls; only their answers take a different path.
  */
 public final class PipelinePath {
   private static final FailureStatus ENDING =
@@ -28,7 +30,7 @@ public final class PipelinePath {
           Failure.INVALID_OPERATION,
           "The operation has no request, or one that this node does not know.");
 
-  /** A table of calls. */
+  /** Finds the definition of the call that an operation asks for. */
   public interface Table {
     /** Returns null if the operation has no request, or one that this node does not know. */
     @Nullable PipelinedCall<?, ?> callOrNull(PipelineOperation operation);

@@ -28,8 +28,9 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One pipelined stream. gRPC's callbacks, which never overlap, start the operations; any thread
- * answers them.
+ * The server's side of one pipelined stream. The client sends batches of operations, each with an
+ * id, and gets batches of answers in any order. gRPC's callbacks, which never overlap, start the
+ * operations; any thread answers them.
  *
  * <p>While the network accepts no answers, the stream starts no operation and reads no message. The
  * bytes of unanswered operations are limited. An answer that waits keeps its operation's share of
@@ -50,15 +51,21 @@ final class PipelineStream implements StreamObserver<PipelineRequest>, Admission
   private final PipelinePath.Table table;
   private final ServerCallStreamObserver<PipelineResponse> network;
   private final long limitBytes;
+
+  /** Cancelling this context resets the HTTP/2 stream. */
   private final Context.@Nullable CancellableContext resets = StreamResets.currentOrNull();
+
+  /** Checks the caller's permissions for each operation. */
   private final @Nullable CallOrigin origin = CallOrigin.currentOrNull();
+
+  /** The operations whose answers are ready to be sent. */
   private final CombiningQueue<PipelinedCaller<?>> outgoing = new CombiningQueue<>(this::write);
 
   // Used only by gRPC's callbacks
-  private List<PipelineOperation> arrived = List.of();
-  private int begun;
+  private List<PipelineOperation> arrived = List.of(); // the operations of the latest message
+  private int begun; // how many of them have been started
   private long arrivedNanos;
-  private boolean readsOn;
+  private boolean mustRequestNext;
   private boolean halfClosed;
 
   /**
@@ -72,9 +79,9 @@ final class PipelineStream implements StreamObserver<PipelineRequest>, Admission
   private long nextDeadlineNanos = Long.MAX_VALUE; // guarded by lock
 
   // Reasons to begin no more operations
-  private volatile boolean served;
-  private volatile boolean gone;
-  private volatile @Nullable FailureStatus end;
+  private volatile boolean served; // the client has sent its last operation, and all have begun
+  private volatile boolean gone; // the call was cancelled
+  private volatile @Nullable FailureStatus end; // the failure with which the stream will end
 
   private volatile long sentNanos = System.nanoTime();
   private boolean closed; // used only in turns of the queue
@@ -114,7 +121,7 @@ final class PipelineStream implements StreamObserver<PipelineRequest>, Admission
     arrived = request.getOperationsList();
     begun = 0;
     arrivedNanos = System.nanoTime();
-    readsOn = true;
+    mustRequestNext = true;
     begin();
   }
 
@@ -148,23 +155,23 @@ final class PipelineStream implements StreamObserver<PipelineRequest>, Admission
     if (halfClosed) {
       served = true;
       flush();
-    } else if (readsOn && network.isReady()) {
-      readsOn = false;
+    } else if (mustRequestNext && network.isReady()) {
+      mustRequestNext = false;
       network.request(1);
     }
   }
 
   private void begin(PipelineOperation operation, long nowNanos) {
     long id = operation.getId();
-    boolean twice;
+    boolean isDuplicateId;
     boolean fits;
     synchronized (lock) {
-      twice = unanswered.containsKey(id);
+      isDuplicateId = unanswered.containsKey(id);
       fits = unanswered.isEmpty() || unansweredBytes + Pipelining.bytesOf(operation) <= limitBytes;
     }
     if (id == 0) {
       endWith(FailureStatus.ofRead(Failure.INVALID_OPERATION, "An operation has no id."));
-    } else if (twice) {
+    } else if (isDuplicateId) {
       endWith(
           FailureStatus.ofRead(
               Failure.INVALID_OPERATION,

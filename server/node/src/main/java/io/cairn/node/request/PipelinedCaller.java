@@ -12,7 +12,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** The caller of one operation in a {@link PipelineStream}. Lives until its answer is sent. */
+/**
+ * Receives the answer to one operation of a {@link PipelineStream}, and queues it on that stream.
+ * The first answer or failure wins, so a result that comes after the timeout is dropped. It is also
+ * the operation's {@link Trace}, and lives until its answer is sent.
+ */
 final class PipelinedCaller<R> extends Trace implements Caller<R> {
   private final PipelineStream stream;
   private final PipelineOperation operation;
@@ -54,18 +58,18 @@ final class PipelinedCaller<R> extends Trace implements Caller<R> {
     if (answered.compareAndSet(false, true)) {
       PipelineAnswer.Builder made = PipelineAnswer.newBuilder().setId(id());
       setter.accept(made, response);
-      leave(made.build());
+      queueAnswer(made.build());
     }
   }
 
   @Override
   public void fail(FailureStatus status) {
     if (answered.compareAndSet(false, true)) {
-      leave(PipelineAnswer.newBuilder().setId(id()).setFailure(status.toAnswer()).build());
+      queueAnswer(PipelineAnswer.newBuilder().setId(id()).setFailure(status.toAnswer()).build());
     }
   }
 
-  private void leave(PipelineAnswer made) {
+  private void queueAnswer(PipelineAnswer made) {
     answer = made;
     stream.answered(this);
   }

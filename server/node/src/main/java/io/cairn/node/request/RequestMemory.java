@@ -19,9 +19,11 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The memory that one call of the client port holds: network buffers while a request arrives, and
- * then heap, until the call ends or its service asks for the next request. Used by the event loop
- * of the call's connection, except for the synchronized methods.
+ * Accounts for the memory that one call of the client port holds, and refuses the call if that does
+ * not fit. While a request arrives, it holds network buffers, which count towards {@link
+ * PartialRequests}. Once parsed it holds heap, which counts towards {@link OpenCalls} until the
+ * call ends or its service asks for the next request. Used by the event loop of the call's
+ * connection, except for the synchronized methods.
  */
 public final class RequestMemory extends ServerStreamTracer {
   private static final Context.Key<RequestMemory> CURRENT = Context.key("arrival");
@@ -29,9 +31,13 @@ public final class RequestMemory extends ServerStreamTracer {
   /** A request up to this size is not counted in the network buffers. */
   private static final long FREE_BYTES = 512;
 
+  /** A single request counts as large beyond this size. */
   private static final long SMALL_BYTES = 4 << 10;
 
-  /** The Java client's pipelined messages are smaller than this. */
+  /**
+   * A stream's request counts as large beyond this size. The Java client's pipelined messages are
+   * smaller.
+   */
   private static final long BATCH_BYTES = 128 << 10;
 
   /** The native memory of a compressed request that has not been read yet. */
@@ -52,8 +58,13 @@ public final class RequestMemory extends ServerStreamTracer {
   private final OpenCalls open;
   private final LimitCounts counts;
   private @Nullable ServerCall<?, ?> call;
+
+  /** The bytes of the current request that have arrived so far. */
   private long arrivedBytes;
+
+  /** The bytes that this call has added to {@link PartialRequests}. */
   private long countedBytes;
+
   private boolean isRefused;
   private long heldBytes; // guarded by this
   private boolean isReleased; // guarded by this
@@ -97,7 +108,10 @@ public final class RequestMemory extends ServerStreamTracer {
     }
   }
 
-  /** gRPC keeps a single request in its buffers until the client has ended the call. */
+  /**
+   * Counts the inflater of a compressed request, whose plain size is still unknown. gRPC keeps a
+   * single request in its buffers until the client has ended the call.
+   */
   @Override
   public void inboundMessageRead(int number, long wireBytes, long plainBytes) {
     if (plainBytes < 0 && call != null) {
@@ -125,6 +139,7 @@ public final class RequestMemory extends ServerStreamTracer {
     release();
   }
 
+  /** Stops counting the request's network buffers, because it is being parsed or was dropped. */
   void onLeftBuffers() {
     if (countedBytes > 0) {
       partial.remove(countedBytes);

@@ -22,9 +22,11 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses the requests of one method. It first counts a request's items, and reserves their heap. A
- * marshaller cannot fail with a status, so it refuses the call through its {@link RequestMemory},
- * and returns an empty request that no service sees.
+ * The gRPC marshaller that parses the requests of one method. A small message can expand into many
+ * objects, so it first counts the request's <i>items</i>, such as nested messages and list elements
+ * ({@link ItemCounter}), and reserves their heap. A marshaller cannot fail with a status, so it
+ * refuses the call through its {@link RequestMemory}, and returns an empty request that no service
+ * sees.
  */
 final class RequestParser<Q> implements MethodDescriptor.Marshaller<Q> {
   private static final int MIN_MAX_ITEMS = 100_000;
@@ -41,6 +43,7 @@ final class RequestParser<Q> implements MethodDescriptor.Marshaller<Q> {
 
   private static final ThreadLocal<Scratch> SCRATCH = ThreadLocal.withInitial(Scratch::new);
 
+  /** A thread's reusable counter and buffer. The garbage collector may reclaim the buffer. */
   private static final class Scratch {
     final ItemCounter counter = new ItemCounter();
     WeakReference<byte[]> kept = new WeakReference<>(new byte[0]);
@@ -76,7 +79,10 @@ final class RequestParser<Q> implements MethodDescriptor.Marshaller<Q> {
     return Math.max(MIN_MAX_ITEMS, ITEMS_PER_KEY * keys);
   }
 
-  /** A request that has a lower limit of its own gets the reason and the setting of that limit. */
+  /**
+   * Returns the refusal for too many items. If the request's type has a lower limit of its own, the
+   * refusal has the reason and names the setting of that limit.
+   */
   private static FailureStatus tooMany(Message type, NodeConfig config) {
     String keys = "limits.max-keys is " + config.limits().maxKeysPerRequest() + ".";
     Map.Entry<Failure, String> own =

@@ -95,7 +95,7 @@ public record RequestValidator(NodeConfig.Limits limits) {
         && (request.hasCondition() || request.getReturnFound() || request.getKeepExpiry())) {
       problem = strong(request.getConsistency());
     }
-    return problem == null ? known(request) : problem;
+    return problem == null ? unknownFields(request) : problem;
   }
 
   public @Nullable FailureStatus delete(DeleteRequest request) {
@@ -110,7 +110,7 @@ public record RequestValidator(NodeConfig.Limits limits) {
     if (problem == null && (request.hasCondition() || request.getReturnFound())) {
       problem = strong(request.getConsistency());
     }
-    return problem == null ? known(request) : problem;
+    return problem == null ? unknownFields(request) : problem;
   }
 
   public @Nullable FailureStatus setExpiry(SetExpiryRequest request) {
@@ -119,7 +119,7 @@ public record RequestValidator(NodeConfig.Limits limits) {
         request.hasWriteId() ? writeId(request.getWriteId()) : null,
         ttl(request.getTtlMillis()),
         request.hasCondition() ? condition(request.getCondition()) : null,
-        known(request));
+        unknownFields(request));
   }
 
   public @Nullable FailureStatus increment(IncrementRequest request) {
@@ -127,7 +127,7 @@ public record RequestValidator(NodeConfig.Limits limits) {
         key(request.getKey()),
         request.hasWriteId() ? writeId(request.getWriteId()) : null,
         ttl(request.getTtlMillis()),
-        known(request));
+        unknownFields(request));
   }
 
   /**
@@ -136,14 +136,14 @@ public record RequestValidator(NodeConfig.Limits limits) {
   public @Nullable FailureStatus txn(TxnRequest request, int maxBytes) {
     FailureStatus problem =
         first(
-            known(request),
+            unknownFields(request),
             size(request, maxBytes),
             request.hasWriteId() ? writeId(request.getWriteId()) : null);
     Set<ByteString> written = new HashSet<>();
     boolean clears = true;
     for (int i = 0; problem == null && i < request.getWritesCount(); i++) {
       TxnWrite write = request.getWrites(i);
-      problem = first(write(write), known(write));
+      problem = first(write(write), unknownFields(write));
       if (problem == null && write.hasClear() && !clears) {
         problem = invalid("deletes a range after other writes: ranges come first.");
       }
@@ -154,19 +154,19 @@ public record RequestValidator(NodeConfig.Limits limits) {
     }
     for (int i = 0; problem == null && i < request.getChecksCount(); i++) {
       TxnCheck check = request.getChecks(i);
-      problem = first(key(check.getKey()), condition(check.getCondition()), known(check));
+      problem = first(key(check.getKey()), condition(check.getCondition()), unknownFields(check));
     }
     for (int i = 0; problem == null && i < request.getGetsCount(); i++) {
       problem = key(request.getGets(i));
     }
     for (int i = 0; problem == null && i < request.getUnchangedCount(); i++) {
-      problem = first(range(request.getUnchanged(i)), known(request.getUnchanged(i)));
+      problem = first(range(request.getUnchanged(i)), unknownFields(request.getUnchanged(i)));
     }
     for (int i = 0; problem == null && i < request.getReadCount(); i++) {
-      problem = known(request.getRead(i));
+      problem = unknownFields(request.getRead(i));
     }
     for (int i = 0; problem == null && i < request.getUnchangedSinceShardsCount(); i++) {
-      problem = known(request.getUnchangedSinceShards(i));
+      problem = unknownFields(request.getUnchangedSinceShards(i));
     }
     if (problem != null) {
       return problem;
@@ -268,18 +268,18 @@ public record RequestValidator(NodeConfig.Limits limits) {
               key(write.getPut().getKey()),
               value(write.getPut().getValue()),
               ttl(write.getPut().getTtlMillis()),
-              known(write.getPut()));
+              unknownFields(write.getPut()));
       case DELETE -> key(write.getDelete());
       case INCREMENT ->
           first(
               key(write.getIncrement().getKey()),
               ttl(write.getIncrement().getTtlMillis()),
-              known(write.getIncrement()));
+              unknownFields(write.getIncrement()));
       case CLEAR ->
           write.getClear().getStart().equals(write.getClear().getEnd())
                   && !write.getClear().getEnd().isEmpty()
               ? invalid("deletes an empty range.")
-              : first(range(write.getClear()), known(write.getClear()));
+              : first(range(write.getClear()), unknownFields(write.getClear()));
       case WRITE_NOT_SET -> invalid("has a write that this node does not know.");
     };
   }
@@ -296,7 +296,10 @@ public record RequestValidator(NodeConfig.Limits limits) {
         UnknownFields.problemWithinOrNull(request));
   }
 
-  /** Ignoring the list would make a clear of some shards delete the keys of all. */
+  /**
+   * Refuses a request that names shards, as old clients do. Ignoring the list would make a clear of
+   * some shards delete the keys of all.
+   */
   private static @Nullable FailureStatus shardList(boolean isGiven) {
     return isGiven
         ? FailureStatus.ofRead(
@@ -380,7 +383,7 @@ public record RequestValidator(NodeConfig.Limits limits) {
     return problem;
   }
 
-  /** A watch for a type that never comes would be silent. */
+  /** Refuses an unknown type of change, because a watch for it would stay silent. */
   private static @Nullable FailureStatus types(List<ChangeType> only) {
     return only.contains(ChangeType.UNRECOGNIZED)
             || only.contains(ChangeType.CHANGE_TYPE_UNSPECIFIED)
@@ -391,7 +394,10 @@ public record RequestValidator(NodeConfig.Limits limits) {
         : null;
   }
 
-  /** The range of one key ends one byte after it, which may be beyond the limit of keys. */
+  /**
+   * True if the range holds exactly one key. Its end is then one byte longer than the key, and may
+   * exceed the maximum key size.
+   */
   private static boolean isOneKey(KeyRange range) {
     return range.getPrefix().isEmpty() && range.getEnd().equals(range.getStart().concat(ZERO));
   }
@@ -421,7 +427,7 @@ public record RequestValidator(NodeConfig.Limits limits) {
         : io.cairn.replication.core.replica.Consistency.STRONG;
   }
 
-  private static @Nullable FailureStatus known(Message part) {
+  private static @Nullable FailureStatus unknownFields(Message part) {
     return UnknownFields.problemOrNull(part);
   }
 
@@ -508,15 +514,15 @@ public record RequestValidator(NodeConfig.Limits limits) {
 
   private static @Nullable FailureStatus condition(Condition condition) {
     return switch (condition.getIsCase()) {
-      case VALUE -> known(condition);
+      case VALUE -> unknownFields(condition);
       case VERSION ->
           condition.getVersion() != 0
-              ? known(condition)
+              ? unknownFields(condition)
               : FailureStatus.ofRead(
                   Failure.INVALID_CONDITION,
                   "No key has version 0: use absent for a key that must not exist.");
-      case ABSENT -> condition.getAbsent() ? known(condition) : unknownCondition();
-      case PRESENT -> condition.getPresent() ? known(condition) : unknownCondition();
+      case ABSENT -> condition.getAbsent() ? unknownFields(condition) : unknownCondition();
+      case PRESENT -> condition.getPresent() ? unknownFields(condition) : unknownCondition();
       case IS_NOT_SET -> unknownCondition();
     };
   }
@@ -539,7 +545,7 @@ public record RequestValidator(NodeConfig.Limits limits) {
 
   private @Nullable FailureStatus writeId(WriteId id) {
     if (id.getClientId() != 0 && id.getAttempt() != 0) {
-      return known(id);
+      return unknownFields(id);
     }
     return FailureStatus.ofRead(
         Failure.INVALID_WRITE_ID,

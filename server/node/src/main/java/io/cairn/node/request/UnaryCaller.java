@@ -29,9 +29,16 @@ public final class UnaryCaller<R> implements Caller<R>, Admission.Results {
   private final Trace trace = Access.currentTrace();
   private final long arrivedNanos = System.nanoTime();
   private final long deadlineNanos;
+
+  /** True if the call used up its timeout in its connection's input queue. */
   private final boolean isLate;
+
+  /** True if that queue is a standing queue, which means that the node is overloaded. */
   private final boolean isBacklogged;
+
+  /** Cancelling this context resets the HTTP/2 stream. */
   private final Context.@Nullable CancellableContext resets = StreamResets.currentOrNull();
+
   private final ResponseFlow responseFlow = ResponseFlow.ofCurrentCall();
   private final Set<Admission.Results> leaving;
 
@@ -39,8 +46,8 @@ public final class UnaryCaller<R> implements Caller<R>, Admission.Results {
   private @Nullable Runnable onEnd;
   private boolean ended;
   private int answerBytes;
-  private int window;
-  private long movedNanos;
+  private int window; // the stream's flow-control window at the last check
+  private long movedNanos; // when the answer was sent, or that window last changed
 
   /**
    * @param leaving contains this call while a large answer is on its way

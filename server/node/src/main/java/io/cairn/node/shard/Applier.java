@@ -18,8 +18,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a shard's committed records to its store, one batch in each turn, on a thread of the
- * node's {@link Appliers}.
+ * Writes a shard's committed records to its store. The replica queues them here, and each
+ * <i>turn</i> applies one batch, on a thread of the node's {@link Appliers}. The applier can also
+ * open a cursor on the store at an exact offset ({@link #cursorAt(long)}), by ending a batch there.
  *
  * <p>While the store is full or busy, it tries again later, because the log has the data. It holds
  * no thread meanwhile. After any other error of the store it has the {@link ReplicaStore} reopened,
@@ -29,6 +30,7 @@ import org.jspecify.annotations.Nullable;
 final class Applier {
   /**
    * A request for a cursor on the store as it is after the first record that reaches the offset.
+   * The batch ends with that record.
    */
   private record Halt(
       long offset, Supplier<StoreCursor> opener, CompletableFuture<@Nullable StoreCursor> cursor) {}
@@ -41,7 +43,10 @@ final class Applier {
   private final Appliers appliers;
   private final ShardMetrics metrics;
   private final FailStop failStop;
+
+  /** Tells the replica how far the store has applied its log. */
   private final Consumer<Input> reports;
+
   private final ConcurrentLinkedQueue<LogRecord> queue = new ConcurrentLinkedQueue<>();
   private final ConcurrentLinkedQueue<Halt> halts = new ConcurrentLinkedQueue<>();
   private final Runnable turn = this::turn;
@@ -52,7 +57,10 @@ final class Applier {
   private volatile boolean wantsTurn;
   private volatile boolean isStopping;
   private volatile int backlog;
+
+  /** The size of the writer's buffers, as charged to the {@link Appliers}. */
   private volatile long keptBytes;
+
   private volatile long workedNanos; // written by the thread that has the turn
   private volatile boolean isFreeingDue;
   private int ticks; // used by the thread that runs the replica
@@ -60,8 +68,13 @@ final class Applier {
   // Guarded by this
 
   private final StoreWriter writer;
+
+  /** The last record of the batch; null while the batch is empty. */
   private @Nullable LogRecord last;
+
+  /** The heap of the batch's records. */
   private long memoryBytes;
+
   private long appliedOffset;
 
   /** Where the last record of the batch begins; -1 while the batch is empty. */
@@ -198,7 +211,7 @@ final class Applier {
         if (last != null) {
           break;
         }
-        offerReached();
+        openReachedCursors();
       }
       LogRecord record = queue.remove();
       lastBaseOffset = writer.endOffset();
@@ -207,7 +220,7 @@ final class Applier {
       memoryBytes += record.memoryBytes();
     }
     if (last == null) {
-      offerReached();
+      openReachedCursors();
       StoreException stopped = store.backgroundErrorOrNull();
       if (stopped != null) {
         throw stopped;
@@ -225,7 +238,7 @@ final class Applier {
     last = null;
     memoryBytes = 0;
     reports.accept(new Input.Applied(writer.endOffset()));
-    offerReached();
+    openReachedCursors();
     lastBaseOffset = -1;
     if (mayHaveMore) {
       wake();
@@ -238,12 +251,12 @@ final class Applier {
   }
 
   /** Answers the halts that the store has reached. Call it only when the batch is applied. */
-  private void offerReached() {
+  private void openReachedCursors() {
     if (isAwaited()) {
       long end = writer.endOffset();
       for (Halt halt : halts) {
         if (halt.offset <= end) {
-          offer(halt, lastBaseOffset >= 0 && lastBaseOffset < halt.offset ? end : halt.offset);
+          openCursor(halt, lastBaseOffset >= 0 && lastBaseOffset < halt.offset ? end : halt.offset);
         }
       }
     }
@@ -263,7 +276,7 @@ final class Applier {
     Halt wanted = addHalt(offset, () -> store.current().scanUncached(ScanRange.all()));
     try {
       if (store.current().appliedOffset() >= offset) {
-        offer(wanted, offset);
+        openCursor(wanted, offset);
       }
     } catch (StoreClosedException closed) {
       wanted.cursor.cancel(false); // or a reopened store would give a cursor that nobody closes
@@ -286,7 +299,7 @@ final class Applier {
     return wanted;
   }
 
-  private void offer(Halt wanted, long appliedOffset) {
+  private void openCursor(Halt wanted, long appliedOffset) {
     try {
       StoreCursor cursor = wanted.opener.get();
       if (cursor.appliedOffset() != appliedOffset || !wanted.cursor.complete(cursor)) {

@@ -13,6 +13,7 @@ import java.util.function.LongSupplier;
  * the thread that runs the replica.
  */
 final class ApplyRule {
+  /** The usual batch size. This many committed bytes are applied without waiting for a tick. */
   static final int BATCH_BYTES = 64 << 10;
 
   /**
@@ -30,9 +31,14 @@ final class ApplyRule {
   /** Batches stay small for this long after a call has needed the store or the whole tail. */
   static final int READ_TICKS = 100;
 
+  /** The longest time for which a committed record waits to be applied. */
   static final int MAX_TICKS = 20;
 
-  /** Covers the steps of a split or a merge, some of which wait for the store. */
+  /**
+   * How long records are applied at every tick after a change of the shard, a range delete or a
+   * write that expires soon. It covers the steps of a split or a merge, some of which wait for the
+   * store.
+   */
   static final int HURRY_TICKS = 60;
 
   /** The sweep must find a key this long before it expires. That is twice the longest wait. */
@@ -46,11 +52,20 @@ final class ApplyRule {
   /** Set by the leader's expiry sweep, which finds keys only in the store. */
   private volatile boolean isSwept;
 
+  /** The committed bytes that wait for the next batch. */
   private long bytes;
+
   private int waitedTicks;
+
+  /** The ticks that remain of {@link #HURRY_TICKS}. */
   private int hurryTicks;
+
+  /** The bytes committed since the last tick. */
   private long tickBytes;
+
+  /** The ticks that remain of {@link #READ_TICKS}. */
   private int readTicks;
+
   private long batchBytes = BATCH_BYTES;
   private boolean isDue;
 

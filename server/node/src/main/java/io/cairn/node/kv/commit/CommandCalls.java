@@ -50,8 +50,10 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The calls that are a {@link Command}: conditional writes, increments, changes of an expiry and
- * transactions.
+ * Handles the calls whose result depends on the current data: conditional writes, increments,
+ * changes of an expiry and transactions. It converts each request into a {@link Command}, and the
+ * command's reply into the response. A command within one shard runs as a {@link CommandRun}. A
+ * transaction over several shards goes to {@link Commits}.
  */
 public final class CommandCalls {
   private final CallContext callContext;
@@ -139,7 +141,9 @@ public final class CommandCalls {
     new Call<>(command, bytes, caller, respond).run(request.getWriteId());
   }
 
-  /** Without a condition the command gets the key, to return what it found. */
+  /**
+   * Returns the command for a write. Without a condition, it reads the key to return the old value.
+   */
   private static Command conditional(Write write, @Nullable Condition condition) {
     return condition == null
         ? new Command(List.of(), List.of(write.key()), List.of(write))
@@ -170,7 +174,7 @@ public final class CommandCalls {
     Long sum =
         logged.size() == 1 ? StoredNumber.sumOrNull(Operation.value(logged.getFirst()), 0) : null;
     if (logged.isEmpty()) {
-      call.fail(forgotten("its result has left the log: read the key."));
+      call.fail(resultForgotten("its result has left the log: read the key."));
     } else if (sum == null) {
       call.onReply(Reply.Problem.ID_IS_TAKEN);
     } else {
@@ -183,7 +187,7 @@ public final class CommandCalls {
     }
   }
 
-  private static FailureStatus forgotten(String what) {
+  private static FailureStatus resultForgotten(String what) {
     return FailureStatus.ofRead(
         Failure.OUTSIDE_RETRY_WINDOW, "An earlier attempt was applied, but " + what);
   }
@@ -234,7 +238,7 @@ public final class CommandCalls {
 
   private void respondToTxn(Call<TxnResponse> call, Answer answer) {
     if (answer.done() && answer.repeated() && !call.command.gets().isEmpty()) {
-      call.fail(forgotten("what its gets found is no longer known: read the keys."));
+      call.fail(resultForgotten("what its gets found is no longer known: read the keys."));
     } else {
       call.answer(
           CommandCodec.toWire(answer, call.header(), limits.answerBytes())
@@ -243,7 +247,10 @@ public final class CommandCalls {
     }
   }
 
-  /** One call. It holds its share of the node's memory budget until its answer needs none. */
+  /**
+   * One running call. It holds its share of the node's memory budget until it is answered, or until
+   * a large answer has been sent.
+   */
   private final class Call<R> extends ShardHost {
     private final Command command;
     private final Share share;
@@ -269,7 +276,7 @@ public final class CommandCalls {
       new CommandRun(this, command, whole, limits, this::onReply).begin();
     }
 
-    /** Runs a call that was held back, on any thread. */
+    /** Runs a put that has waited in {@link WaitingPuts}. May be called from any thread. */
     void runHeld(WriteId id) {
       if (caller.isGone()) {
         fail(FailureStatus.ofRead(Failure.CANCELLED, "The client no longer waits."));

@@ -37,7 +37,11 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Converts commands and their replies from and to the wire. Requests must have been checked. */
+/**
+ * Converts a {@link Command} and its {@link Reply} to and from protobuf messages, both for clients
+ * and for the parts of a cross-shard transaction that nodes send to each other. Requests must have
+ * been validated.
+ */
 final class CommandCodec {
 
   private CommandCodec() {}

@@ -13,8 +13,10 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Sends the requests and answers of this node's {@link Commits} to other nodes. While the commit
- * thread is busy they accumulate, and each node then gets them in one message.
+ * A request-response layer on the one-way messages between nodes, for cross-shard transactions
+ * ({@link Commits}). It numbers the requests, matches the answers to them, and gives up a request
+ * after a timeout or a lost connection. While the commit thread is busy, outgoing requests and
+ * answers accumulate, and each node then gets them in one message.
  */
 final class CommitCalls {
   /**
@@ -101,7 +103,7 @@ final class CommitCalls {
     }
   }
 
-  /** An answer has come. */
+  /** Passes an answer to its request's callback, unless the request was given up. */
   void onAnswer(CommitAnswer answer) {
     Open request = open.remove(answer.getNumber());
     if (request != null) {

@@ -54,10 +54,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The thread that commits transactions over several shards. It coordinates the transactions whose
- * deciding shard (the shard of the first key) this node leads, and takes part in those that other
- * nodes coordinate. It also finishes transactions that a failover left open. Transactions within a
- * shard, and all other requests, never come here.
+ * Runs the two-phase commit of transactions over several shards, on the commit thread. It
+ * coordinates the transactions whose <i>deciding shard</i> (the shard of the first key) this node
+ * leads, and takes part in those that other nodes coordinate. It also finishes transactions that a
+ * failover left open. Transactions within a shard, and all other requests, never come here.
+ *
+ * <p>A transaction has one <i>part</i> for each shard. Each shard's coordinator and participant are
+ * in its {@link ShardCommit}. This class delivers three kinds of request between them, directly or
+ * through {@link CommitCalls}: <i>prepare</i> a part and vote, <i>end</i> a part by committing or
+ * aborting it, and <i>ask</i> the deciding shard for the outcome.
  */
 public final class Commits implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Commits.class);
@@ -69,14 +74,17 @@ public final class Commits implements AutoCloseable {
   private final CommitLinks links;
   private final CommitCalls calls;
   private final SlowCalls slowCalls;
+
+  /** Validates the parts that other nodes send. */
   private final RequestValidator checks;
+
   private final int maxTransactionBytes;
   private final Limits limits;
   private final ReplyLane lane;
   private final Map<Integer, ShardCommit> shards = new ConcurrentHashMap<>();
   private int nodeId;
 
-  /** The layout of a table of shards. */
+  /** The cached result of {@link #layout()}, with the table from which it was computed. */
   private record KnownLayout(ShardTable table, ShardLayout layout) {}
 
   private volatile @Nullable KnownLayout known;
@@ -113,8 +121,8 @@ public final class Commits implements AutoCloseable {
   }
 
   private void tick() {
-    boolean hadSeveral = callContext.shards().table().metadata().nextNumber() > 1;
-    if (hadSeveral && !callContext.shards().rest().isResting()) {
+    boolean hadSeveralShards = callContext.shards().table().metadata().nextNumber() > 1;
+    if (hadSeveralShards && !callContext.shards().rest().isResting()) {
       thread.execute(this::onTick);
     }
   }
@@ -135,7 +143,9 @@ public final class Commits implements AutoCloseable {
     return !commit.shard.isHeld() && isMerged(commit.shard.number()) && commit.coordinator.isIdle();
   }
 
-  /** Runs a task on the commit thread. No task reads a store there without catching its failure. */
+  /**
+   * Runs a task on the commit thread. A task that reads a store must catch the store's failures.
+   */
   void run(Runnable task) {
     callContext.shards().rest().disturb();
     inbox.execute(task);
@@ -191,8 +201,9 @@ public final class Commits implements AutoCloseable {
   }
 
   /**
-   * The wait for a whole transaction. It explains what the waits of the parts leave over, which is
-   * mainly the second phase, in which the shards end their parts.
+   * The trace entry of a whole transaction, for the log of slow calls. It accounts for the time
+   * that the waits of the parts do not, which is mainly the second phase, in which the shards end
+   * their parts.
    */
   private final class WholeCommit extends Wait {
     private final Command command;
@@ -282,7 +293,10 @@ public final class Commits implements AutoCloseable {
     }
   }
 
-  /** A full disk is no reason for the client to give up if another node is about to lead. */
+  /**
+   * Turns a refusal for a full disk into a retryable one, if another node is about to lead the
+   * shard.
+   */
   private static Reply unlessHandedOver(Reply reply, Shard shard) {
     boolean isFull = reply instanceof Problem problem && problem.kind() == Problem.Kind.DISK_FULL;
     return isFull && shard.mayHandOver(System.nanoTime())
@@ -302,12 +316,15 @@ public final class Commits implements AutoCloseable {
     return callContext.shards().table().metadata().isMerged(shard);
   }
 
+  /**
+   * Tells a shard's leader to commit or abort its part. Without an answer, the callback never runs.
+   */
   void end(int shard, TransactionId id, boolean commit, Consumer<CommittedOperations> done) {
     int leader = links.leaderOf(shard);
     if (isMerged(shard)) {
       done.accept(CommittedOperations.UNKNOWN);
     } else if (leader == nodeId) {
-      maybeWith(shard, own -> own.participant.end(id, commit, done));
+      ifShardOpen(shard, own -> own.participant.end(id, commit, done));
     } else if (leader != NodeMetadata.NONE) {
       calls.ask(
           leader,
@@ -317,12 +334,16 @@ public final class Commits implements AutoCloseable {
     }
   }
 
+  /**
+   * Asks the deciding shard for a transaction's outcome. Without an answer, the callback never
+   * runs.
+   */
   void ask(TransactionId id, Consumer<Outcome> answer) {
     int leader = links.leaderOf(id.shard());
     if (isMerged(id.shard())) {
       answer.accept(Outcome.ABORTED);
     } else if (leader == nodeId) {
-      maybeWith(id.shard(), own -> answer.accept(own.coordinator.outcome(id)));
+      ifShardOpen(id.shard(), own -> answer.accept(own.coordinator.outcome(id)));
     } else if (leader != NodeMetadata.NONE) {
       calls.ask(
           leader,
@@ -333,7 +354,7 @@ public final class Commits implements AutoCloseable {
   }
 
   /** Does nothing if the shard is not open yet. Whoever waits for it asks again. */
-  private void maybeWith(int shard, Consumer<ShardCommit> task) {
+  private void ifShardOpen(int shard, Consumer<ShardCommit> task) {
     ShardCommit own = shards.get(shard);
     if (own != null) {
       task.accept(own);
@@ -393,7 +414,7 @@ public final class Commits implements AutoCloseable {
       switch (request.getRequestCase()) {
         case PREPARE -> prepare(from, request);
         case END -> run(() -> end(from, request));
-        case ASK -> run(() -> tell(from, request));
+        case ASK -> run(() -> answerOutcome(from, request));
         case REQUEST_NOT_SET ->
             LOG.warn("Node {} sent an unknown kind of request about a transaction", from);
       }
@@ -465,11 +486,11 @@ public final class Commits implements AutoCloseable {
     Consumer<CommittedOperations> done =
         written -> calls.answer(from, answer.setWritten(toWire(written)).build());
     TransactionId id = fromWire(request.getTransaction());
-    maybeWith(request.getShard(), own -> own.participant.end(id, request.getEnd(), done));
+    ifShardOpen(request.getShard(), own -> own.participant.end(id, request.getEnd(), done));
   }
 
-  private void tell(int from, CommitRequest request) {
-    maybeWith(
+  private void answerOutcome(int from, CommitRequest request) {
+    ifShardOpen(
         request.getShard(),
         own -> {
           Outcome outcome = own.coordinator.outcome(fromWire(request.getTransaction()));

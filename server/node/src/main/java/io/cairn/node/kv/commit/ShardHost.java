@@ -27,8 +27,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements the host of a command for a shard of this node. Results arrive on one {@link
- * ReplyLane}.
+ * Connects a running command to one shard of this node: it reads the shard's store, and proposes
+ * writes to its replica. Results arrive on one {@link ReplyLane}. The methods that are not part of
+ * {@link CommandHost} have defaults for work that has no client call of its own. A subclass
+ * overrides them to apply its call's deadline, and to send its answer.
  */
 class ShardHost implements CommandHost {
   final Shard shard;

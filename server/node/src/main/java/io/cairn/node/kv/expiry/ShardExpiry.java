@@ -17,7 +17,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Connects the {@link ExpirySweep} of a shard with its replica and its store. */
+/**
+ * Runs the {@link ExpirySweep} of one shard, which deletes its expired keys, and gives the sweep
+ * access to the shard's replica and store. It also tells the shard how late the sweep is, so that
+ * writes with a time to live can be slowed down. A <i>deadline</i> is a key's expiry time, and a
+ * <i>turn</i> is one periodic run of the sweep.
+ */
 final class ShardExpiry implements ExpirySweep.Node {
   private static final int BATCH_KEYS = 100;
 
@@ -29,14 +34,21 @@ final class ShardExpiry implements ExpirySweep.Node {
   /** After this time the other shards get their turn. */
   private static final long MAX_BATCH_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
+  /** The longest time between two CLOCK operations that the sweep logs. */
   private static final long MARK_MILLIS = TimeUnit.MINUTES.toMillis(1);
 
-  /** Most turns look only this far ahead, because many deadlines beyond may have been deleted. */
+  /**
+   * Most turns search only this far ahead for the first deadline, because a longer search may have
+   * to skip many deleted ones.
+   */
   private static final long NEAR_MILLIS = 10_000;
 
   private static final int TURNS_PER_FAR_LOOK = 300;
 
-  /** Two turns, so that the store is up to date when a key is due. */
+  /**
+   * If the sweep has work within this time, the shard applies its log to the store without delay.
+   * That is two turns, so that the store is up to date when a key is due.
+   */
   private static final long HURRY_MILLIS = 400;
 
   private final Shard shard;
@@ -48,9 +60,13 @@ final class ShardExpiry implements ExpirySweep.Node {
   /** The log end offset at which no key had a deadline. Sweeps are skipped until the log grows. */
   private long nothingUntilOffset = -1;
 
+  /** The earliest deadline that the last search found; {@link Long#MAX_VALUE} for none. */
   private long firstDeadlineMillis = Long.MAX_VALUE;
 
+  /** When the current turn began. */
   private long beganNanos;
+
+  /** The searches within {@link #NEAR_MILLIS} that remain before the next unlimited one. */
   private int nearLooksLeft;
 
   private final Consumer<ShardExpiry> onLate;

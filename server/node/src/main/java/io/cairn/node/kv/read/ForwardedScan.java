@@ -26,9 +26,12 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rest of a scan, read through the {@link Relay}. It has a thread, which waits while the client
- * takes no messages. Meanwhile the relay asks for none, so the other nodes wait too. While it waits
- * for {@link ScanMemory}, it has no stream of the relay, because that holds several messages.
+ * Continues a scan that this node cannot read itself: it reads the remaining entries through the
+ * {@link Relay}, and copies them to the client's {@link ScanSink}.
+ *
+ * <p>It runs on a thread of its own, which blocks while the client does not read. Meanwhile the
+ * relay requests no messages, so the backpressure reaches the other nodes. While the scan waits for
+ * {@link ScanMemory}, it closes its stream of the relay, because a stream holds several messages.
  */
 final class ForwardedScan implements Runnable {
 
@@ -38,12 +41,15 @@ final class ForwardedScan implements Runnable {
   }
 
   /**
-   * One message waits for the client, and three are in the relay. A long scan also fills its
-   * window.
+   * The messages that a scan holds in memory: one waits for the client, and three are in the relay.
+   * A long scan also fills the relay's flow-control window.
    */
   private static final int HELD_MESSAGES = 4;
 
-  /** A scan waits no longer for those that began before it, which may be waiting for a leader. */
+  /**
+   * The longest wait for a start permit, because the scans that hold them may be waiting for a
+   * leader.
+   */
   private static final long START_SECONDS = 3;
 
   private final Relay relay;
@@ -52,9 +58,20 @@ final class ForwardedScan implements Runnable {
   private final Answers answers;
   private final Share share;
   private final OpenScans.Place place;
+
+  /**
+   * The start permits of all forwarded scans. They limit the scans that wait for their first
+   * message, whose memory is not charged yet.
+   */
   private final Semaphore starts;
-  private boolean isStarting;
-  private final Semaphore news = new Semaphore(0);
+
+  private boolean hasStartPermit;
+
+  /**
+   * Signals that the client is ready or gone, that memory may be free, or that the slot is lost.
+   */
+  private final Semaphore wakeUps = new Semaphore(0);
+
   private @Nullable Thread thread; // guarded by this
 
   ForwardedScan(
@@ -90,7 +107,7 @@ final class ForwardedScan implements Runnable {
     } catch (RuntimeException failed) {
       failure = Answers.of(failed);
     } finally {
-      endStart();
+      releaseStartPermit();
       sink.stopWaiting();
       setThread(null);
       share.end();
@@ -109,7 +126,7 @@ final class ForwardedScan implements Runnable {
   private void copy() {
     awaitClient();
     if (sink.entries() < query.maxEntries()) {
-      isStarting =
+      hasStartPermit =
           Uninterruptibles.tryAcquireUninterruptibly(starts, START_SECONDS, TimeUnit.SECONDS);
       do {
         awaitMemory();
@@ -118,7 +135,7 @@ final class ForwardedScan implements Runnable {
     sink.flush();
   }
 
-  /** Returns true at the end of the scan. */
+  /** Copies entries from a new stream. Returns true at the end, and false if memory has run out. */
   private boolean copyWhileThereIsMemory() {
     try (CloseableIterator<ScanEntry> entries =
         relay.scan(rest(query.maxEntries() - sink.entries()), sink.keysOnly(), this::onHeader)) {
@@ -132,7 +149,7 @@ final class ForwardedScan implements Runnable {
         sink.add(entry.getKey(), entry.getValue(), next.expiresMillis());
         if (sink.isFull()) {
           sink.flush();
-          endStart();
+          releaseStartPermit();
           awaitClient();
         }
       }
@@ -144,16 +161,16 @@ final class ForwardedScan implements Runnable {
     sink.flush();
     awaitClient();
     while (!sink.mayContinue()) {
-      endStart();
+      releaseStartPermit();
       sink.sendSignOfLife();
-      awaitNews();
+      awaitWakeUp();
       awaitClient();
     }
   }
 
-  private void endStart() {
-    if (isStarting) {
-      isStarting = false;
+  private void releaseStartPermit() {
+    if (hasStartPermit) {
+      hasStartPermit = false;
       starts.release();
     }
   }
@@ -171,8 +188,9 @@ final class ForwardedScan implements Runnable {
   }
 
   /**
-   * A transaction refuses positions that overlap. So after a resumption a header names only new
-   * keys. The others keep their older offset, which is safe.
+   * Passes on a shard's header. A transaction refuses positions that overlap, so after a resumption
+   * the header names only keys that no earlier header named. The others keep their older offset,
+   * which is safe.
    */
   private void onHeader(ResponseHeader header, Seen read) {
     sink.flush();
@@ -194,7 +212,7 @@ final class ForwardedScan implements Runnable {
 
   private void awaitClient() {
     while (true) {
-      news.drainPermits();
+      wakeUps.drainPermits();
       if (sink.observer().isCancelled() || place.isLost()) {
         throw new AbandonedException();
       }
@@ -202,16 +220,16 @@ final class ForwardedScan implements Runnable {
         place.onRead();
         return;
       }
-      endStart();
+      releaseStartPermit();
       sink.stopWaiting();
       place.onIdle();
-      awaitNews();
+      awaitWakeUp();
     }
   }
 
-  private void awaitNews() {
+  private void awaitWakeUp() {
     try {
-      news.acquire();
+      wakeUps.acquire();
     } catch (InterruptedException stopped) {
       throw new AbandonedException();
     }
@@ -222,7 +240,7 @@ final class ForwardedScan implements Runnable {
   }
 
   private synchronized void wake() {
-    news.release();
+    wakeUps.release();
     if (thread != null && sink.observer().isCancelled()) {
       thread.interrupt(); // it may wait for another node
     }

@@ -31,6 +31,10 @@ import org.jspecify.annotations.Nullable;
  * A leader's part of a snapshot read: one call of {@code Moments/Hold}. It briefly pauses the
  * writes of the range's shards that this node leads, and opens a cursor at the end of each log (its
  * <i>bound</i>). However the call ends, the writes resume and unread cursors are closed.
+ *
+ * <p>The coordinating {@link SnapshotReadCall} sends three requests, and each starts the next step:
+ * wait for this node's permission to pause, pause and report the bounds, and resume. Each request
+ * is answered when its step is complete.
  */
 final class HoldCall implements StreamObserver<HoldRequest>, WritePauseLimiter.Waiter {
 
@@ -60,10 +64,15 @@ final class HoldCall implements StreamObserver<HoldRequest>, WritePauseLimiter.W
   private final LeaderPause leaders;
   private final ServerCallStreamObserver<HoldResponse> caller;
 
-  /** Runs the events one at a time. Appliers and other calls bring some, and must not wait here. */
+  /**
+   * Runs this call's events one at a time, without blocking. Some come from appliers and from other
+   * calls, which must not wait here.
+   */
   private final Executor events;
 
+  /** Cleanups that cancel or close the cursors when the call ends. */
   private final List<Runnable> atEnd = new ArrayList<>();
+
   private final List<Seen> bounds = new ArrayList<>();
   private Step step = Step.NONE;
   private HoldRequest request = HoldRequest.getDefaultInstance();
@@ -131,7 +140,10 @@ final class HoldCall implements StreamObserver<HoldRequest>, WritePauseLimiter.W
     begin(Step.PAUSE, leaders.size());
   }
 
-  /** Asks for the cursor while no write can pass the bound. The writers do not wait for it. */
+  /**
+   * Handles a shard that has paused at this end of its log. The cursor is requested now, while no
+   * write can pass the bound, but the writes resume without waiting for it to open.
+   */
   private void onBound(Shard shard, ScanRange whole, Span end) {
     KeySelection.Range keys = end.keys().and(Ranges.keys(whole));
     if (step == Step.END || keys.isEmpty()) {

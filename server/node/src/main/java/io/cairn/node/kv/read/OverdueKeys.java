@@ -22,15 +22,21 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deletes the keys that a read leaves out because their time has passed, while the sweep is late. A
- * STRONG or session read answers only after that is committed. So no failover, clock or merge can
- * bring such a key back, and the log remains the only record of what has expired.
+ * Deletes the <i>overdue</i> keys that a read has met: keys that have expired, but that the expiry
+ * sweep has not deleted yet. The read leaves them out, and a STRONG or session read answers only
+ * after their deletion is committed. So no failover, clock or merge can bring such a key back, and
+ * the log remains the only record of what has expired.
+ *
+ * <p>A {@code ReplicaStatus.Due} is the threshold: keys that expire by its time are overdue.
  */
 record OverdueKeys(Shard shard, ReplyLane lane, Executor readers, Answers answers) {
   /** A STRONG read shows no key that expired this long ago. The manual promises a second. */
   private static final long LATE_MILLIS = 900;
 
-  /** The end offset of a time before which a renewal may still be on its way into the log. */
+  /**
+   * Replaces the end offset of a threshold that was taken from the clock. A write that renewed a key
+   * before that time may still be on its way into the log.
+   */
   private static final long UNPROVEN = -1;
 
   /** True if a key with this expiry time is not to be shown. */
@@ -39,9 +45,9 @@ record OverdueKeys(Shard shard, ReplyLane lane, Executor readers, Answers answer
   }
 
   /**
-   * Returns the time by which a STRONG get finds keys overdue. The replica's own stands still while
-   * the node is paused or its commits stall, and a new epoch begins without one. The read then goes
-   * by the clock, and {@link #delete} confirms that the keys are gone.
+   * Returns the threshold for a STRONG get. The replica's own threshold stands still while the node is
+   * paused or its commits stall, and a new epoch begins without one. The read then goes by the
+   * clock, and {@link #delete} confirms that the keys are gone.
    *
    * @param known {@link ReplicaStatus#overdue} from before the read
    */
@@ -66,7 +72,7 @@ record OverdueKeys(Shard shard, ReplyLane lane, Executor readers, Answers answer
   }
 
   /**
-   * Does not block. A key that was written again meanwhile stays.
+   * Deletes the keys, without blocking. A key that was written again meanwhile stays.
    *
    * @param overdue by which the keys were found overdue
    * @param then gets null when they are gone, or why the read must be refused; on any thread
@@ -88,7 +94,8 @@ record OverdueKeys(Shard shard, ReplyLane lane, Executor readers, Answers answer
       then.accept(answers.ofUnread(failed));
       return;
     }
-    // The replica deletes each key that was due at its last tick before it lets a guard decide.
+    // This guard writes nothing itself. Before the replica evaluates a guard, it deletes each of
+    // the guard's keys that was due at its last tick.
     WriteGuard guard =
         new WriteGuard(lookup, List.of(Operation.expire(keys.get(0))), newest -> null);
     OwnWrite.propose(
@@ -128,7 +135,10 @@ record OverdueKeys(Shard shard, ReplyLane lane, Executor readers, Answers answer
         });
   }
 
-  /** A read may always be repeated: while the shard cannot be written, no key counts as overdue. */
+  /**
+   * Makes a refusal for a full disk retryable. The repeated read can succeed, because no key counts
+   * as overdue while the shard cannot be written.
+   */
   private static WriteResult.Refusal forARead(WriteResult.Refusal reason) {
     return reason == WriteResult.Refusal.DISK_FULL ? WriteResult.Refusal.NOT_SERVING : reason;
   }

@@ -31,11 +31,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An open scan. It reads one shard after the other, in key order. It uses a scan thread only while
- * the client takes messages. So a slow client costs a slot in {@link OpenScans} and a snapshot, but
- * no thread, and only the {@linkplain ScanMemory memory} of one message. If another scan needs the
- * slot, the slow scan loses it, and so with a snapshot that keeps too much on disk. The scan runs
- * in short tasks, called turns, which never overlap.
+ * Serves one scan from this node's replicas. It reads one shard after the other, in key order, and
+ * writes the entries to a {@link ScanSink}. The scan runs in short tasks, called turns, which never
+ * overlap.
+ *
+ * <p>It uses a scan thread only while the client takes messages. So a slow client costs a slot in
+ * {@link OpenScans} and a snapshot, but no thread, and only the {@linkplain ScanMemory memory} of
+ * one message. A slow scan is ended if another scan needs its slot, or if its snapshot keeps too
+ * much on disk.
  */
 final class ScanCall {
 
@@ -62,7 +65,7 @@ final class ScanCall {
   /** The number of messages after which another scan gets the thread. */
   private static final int MESSAGES_PER_TURN = 16;
 
-  private static final FailureStatus NEEDS_A_CUT =
+  private static final FailureStatus SPANS_SEVERAL_SHARDS =
       FailureStatus.ofRead(
           Failure.NOT_LEADER,
           "The range has several shards: let the node forward the scan, or call Moments/Open first.");
@@ -102,15 +105,26 @@ final class ScanCall {
   private volatile @Nullable FailureStatus unreadable;
 
   // Used only in turns, and before the first
+
+  /** The range from the current shard on; null if nothing is left. */
   private @Nullable ScanRange rest;
+
+  /** The current shard, with its part of the range. */
   private ShardTable.@Nullable Part part;
+
   private View view = View.NEWEST;
   private long enteredNanos;
+
+  /** Set only for a snapshot read. */
   private @Nullable CurrentLeaders leaders;
+
   private @Nullable ShardCursor cursor;
+
+  /** The entries that must wait until the expired keys among them are deleted. */
   private final WithheldEntries withheld = new WithheldEntries();
+
   private Share withheldShare;
-  private boolean sentAny;
+  private boolean hasOpenedShard;
   private long remaining;
   private boolean ended;
 
@@ -212,7 +226,7 @@ final class ScanCall {
     view = selection.view().apply(next);
     unreadable =
         sink.isSnapshotRead() && ShardTable.restOrNull(left, next) != null
-            ? NEEDS_A_CUT
+            ? SPANS_SEVERAL_SHARDS
             : problemOrNull(next.shard(), view);
     mayRead = unreadable != null || view != View.NEWEST;
     if (!mayRead) {
@@ -348,7 +362,7 @@ final class ScanCall {
    */
   private void endBefore(FailureStatus why) {
     ScanRange left = rest;
-    if (selection.partial() && sentAny && left != null) {
+    if (selection.partial() && hasOpenedShard && left != null) {
       end();
       sink.complete(Ranges.toWire(left));
     } else {
@@ -394,7 +408,7 @@ final class ScanCall {
       opened.stopClockAt(System.nanoTime());
     }
     cursor = opened;
-    sentAny = true;
+    hasOpenedShard = true;
     Seen read = Answers.seen(shard, Ranges.keys(next.range()));
     sink.sendHeader(
         answers.header(shard), read.toBuilder().setOffset(opened.appliedOffset()).build());
@@ -425,7 +439,10 @@ final class ScanCall {
     return true;
   }
 
-  /** Returns true if the scan may go on at once, as an EVENTUAL one does. */
+  /**
+   * Has the expired keys deleted that hold back the withheld entries. Returns true if the scan may
+   * go on at once, as an EVENTUAL one does, which only leaves those keys out.
+   */
   private boolean deleteOverdue(ShardCursor entries) {
     if (view == View.PENDING_TOO) {
       withheld.releaseTo(sink);

@@ -25,7 +25,12 @@ import java.util.function.LongUnaryOperator;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Gathers entries into the messages of a scan. Not thread-safe. */
+/**
+ * The response stream of a scan. It packs entries into messages, and charges them to the node's
+ * {@link ScanMemory}. Its <i>sender</i>, which adds the entries, is a {@link ScanCall} or a {@link
+ * ForwardedScan}. The sink remembers how far the scan has come, so that one sender can take over
+ * from the other. Not thread-safe.
+ */
 public abstract class ScanSink<R> implements Refusable {
   /** The approximate size of an entry in a message, without its key and value. */
   private static final int ENTRY_OVERHEAD_BYTES = 24;
@@ -35,9 +40,14 @@ public abstract class ScanSink<R> implements Refusable {
   private final int chunkBytes;
   private final long beganNanos = System.nanoTime();
   private final StreamWakeups wakeups;
+
+  /** The size of the message that is being built. */
   private long gatheredBytes;
+
   private ScanMemory.@Nullable Claim claim;
   private LongUnaryOperator heldBytes = LongUnaryOperator.identity();
+
+  /** True if memory is reserved for the message that is being built. */
   private boolean isReserved;
 
   /** The memory for which the scan waits; 0 if it does not wait. */
@@ -46,6 +56,8 @@ public abstract class ScanSink<R> implements Refusable {
   // The position, from which another node can continue
   private ByteString lastKey = ByteString.EMPTY;
   private long entries;
+
+  /** The keys and offsets that the headers have named so far. */
   private final List<Seen> reads = new ArrayList<>();
 
   private Predicate<FailureStatus> successor = failure -> false;
@@ -63,7 +75,8 @@ public abstract class ScanSink<R> implements Refusable {
   }
 
   /**
-   * Must be called on the thread that received the request, before the service's method returns.
+   * Charges this scan's messages to the memory from now on. Must be called on the thread that
+   * received the request, before the service's method returns.
    */
   final void chargeTo(ScanMemory memory) {
     ScanMemory.Claim opened =
@@ -99,6 +112,7 @@ public abstract class ScanSink<R> implements Refusable {
     return wantedBytes == 0;
   }
 
+  /** Leaves the line of scans that wait for memory. */
   final void stopWaiting() {
     if (claim != null) {
       claim.leaveLine();

@@ -13,9 +13,10 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Iterates over one shard in key order. It shows a snapshot of the store. For an EVENTUAL scan, it
- * also shows the operations that were pending when the scan began. Reads nothing before the first
- * step, so that nothing can fail before the caller is able to close it. Not thread-safe.
+ * Iterates over one shard in key order, for a scan. It shows a snapshot of the store. For an
+ * EVENTUAL scan, it merges in the operations that were in the pending tail when the scan began,
+ * which override the store. Reads nothing before the first step, so that nothing can fail before
+ * the caller is able to close it. Not thread-safe.
  */
 final class ShardCursor implements AutoCloseable {
   private final boolean reverse;
@@ -26,20 +27,26 @@ final class ShardCursor implements AutoCloseable {
   /** The cluster's time of day minus the shard's clock, which setting a wall clock never moves. */
   private final long wallOffsetMillis;
 
+  /** The threshold by which an entry counts as expired; see {@link OverdueKeys}. */
   private final ReplicaStatus.Due overdue;
+
   private final @Nullable TailCopy tail;
+
+  /** The entries of the pending tail that the cursor has not passed yet, in the scan's order. */
   private final Deque<TailCopy.Pending> pending;
+
   private LongSupplier nanoTime = System::nanoTime;
 
   /**
-   * True if the store's record is used up. It steps only on demand, so that a pause holds no value.
+   * True if the store's current record has been consumed. The store's cursor advances only on
+   * demand, so that a paused scan holds no value.
    */
   private boolean mustStep = true;
 
   /** The current entry, if it is not from the store. */
-  private TailCopy.@Nullable Pending taken;
+  private TailCopy.@Nullable Pending currentPending;
 
-  private boolean storedAtRecord;
+  private boolean storeHasRecord;
   private byte[] key = new byte[0];
   private @Nullable Value value;
   private long expiryMillis;
@@ -86,16 +93,16 @@ final class ShardCursor implements AutoCloseable {
   boolean next() {
     while (true) {
       if (mustStep) {
-        storedAtRecord = stored.next();
+        storeHasRecord = stored.next();
         mustStep = false;
       }
       TailCopy.Pending newer = pending.peekFirst();
-      if (newer == null && !storedAtRecord) {
+      if (newer == null && !storeHasRecord) {
         return false;
       }
-      int order = newer == null ? 1 : storedAtRecord ? compare(newer.key(), stored.key()) : -1;
+      int order = newer == null ? 1 : storeHasRecord ? compare(newer.key(), stored.key()) : -1;
       if (order <= 0 && newer != null) {
-        taken = pending.removeFirst();
+        currentPending = pending.removeFirst();
         mustStep = order == 0;
         value = newer.value();
         if (value != null) {
@@ -111,15 +118,15 @@ final class ShardCursor implements AutoCloseable {
 
   /** Makes the next step return the current entry again. */
   void stepBack() {
-    if (taken == null) {
+    if (currentPending == null) {
       stored.stepBack();
     } else {
-      pending.addFirst(taken);
+      pending.addFirst(currentPending);
     }
   }
 
   private boolean takeStored() {
-    taken = null;
+    currentPending = null;
     key = stored.key();
     boolean deleted = tail != null && tail.isDeleted(key, Long.MIN_VALUE);
     if (!deleted) {
@@ -134,7 +141,7 @@ final class ShardCursor implements AutoCloseable {
   /** Frees the current entry, while the client does not read. */
   void release() {
     value = null;
-    taken = null;
+    currentPending = null;
     if (mustStep) {
       stored.release();
     }

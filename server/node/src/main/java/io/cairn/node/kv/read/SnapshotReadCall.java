@@ -63,7 +63,9 @@ final class SnapshotReadCall implements StreamObserver<OpenMomentRequest> {
   /** Each gives the answer of a leader, or throws its failure. */
   private final BlockingQueue<Supplier<Answer>> arrivals = new LinkedBlockingQueue<>();
 
+  /** Opens when the client ends the call, or another scan takes over its slot. */
   private final CountDownLatch ended = new CountDownLatch(1);
+
   private boolean hasBegun; // used by gRPC's callbacks
 
   /**
@@ -101,6 +103,7 @@ final class SnapshotReadCall implements StreamObserver<OpenMomentRequest> {
   public void onNext(OpenMomentRequest request) {
     OpenScans.Place place = reading;
     if (place != null) {
+      // Each further request is a keep-alive, which restarts the slot's idle time.
       place.onRead();
       place.onIdle();
     } else if (!hasBegun) {
@@ -131,7 +134,7 @@ final class SnapshotReadCall implements StreamObserver<OpenMomentRequest> {
 
   private void run(OpenMomentRequest request, OpenScans.Place place) {
     try {
-      OpenMomentResponse taken = take(request);
+      OpenMomentResponse taken = takeSnapshot(request);
       place.onIdle();
       reading = place;
       client.onNext(taken);
@@ -151,7 +154,7 @@ final class SnapshotReadCall implements StreamObserver<OpenMomentRequest> {
     }
   }
 
-  private OpenMomentResponse take(OpenMomentRequest request) throws InterruptedException {
+  private OpenMomentResponse takeSnapshot(OpenMomentRequest request) throws InterruptedException {
     Relay relay = forwarder.relayOrNull(principal);
     if (relay == null) {
       throw shuttingDown().toException();
@@ -198,9 +201,11 @@ final class SnapshotReadCall implements StreamObserver<OpenMomentRequest> {
     return await(holds.size(), range, leaders);
   }
 
-  /** Step 3: all leaders resume their writes, and answer once their cursors are open. */
+  /**
+   * Step 3: all leaders resume their writes, and confirm that no log has grown meanwhile. They
+   * answer once their cursors are open.
+   */
   private void resumeWrites(ScanRange range, Set<Integer> leaders) throws InterruptedException {
-    // Step 3: they resume, and confirm that no log has grown meanwhile.
     holds.forEach(RelayedHold::nextStep);
     await(holds.size(), range, leaders);
   }

@@ -43,10 +43,18 @@ public final class ClearCall {
   private final Caller<ClearResponse> caller;
   private final List<ShardTable.Part> parts = new ArrayList<>();
   private final List<ShardTable.Part> refusedParts = new ArrayList<>();
+
+  /** In a partial result, the range that the client must clear at other nodes. */
   private @Nullable KeyRange rest;
+
+  /** The number of shards whose result has not arrived yet. */
   private int outstanding;
+
   private boolean mayHaveChanged;
+
+  /** True while every failure is a refusal that the {@link Forwarder} may overcome. */
   private boolean mayFinish = true;
+
   private @Nullable FailureStatus failure;
   private volatile Runnable stopFinishing = () -> {};
 
@@ -160,6 +168,7 @@ public final class ClearCall {
     }
   }
 
+  /** Has the {@link Forwarder} clear the refused parts, at their current leaders. */
   private void finish() {
     parts.removeAll(refusedParts);
     List<KeySelection.Range> ranges =

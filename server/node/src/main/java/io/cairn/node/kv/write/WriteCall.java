@@ -168,7 +168,10 @@ public abstract class WriteCall<R> extends PendingWrite {
     }
   }
 
-  /** Reads the earlier write with this id from the log, to see that this one repeats it. */
+  /**
+   * Checks a write whose id the shard already knows. It reads the earlier write from the log, and
+   * refuses this one if it is a different write that reuses the id.
+   */
   private final class RetryCheck implements DiskReads.DiskRead {
     private final long offset;
 
