@@ -18,12 +18,13 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The requests for one cache's entries. None blocks.
+ * Reads and writes the entries of one {@code CairnCache} in the store. No method blocks.
  *
- * <p>An entry contains only the codec's bytes. A second key, its note, may contain the {@linkplain
- * CacheKey#type type of its key} or, while it is being loaded, a claim. Every write replaces or
- * deletes the note. A load stores its value only if its claim still exists, so it never undoes an
- * eviction or a put of any process.
+ * <p>An entry contains only the codec's bytes. Its metadata is under a second key, the <i>note</i>,
+ * which may contain the {@linkplain CacheKey#type type of the entry's key} or a <i>claim</i>. A
+ * claim is a random token that a caller stores after a miss, before it <i>loads</i> (computes) the
+ * value. Every write replaces or deletes the note, and a load stores its value only if its claim
+ * still exists. So a load never undoes an eviction or a put of any process.
  */
 final class CacheEntries {
 
@@ -75,7 +76,10 @@ final class CacheEntries {
         .thenApply(result -> new Seen(key, result.found().get(0), result.found().get(1)));
   }
 
-  /** Leaves the note out if only a claim could be in it. A get costs less than a transaction. */
+  /**
+   * Like {@link #read}, but skips the note if it could only contain a claim, because a get costs
+   * less than a transaction.
+   */
   CompletableFuture<Seen> readValue(CacheKey key) {
     return key.type().isEmpty()
         ? BlockingCalls.inTurn(() -> client.get(TEXT.encode(key.entry()), STRONG))
@@ -95,7 +99,7 @@ final class CacheEntries {
         .thenCompose(
             result -> result.done() ? completedFuture(own) : read(key).thenApply(Seen::claimOrNull))
         .thenApply(
-            claim -> claim == null ? own : claim); // if it was never stored, it stores nothing
+            claim -> claim == null ? own : claim); // an unstored claim lets its load store nothing
   }
 
   CompletableFuture<Boolean> putIfClaimed(CacheKey key, String claim, byte[] value) {

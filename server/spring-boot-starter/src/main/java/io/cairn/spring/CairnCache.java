@@ -22,17 +22,25 @@ import org.springframework.cache.Cache;
 import org.springframework.cache.support.SimpleValueWrapper;
 
 /**
- * One cache of a {@link CairnCacheManager}. Writes wait for the store, except on event loops. Reads
- * of this process follow its earlier writes in either case. Codecs, loaders and the callbacks of
- * {@link #retrieve} may block, so they leave the client's event loop first.
+ * A Spring {@link Cache} whose entries are stored in Cairn, made by the {@link CairnCacheManager}.
+ * If the store does not answer, a read reports a miss.
+ *
+ * <p>After a miss, the caller <i>loads</i> (computes) the value. It first stores a <i>claim</i> on
+ * the entry ({@link CacheEntries}), so that its result cannot overwrite a put or an eviction that
+ * happens meanwhile.
+ *
+ * <p>Writes wait for the store, except on event loops. Reads of this process see its earlier writes
+ * in either case ({@link PendingWrites}). Codecs, loaders and the callbacks of {@link #retrieve}
+ * may block, so they leave the client's event loop first.
  */
 final class CairnCache implements Cache {
 
   /**
-   * Callers with equal tickets share a load.
+   * Identifies a load after a miss. Callers with equal tickets share one load.
    *
-   * @param claim null if the store gave none; then the value is not stored
-   * @param writes without a claim, keeps a caller away from loads that began before its writes
+   * @param claim null if none could be stored; then the loaded value is not stored either
+   * @param writes without a claim, the number of this cache's writes so far. It keeps a caller from
+   *     sharing a load that began before its own writes.
    */
   record Ticket(CacheKey key, @Nullable String claim, long writes) {}
 
@@ -52,12 +60,14 @@ final class CairnCache implements Cache {
   private final CacheContent content;
   private final CacheEntries entries;
   private final PendingWrites pending;
+
+  /** Counts this process's writes to the cache; see {@link Ticket}. */
   private final AtomicLong writes = new AtomicLong();
   private final Map<Ticket, Load> loads = new ConcurrentHashMap<>();
   private final Map<Ticket, CompletableFuture<?>> asyncLoads = new ConcurrentHashMap<>();
 
   /** True if the last read got no answer. Then the put after a miss does not wait again. */
-  private volatile boolean isSilent;
+  private volatile boolean isStoreUnreachable;
 
   CairnCache(
       String name,
@@ -163,7 +173,10 @@ final class CairnCache implements Cache {
     return call.whenCompleteAsync((result, failure) -> {});
   }
 
-  /** Completes with null if the store does not answer, cannot have the key, or has it stale. */
+  /**
+   * Reads after this process's earlier writes of the key. Completes with null, a miss, if the store
+   * does not answer, the key is too large, or a failed write may have left a stale entry.
+   */
   private CompletableFuture<@Nullable Seen> tryRead(
       CacheKey key, Function<CacheKey, CompletableFuture<Seen>> request) {
     CompletableFuture<@Nullable Seen> read =
@@ -172,7 +185,7 @@ final class CairnCache implements Cache {
             .thenCompose(isCurrent -> isCurrent ? request.apply(key) : completedFuture(null));
     return BlockingCalls.within(deadline, read)
         .handle((seen, failure) -> {
-          isSilent = failure != null && BlockingCalls.isOutage(failure);
+          isStoreUnreachable = failure != null && BlockingCalls.isOutage(failure);
           if (failure != null) {
             if (!BlockingCalls.isOutage(failure)
                 && !BlockingCalls.has(failure, Failure.KEY_TOO_LARGE)) {
@@ -284,7 +297,9 @@ final class CairnCache implements Cache {
         .thenCompose(finished -> loaded);
   }
 
-  /** A load with the same ticket may have ended since the miss. */
+  /**
+   * Reads the entry once more, because a load with the same ticket may have ended since the miss.
+   */
   private CompletableFuture<@Nullable Seen> readAgain(Ticket ticket) {
     return ticket.claim == null ? completedFuture(null) : tryRead(ticket.key, entries::readValue);
   }
@@ -333,7 +348,7 @@ final class CairnCache implements Cache {
                         .put(place, bytes)
                         .whenComplete(this::warnIfNotStored)
                         .exceptionallyCompose(failure -> entries.evict(place)));
-    if (!isSilent && waitsForWrites()) {
+    if (!isStoreUnreachable && waitsForWrites()) {
       Throwable failure =
           BlockingCalls.within(deadline, write).handle((done, failed) -> failed).join();
       if (failure != null && !BlockingCalls.isOutage(failure)) {

@@ -32,10 +32,12 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The canonical text (<i>form</i>) of the JDK's classes in a cache key, whose fields reflection
- * cannot read. A form is built from a class's specified accessors, because its serialized form and
- * the names of its implementations vary with the JDK and its time zone data. Some tags look like
- * such names, but are constants.
+ * Gives {@link KeyForms} the canonical text (<i>form</i>) of JDK objects in a cache key, such as a
+ * {@code Path} or a {@code URI}. Their fields are closed to reflection.
+ *
+ * <p>A form is built from a class's specified accessors, because its serialized form and the names
+ * of its implementations vary with the JDK and its time zone data. Some tags, such as {@code
+ * sun.nio.fs.UnixPath}, look like such names, but are constants.
  */
 final class ClosedParts {
 

@@ -11,12 +11,14 @@ import org.springframework.cache.Cache;
 import org.springframework.cache.interceptor.AbstractCacheResolver;
 
 /**
- * A cache as one annotation sees it during one invocation of its method.
+ * A view of a {@link CairnCache} for one caching annotation during one invocation of its method. It
+ * remembers the last miss, in order to tell two kinds of put apart.
  *
  * <p>Without {@code sync}, {@code @Cacheable} stores its result with the same {@link #put} as
- * {@code @CachePut}. The first must yield to writes that were made while the method ran, and the
- * second must not. Spring resolves the caches anew for each annotation and invocation, so here a
- * put that follows a miss is the result of a load. A cache that a program keeps cannot know that.
+ * {@code @CachePut}. The first must not overwrite writes that were made while the method ran, and
+ * the second must. Spring resolves the caches anew for each annotation and invocation, so in this
+ * view a put that follows a miss comes from {@code @Cacheable}. A cache that a program keeps and
+ * shares cannot know that.
  */
 final class InvocationCache implements Cache {
 

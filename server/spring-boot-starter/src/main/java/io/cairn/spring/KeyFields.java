@@ -24,17 +24,18 @@ import org.springframework.objenesis.ObjenesisStd;
 import org.springframework.objenesis.instantiator.ObjectInstantiator;
 
 /**
- * The fields of an object in a cache key, reduced to what the key's {@code equals} compares.
+ * Finds out which fields of an object in a cache key matter to the key's {@code equals}, so that
+ * {@link KeyForms} can build the key's <i>form</i>: a text that equal keys share in every process.
  *
- * <p>The key's own methods cannot name its entry: unequal keys may print alike, and the hash code
- * of an enum differs between processes. So we ask {@code equals} about copies. A field is cleared,
- * or given a simpler value, if the key with that change still equals the original. Two keys that
- * are reduced to the same fields both equal one copy, and therefore each other. The key itself is
- * never changed.
+ * <p>The key's own methods cannot provide that text: unequal keys may print alike, and the hash
+ * code of an enum differs between processes. So this class experiments on copies. A field is
+ * cleared, or given a simpler value, if the key with that change still equals the original. Two
+ * keys that are reduced to the same fields both equal one copy, and therefore each other. The key
+ * itself is never changed.
  *
  * <p>If the reduced key still equals a copy with a {@linkplain NearValues near value}, or with two
- * fields swapped, then equal keys could get different forms, and an eviction could miss an entry.
- * Such a key has no form.
+ * fields swapped, its {@code equals} is <i>lenient</i>. Equal keys could then get different forms,
+ * and an eviction could miss an entry. Such a key has no form, and is not cached.
  */
 final class KeyFields {
 
@@ -55,6 +56,8 @@ final class KeyFields {
       };
 
   private final Shape shape;
+
+  /** The field values of the copy, as reduced so far. */
   private final @Nullable Object[] values;
   private final Predicate<@Nullable Object> keepsKeyEqual;
 
@@ -131,8 +134,10 @@ final class KeyFields {
   }
 
   /**
-   * A blank alone does not prove that a field is ignored: another value must do as well. The
-   * exception is a remembered hash code, which {@code equals} may compare once it is computed.
+   * Clears a field if {@code equals} ignores it, and otherwise tries to normalize its value. A
+   * blank (null, 0 or false) alone does not prove that a field is ignored: another value must do as
+   * well. The exception is a cached hash code, which {@code equals} may compare once it is
+   * computed.
    */
   private void simplify(int index) {
     Field field = shape.fields.get(index);

@@ -45,9 +45,10 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ObjectUtils;
 
 /**
- * Writes a cache key as a text that is the same in every process, and that only equal keys share.
- * The rules of common types are written down here; {@link KeyFields} finds those of other classes.
- * Stored keys depend on these texts, and instances of earlier releases compute them too.
+ * Computes the <i>form</i> of a Spring cache key: a text that is the same in every process, and
+ * that only equal keys share. {@code CacheKey} stores an entry under its hash. The rules for common
+ * types are written down here; {@link KeyFields} finds those of other classes. Stored keys depend
+ * on these texts, and instances of earlier releases compute them too, so they must not change.
  */
 final class KeyForms {
 
@@ -148,9 +149,11 @@ final class KeyForms {
   }
 
   /**
-   * An object that is compared by identity has no equal in another process. If it has a {@code
-   * toString}, it is meant as a value, and all of its content stands for it. The text does not,
-   * because it may depend on the locale, the time zone and the JDK of the process.
+   * Returns the form of an object that has no rule of its own, from the fields that its {@code
+   * equals} compares. An object that is compared by identity has no equal in another process. But
+   * if it has a {@code toString}, it is meant as a value, and all its fields count. That text
+   * itself is not used, because it may depend on the locale, the time zone and the JDK of the
+   * process.
    */
   private static String ofObject(
       Object part, Predicate<@Nullable Object> keepsKeyEqual, int depth) {
@@ -172,7 +175,10 @@ final class KeyForms {
     return form;
   }
 
-  /** A field of an object that only has a text. Its value needs neither a text nor an equals. */
+  /**
+   * Returns the form of a field of an object that has a {@code toString} but no {@code equals}. The
+   * value needs neither method.
+   */
   private static String ofContent(Object value, int depth) {
     Class<?> type = value.getClass();
     KeyFields all =
@@ -184,7 +190,10 @@ final class KeyForms {
         : tagged(type.getName(), all.forms((each, replace) -> ofContent(each, depth + 1)));
   }
 
-  /** The owner of a field may compare more of its value than the value's own equals does. */
+  /**
+   * Returns the form of a field's value. The field's owner may compare it differently from the
+   * value's own {@code equals}, such as a set in order, so this tests whether order matters.
+   */
   private static String ofField(Object value, Predicate<@Nullable Object> replace, int depth) {
     if (value.getClass().isArray()) {
       List<?> elements = Arrays.asList(ObjectUtils.toObjectArray(value));

@@ -14,11 +14,13 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Keeps the writes of one cache in order, although their callers may not wait for them. A key has
- * at most one write under way and one waiting: a newer write replaces the waiting one.
+ * Keeps the writes of one {@code CairnCache} in order, although their callers may not wait for
+ * them. A key has at most one write in flight and one waiting: a newer write replaces the waiting
+ * one. Thread-safe.
  *
- * <p>A write that fails leaves a stale entry, so it does not end before that entry is removed,
- * which is retried for as long as the client is open. Thread-safe.
+ * <p>A write that fails may leave a stale entry in the store. Its caller gets the failure at once,
+ * but the write <i>ends</i> only when that entry is removed, which is retried for as long as the
+ * client is open. Later writes of the key wait for that end.
  */
 final class PendingWrites {
 
@@ -52,9 +54,13 @@ final class PendingWrites {
   private final BooleanSupplier isClosed;
 
   // Guarded by this, like the fields of each write
+
+  /** The newest unfinished write of each key since the last {@link #clear}. */
   private final Map<String, Write> sinceClear = new HashMap<>();
+
+  /** The keys whose stale entries are still to be removed. */
   private final Set<String> failedKeys = new HashSet<>();
-  private Write clear;
+  private Write clear; // the newest clear
 
   PendingWrites(Request clearAll, BooleanSupplier isClosed) {
     this.clearAll = clearAll;

@@ -12,12 +12,16 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One part of the {@link RowCache}: a ring of pages with rows, and their index. Both grow as they
- * are used. When the ring wraps around to a page, only the rows that were read since the previous
- * pass are kept.
+ * One partition of the {@link RowCache}: a circular buffer of off-heap pages with <i>rows</i>
+ * (cached keys and their values), and a hash index of them. Both grow as they are used. Eviction
+ * works like CLOCK: when the ring wraps around to a page, only the rows that were read since the
+ * previous pass are kept.
  *
  * <p>The index has buckets of eight slots. A slot is 0, or a row's hash and address. A key has at
- * most one slot, and a row without a slot is garbage. Callers hold this object's monitor.
+ * most one slot, and a row without a slot is garbage.
+ *
+ * <p>{@link StoreRows} is the caller, and holds this object's monitor. It explains a row's
+ * <i>generation</i>, and the <i>mark</i> with which a write batch hides the rows that it changes.
  */
 final class RowRing {
   /** The most bytes of a key and its stored value. */
@@ -39,8 +43,8 @@ final class RowRing {
   private static final int VALUE_CRC = 20;
   private static final int KEY = 24;
 
-  // The byte USE has a flag, and the number of batches that may still renew the row before its
-  // next read. A renewal is far cheaper than a miss.
+  // The byte USE has a flag, and the number of batches that may still renew (update) the row
+  // before its next read. After that it is removed. A renewal is far cheaper than a miss.
   private static final byte WAS_READ = 16;
   private static final byte RENEWALS = 15;
 
@@ -120,7 +124,10 @@ final class RowRing {
     return StoredValue.parseOrNull(scratch, length, false);
   }
 
-  /** Gives a row a batch's value and mark. Removes it instead if it is only written. */
+  /**
+   * Updates a row with a batch's value and mark. Removes the row instead if it has used up its
+   * renewals, because it is written but not read.
+   */
   void renew(int slot, byte batch, byte[] value, int from, int length) {
     int address = (int) entry(slot);
     ByteBuffer page = rows.page(address);

@@ -7,13 +7,16 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One store's rows in the {@link RowCache}. A visible row always equals what RocksDB has:
+ * One store's view of the node's {@link RowCache}, which caches the results of gets as <i>rows</i>.
+ * The store passes it each read from RocksDB and each write batch, so that a visible row always
+ * equals what RocksDB has:
  *
  * <ul>
- *   <li>A batch gives the rows of its keys their values and its mark before it is written. The mark
- *       hides them until the batch ends. A batch that fails removes them before it ends.
+ *   <li>Before a batch is written, it updates the rows of its keys and gives them its <i>mark</i>, a
+ *       byte that identifies the batch. The mark hides them until the batch ends. A batch that fails removes them before it ends.
  *   <li>A read adds its row only if no batch was under way since the read began.
- *   <li>Each opening and each range delete takes a new generation, and so abandons all rows.
+ *   <li>Rows are looked up by key and <i>generation</i>. Each opening of the store and each range
+ *       delete takes a new generation, and so abandons all rows.
  * </ul>
  *
  * <p>One thread at a time writes. Any thread reads.
@@ -21,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 public final class StoreRows {
   private final RowCache cache;
 
-  /** Rises before and after each batch, so it is odd during one. */
+  /** A sequence lock: rises before and after each batch, so it is odd during one. */
   private final AtomicLong stamp = new AtomicLong();
 
   private volatile long generation;

@@ -17,8 +17,10 @@ import org.rocksdb.RocksDBException;
  * Keeps a store's compactions within the free space of its disk.
  *
  * <p>A compaction frees its input only at its end. One that does not fit fills the disk, fails, and
- * makes RocksDB refuse the next ones. So compactions get smaller as the room shrinks, and RocksDB's
- * own are paused while its largest would not fit. {@link RangeCompaction} then does their work.
+ * makes RocksDB refuse the next ones. So this class lowers RocksDB's limit for the input of one
+ * compaction (a <i>step</i>) as the <i>room</i> shrinks, which is the disk space that the node grants
+ * to compactions. It pauses automatic compactions while the largest would not fit. {@link
+ * RangeCompaction} then does their work.
  *
  * <p>Any thread may use it, between {@link RocksHandles#enter} and {@link RocksHandles#exit}.
  */
@@ -37,6 +39,12 @@ public final class CompactionLimiter {
   /** Files are as large as a write buffer, unless a store would then have more than this many. */
   private static final int MANY_FILES = 256;
 
+  /**
+   * The options that are set in RocksDB.
+   *
+   * @param isPaused automatic compactions are off, because they may not fit
+   * @param isHeld they are off because the node holds them back, as during its start
+   */
   private record Limits(long stepBytes, long fileBytes, boolean isPaused, boolean isHeld) {}
 
   private final long writeBufferBytes;
@@ -44,7 +52,7 @@ public final class CompactionLimiter {
   private final ReentrantLock lock = new ReentrantLock();
 
   // Guarded by lock
-  private long standingRoomBytes = Long.MAX_VALUE;
+  private long lastFitRoomBytes = Long.MAX_VALUE; // the room of the last fit()
 
   /** Added to a limit in order to change it, because RocksDB skips options that stay the same. */
   private int extraByte;
@@ -83,7 +91,7 @@ public final class CompactionLimiter {
       return false;
     }
     try {
-      standingRoomBytes = roomBytes;
+      lastFitRoomBytes = roomBytes;
       deleteObsoleteFiles(handles);
       noticeEndedSnapshots(handles, cursors.takeEndedSnapshotOffset());
       limit(handles, roomBytes, false);
@@ -133,7 +141,7 @@ public final class CompactionLimiter {
       work.run();
     } finally {
       try {
-        limit(handles, standingRoomBytes, false);
+        limit(handles, lastFitRoomBytes, false);
       } finally {
         lock.unlock();
       }

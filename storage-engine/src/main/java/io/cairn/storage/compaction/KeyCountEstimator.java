@@ -19,9 +19,11 @@ import org.rocksdb.Slice;
 import org.rocksdb.TableProperties;
 
 /**
- * Estimates how many keys a store has. RocksDB knows only the number of entries in memory and in
- * files, which include old values and deleted keys. Samples show which share of them are live keys.
- * Keys lie next to their values, so every limit here is also one of bytes.
+ * Estimates how many keys a store has, for {@code KeyValueStore.estimateKeys}. RocksDB knows only
+ * the number of <i>entries</i> in memtables and files, which include old values and tombstones.
+ * This class reads short runs of keys as samples, and scales that number by the share of live keys
+ * in them. A small store is counted exactly. Reading a key also reads its value, so the limits here
+ * bound bytes as well as keys.
  */
 public final class KeyCountEstimator {
   /** A store within these three limits, two for files and one for memory, is counted exactly. */
@@ -50,13 +52,13 @@ public final class KeyCountEstimator {
   private static final int BLOCK_BYTES = 16 << 10;
 
   private final RocksHandles handles;
-  private final Level0Policy shape;
+  private final Level0Policy level0;
   private final RangeSize sizes;
 
   /** Use it only between {@link RocksHandles#enter} and {@link RocksHandles#exit}. */
-  public KeyCountEstimator(RocksHandles handles, Level0Policy shape) {
+  public KeyCountEstimator(RocksHandles handles, Level0Policy level0) {
     this.handles = handles;
-    this.shape = shape;
+    this.level0 = level0;
     sizes = RangeSize.inFiles(handles);
   }
 
@@ -117,7 +119,7 @@ public final class KeyCountEstimator {
 
   private void noteLiveShare(List<LiveFileMetaData> files, double share) {
     long bytes = files.stream().mapToLong(LiveFileMetaData::size).sum();
-    shape.onSampled(handles, (1 - share) * bytes);
+    level0.onSampled(handles, (1 - share) * bytes);
   }
 
   /**

@@ -44,20 +44,23 @@ public final class Level0Policy {
   private final long writeBufferBytes;
   private final ReadCost readCost;
 
-  /** The files that level 0 may hold at the store's size. */
+  /** The most files that level 0 may hold at the store's size. */
   private volatile int depth;
 
   /**
-   * The bytes that each byte above the last level hid, when the keys were last sampled. Before the
-   * first sample it is the most, so that no shard splits too early.
+   * The overwritten and deleted bytes per byte above the last level, as of the last sample of the
+   * keys. It starts at its maximum, so that no shard is split too early because of such bytes.
    */
   private volatile double hiddenShare = 1;
 
   // Guarded by this
-  private int trigger;
+  private int trigger; // the files that start a compaction: depth, or fewer to compact early
   private String oldestFile = "";
 
-  /** The cost of level 0 to all reads since the {@link #oldestFile} was written. */
+  /**
+   * The cost of level 0 to all reads since the {@link #oldestFile} was written, in bytes that a
+   * compaction could rewrite for the same cost.
+   */
   private long slowedBytes;
 
   /**

@@ -16,17 +16,23 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileMetaData;
 
 /**
- * Compacts a range of keys down to the last level, in steps that fit into the free space whatever
- * the shape of the tree. The smallest step rewrites one table file.
+ * A manual compaction of a key range down to the last level, for the {@code SpaceReclaimer}. It
+ * works in steps that fit into the free disk space, whatever the shape of the LSM tree. The
+ * smallest step rewrites one table file.
  *
  * <p>RocksDB can take such steps by itself, with two exceptions. It compacts all of level 0 at
- * once, so that level is first {@linkplain #stage moved away} piece by piece. And it takes a file
- * together with all that lies below it, so the files are {@linkplain #mark marked} to be cut.
+ * once, so that level is first {@linkplain #stage staged}: moved to a deeper level piece by piece.
+ * And it takes a file together with all files that it overlaps below, so each file is first
+ * {@linkplain #mark marked} with a harmless tombstone, which makes RocksDB cut it into smaller
+ * ones.
  *
  * <p>Any thread may use it, within {@link CompactionLimiter#exclusively}.
  */
 final class RangeCompaction implements AutoCloseable {
-  /** Only stores of hundreds of GiB use this level and those above it for themselves. */
+  /**
+   * The level to which level 0 is moved. RocksDB itself uses levels 1 to 3 only in stores of
+   * hundreds of GiB.
+   */
   private static final int STAGING_LEVEL = 3;
 
   /** A piece of level 0 is a step divided by this number, so that what lies below it fits too. */

@@ -17,8 +17,9 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileMetaData;
 
 /**
- * The deleted keys and values that are still in a store's files. RocksDB drops them only when new
- * writes cause a compaction, and a full disk accepts none.
+ * Estimates the space that deleted keys and ranges still take in a store's files, and frees it with
+ * manual compactions ({@link RangeCompaction}). RocksDB by itself drops them only when new writes
+ * cause a compaction, and a full disk accepts none.
  *
  * <p>Any thread may call it between {@link RocksHandles#enter} and {@link RocksHandles#exit}.
  */
@@ -30,7 +31,9 @@ public final class SpaceReclaimer implements AutoCloseable {
   private final CompactionLimiter limiter;
   private final RangeCompaction compaction;
 
-  /** A file of tombstones would otherwise only move to the last level. */
+  /**
+   * Forces a rewrite of the last level, to which a file of tombstones would otherwise only move.
+   */
   private final CompactRangeOptions metaOptions =
       new CompactRangeOptions()
           .setExclusiveManualCompaction(false)
@@ -39,7 +42,10 @@ public final class SpaceReclaimer implements AutoCloseable {
               CompactRangeOptions.BottommostLevelCompaction.kForceOptimized)
           .setCanceled(false);
 
-  /** The oldest snapshot during the last {@link #reclaim}, which could not drop what that saw. */
+  /**
+   * The sequence number of the oldest snapshot during the last {@link #reclaim}, which had to keep
+   * the values that this snapshot saw.
+   */
   private volatile long sparedSequence = UNKNOWN;
 
   /** Encloses the ranges that were deleted since the last {@link #reclaim}. */
@@ -86,7 +92,7 @@ public final class SpaceReclaimer implements AutoCloseable {
     return taken;
   }
 
-  /** Takes each deleted key to be as large as the average. */
+  /** Estimates the bytes of deleted data. Takes each deleted key to be as large as the average. */
   public long bytes() throws RocksDBException {
     List<LiveFileMetaData> files = handles.dataFiles();
     long deletions =
@@ -104,11 +110,15 @@ public final class SpaceReclaimer implements AutoCloseable {
         + (oldest != 0 && oldest < firstRangeSequence ? Math.min(1, inRanges()) : inRanges());
   }
 
+  /** Returns the part of the deleted bytes that range deletes have removed. */
   public synchronized long inRanges() {
     return ranges == null ? 0 : Math.max(1, ranges.bytes);
   }
 
-  /** A deletion in the last level hides only the values that a snapshot has kept. */
+  /**
+   * Returns the files whose tombstones may hide data that a compaction would free. A tombstone in
+   * the last level hides only values that a snapshot has kept, so it counts once that is gone.
+   */
   private Stream<LiveFileMetaData> hidingData(List<LiveFileMetaData> files)
       throws RocksDBException {
     boolean isSnapshotGone = oldestSnapshot() != sparedSequence;
@@ -121,7 +131,10 @@ public final class SpaceReclaimer implements AutoCloseable {
     return handles.property("oldest-snapshot-sequence");
   }
 
-  /** Deleted ranges come first and alone, because their files go without being written again. */
+  /**
+   * Compacts the deleted ranges if there are any, and otherwise the deleted keys. Ranges come first
+   * and alone, because their files are dropped without being rewritten.
+   */
   public void reclaim(long roomBytes) throws RocksDBException {
     limiter.exclusively(handles, () -> reclaimNext(roomBytes));
   }

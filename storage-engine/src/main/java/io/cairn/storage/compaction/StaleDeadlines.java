@@ -18,19 +18,22 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
 
 /**
- * Removes the deadlines of keys that were renewed, overwritten or deleted. A write cannot do that
- * without reading the old value. So this class walks through the deadlines, tests one of each
- * group, and tests the whole group only if that one is stale. Its reads therefore follow the amount
- * of garbage.
+ * Removes stale entries from the store's index of expiry times. Each put with a TTL adds such an
+ * entry, a {@link Deadline}. It becomes stale when its key is renewed, overwritten or deleted, and
+ * that write cannot remove it without reading the old value.
+ *
+ * <p>So the {@code GarbageCollector} walks through the index in {@linkplain #step steps}. The walk
+ * tests one random deadline of each group, and tests the whole group only if that one is stale. Its
+ * reads are therefore proportional to the amount of garbage.
  *
  * <p>One thread at a time may use it, between {@link RocksHandles#enter} and {@link
  * RocksHandles#exit}.
  */
 final class StaleDeadlines {
-  private static final int GROUP = 64;
+  private static final int GROUP_SIZE = 64;
 
   /** A step ends after this many deadlines, or after this time. */
-  private static final int STEP = 1024 * GROUP;
+  private static final int STEP_DEADLINES = 1024 * GROUP_SIZE;
 
   private static final long STEP_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -47,7 +50,7 @@ final class StaleDeadlines {
   private final byte[] header = new byte[StoredValue.MAX_HEADER_BYTES];
 
   // The walk under way
-  private @Nullable Deadline place;
+  private @Nullable Deadline resumeAfter;
   private long liveBytes;
   private long removedBytes;
 
@@ -63,16 +66,16 @@ final class StaleDeadlines {
     int seen = 0;
     int removed = 0;
     do {
-      List<Deadline> group = meta.deadlines(place, Long.MAX_VALUE - 1, GROUP);
+      List<Deadline> group = meta.deadlines(resumeAfter, Long.MAX_VALUE - 1, GROUP_SIZE);
       seen += group.size();
       liveBytes += bytes(group);
       if (!group.isEmpty()
           && isStale(group.get(ThreadLocalRandom.current().nextInt(group.size())))) {
         removed += remove(group);
       }
-      place = group.size() < GROUP ? null : group.get(GROUP - 1);
-    } while (place != null && seen < STEP && System.nanoTime() - began < STEP_NANOS);
-    if (place == null) {
+      resumeAfter = group.size() < GROUP_SIZE ? null : group.get(GROUP_SIZE - 1);
+    } while (resumeAfter != null && seen < STEP_DEADLINES && System.nanoTime() - began < STEP_NANOS);
+    if (resumeAfter == null) {
       endWalk();
       return KeyValueStore.GarbageState.DONE;
     }

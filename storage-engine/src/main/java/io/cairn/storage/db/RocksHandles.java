@@ -31,18 +31,18 @@ import org.rocksdb.WriteOptions;
  */
 public final class RocksHandles {
 
-  /** RocksDB takes so many from its limit of open files for those that are not tables. */
+  /** RocksDB reserves this many of its open files for files other than tables. */
   private static final int OTHER_FILES = 10;
 
   public final StoreErrors errors;
   public final RocksDB db;
-  public final ColumnFamilyHandle data;
-  public final ColumnFamilyHandle meta;
+  public final ColumnFamilyHandle data; // the keys and values
+  public final ColumnFamilyHandle meta; // applied offset, deadlines, clock and system entries
   public final WriteOptions writeOptions;
   public final ReadOptions readOptions;
-  public final ReadOptions uncachedReadOptions;
-  public final ReadOptions cachedReadOptions;
-  public final ReadOptions persistedReadOptions;
+  public final ReadOptions uncachedReadOptions; // does not fill the block cache
+  public final ReadOptions cachedReadOptions; // never reads the disk
+  public final ReadOptions persistedReadOptions; // sees only flushed data
   final FlushOptions flushOptions;
 
   /** Held during each write. */

@@ -11,7 +11,11 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
 
-/** Converts RocksDB's errors to {@link StoreException}, and remembers damage. Thread-safe. */
+/**
+ * Converts the errors of one RocksDB database to {@link StoreException}. It also <i>notes</i>
+ * (remembers) the first corruption and the first failed read that any call meets, so that the store
+ * can later report them as damage. Thread-safe.
+ */
 public final class StoreErrors {
   private static final Pattern READ =
       Pattern.compile("While (pread|reading file|prefetching)(?!.*Is a directory)");
@@ -21,6 +25,8 @@ public final class StoreErrors {
 
   private final String place;
   private final AtomicReference<@Nullable StoreException> damage = new AtomicReference<>();
+
+  /** Kept apart from {@link #damage}, because it is forgotten once all files were read again. */
   private final AtomicReference<@Nullable StoreException> readError = new AtomicReference<>();
   private final AtomicBoolean unexplained = new AtomicBoolean();
 

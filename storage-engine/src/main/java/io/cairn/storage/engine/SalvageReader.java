@@ -31,9 +31,13 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 
 /**
- * Reads what is left of a closed store, in which any file may be damaged or missing. RocksDB sees
- * only links or copies in a scratch folder, so the store does not change. Only one thread may use
- * it.
+ * Reads what is left of a closed store, in which any file may be damaged or missing, so that its
+ * keys can be salvaged. It takes the list of table files from the manifest if that is usable, and
+ * otherwise uses all tables that it finds. Scans skip bad blocks, and report the key ranges that
+ * may have lost writes.
+ *
+ * <p>RocksDB sees only links or copies in a scratch folder, so the store does not change. Only one
+ * thread may use it.
  */
 public final class SalvageReader implements Closeable {
 
@@ -49,8 +53,8 @@ public final class SalvageReader implements Closeable {
   private final List<TableFile> unreadable = new ArrayList<>();
   private final NavigableMap<byte[], byte[]> meta = new TreeMap<>(Arrays::compareUnsigned);
 
-  /** Null if the manifest is not used. */
-  private @Nullable TableView whole;
+  /** All tables, opened through the manifest; null if the manifest is not used. */
+  private @Nullable TableView manifestView;
 
   /** The caller's log has all writes that RocksDB has numbered above this. */
   private long loggedSequence = Long.MAX_VALUE;
@@ -80,12 +84,12 @@ public final class SalvageReader implements Closeable {
     }
     NativeLibrary.load();
     Path copy = Files.createTempDirectory(scratch, "store-").toAbsolutePath();
-    SalvageReader remains = new SalvageReader(copy, logStartOffset, onDamage);
+    SalvageReader reader = new SalvageReader(copy, logStartOffset, onDamage);
     try {
-      remains.load(store);
-      return remains;
+      reader.load(store);
+      return reader;
     } catch (IOException | RuntimeException failed) {
-      remains.close();
+      reader.close();
       throw failed;
     }
   }
@@ -104,7 +108,7 @@ public final class SalvageReader implements Closeable {
       present.add(shared);
     }
     if (!loadByManifest(store, present)) {
-      closeWhole();
+      closeManifestView();
       readable.clear();
       unreadable.clear();
       report("the MANIFEST of its store is damaged or missing");
@@ -135,11 +139,11 @@ public final class SalvageReader implements Closeable {
             .orElse(manifests.getFirst());
     TableView.share(manifest, copy.resolve(manifest.getFileName()));
     try {
-      whole = TableView.of(copy.resolve(manifest.getFileName()));
+      manifestView = TableView.of(copy.resolve(manifest.getFileName()));
     } catch (RocksDBException damaged) {
       return false;
     }
-    List<TableFile> named = whole.tables();
+    List<TableFile> named = manifestView.tables();
     long newest = named.stream().mapToLong(table -> TableFile.number(table.path())).max().orElse(0);
     boolean hasLater = present.stream().anyMatch(file -> TableFile.number(file) > newest);
     if (hasLater && named.stream().anyMatch(table -> !present.contains(table.path()))) {
@@ -173,7 +177,10 @@ public final class SalvageReader implements Closeable {
     onDamage.accept(finding);
   }
 
-  /** Each batch ends with the applied offset. So a flushed table of it ties offset to sequence. */
+  /**
+   * Sets {@link #loggedSequence}. Each batch ends by writing the applied offset, so a flushed table
+   * of the meta family relates a log offset to a RocksDB sequence number.
+   */
   private void findLoggedSequence() throws IOException {
     for (TableFile table : readable) {
       if (table.isMeta() && table.level() == 0 && table.firstSequence() > 0) {
@@ -216,7 +223,7 @@ public final class SalvageReader implements Closeable {
    * manifest, a table may be missing unnoticed.
    */
   public boolean reachesLog() {
-    return whole != null && hasMeta && appliedOffset() >= logStartOffset;
+    return manifestView != null && hasMeta && appliedOffset() >= logStartOffset;
   }
 
   /** The applied offset. After damage it may be too low. */
@@ -237,7 +244,7 @@ public final class SalvageReader implements Closeable {
 
   /** Returns an estimate of the number of keys; 0 if there is none. */
   public long estimateKeys() {
-    return whole == null ? 0 : whole.estimateKeys();
+    return manifestView == null ? 0 : manifestView.estimateKeys();
   }
 
   /**
@@ -269,8 +276,8 @@ public final class SalvageReader implements Closeable {
       boolean isMeta, byte[] start, byte[] end, TableScan.Visitor visitor) throws IOException {
     TableScan scan = new TableScan(copy, isMeta, visitor);
     List<TableFile> tables = readable.stream().filter(table -> table.isMeta() == isMeta).toList();
-    if (whole != null && unreadable.isEmpty()) {
-      scan.scan(whole, tables, start, end);
+    if (manifestView != null && unreadable.isEmpty()) {
+      scan.scan(manifestView, tables, start, end);
     } else {
       unreadable.stream()
           .filter(table -> table.isMeta() == isMeta)
@@ -283,16 +290,16 @@ public final class SalvageReader implements Closeable {
         .toList();
   }
 
-  private void closeWhole() {
-    if (whole != null) {
-      whole.close();
-      whole = null;
+  private void closeManifestView() {
+    if (manifestView != null) {
+      manifestView.close();
+      manifestView = null;
     }
   }
 
   @Override
   public void close() throws IOException {
-    closeWhole();
+    closeManifestView();
     DurableFiles.delete(copy);
   }
 }

@@ -30,9 +30,9 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
 
 /**
- * The parts of an open store. Creates and connects them, takes each batch through those that must
- * see it, and frees them in the order that RocksDB needs: cursors, column families, database,
- * options.
+ * The components of an open {@code RocksDbStore}. Creates and connects them, passes each write
+ * batch to those that must see it, and frees them in the order that RocksDB needs: cursors, column
+ * families, database, options.
  */
 final class StoreParts {
   /** Beside a batch of this size, one more call of RocksDB costs nothing. */
@@ -116,7 +116,8 @@ final class StoreParts {
   }
 
   /**
-   * Writes a batch, and keeps cached rows and gaps true. Call it after {@link RocksHandles#enter}.
+   * Writes a batch, and keeps the row cache and the tombstone gaps consistent with it. Call it
+   * after {@link RocksHandles#enter}.
    */
   void write(RocksDbBatch batch, long appliedOffset) throws RocksDBException {
     try (WriteBatch nativeBatch = new WriteBatch(batch.seal(appliedOffset))) {

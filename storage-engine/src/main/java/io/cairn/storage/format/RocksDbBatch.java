@@ -7,7 +7,7 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * A batch in RocksDB's serialized form, built in Java. Adding an operation needs no native call and
+ * A write batch in RocksDB's serialized form, built in Java. Adding an operation needs no native call and
  * no new object, and there is nothing native to use after closing.
  *
  * <pre>

@@ -15,9 +15,10 @@ import org.rocksdb.Slice;
 import org.rocksdb.Snapshot;
 
 /**
- * Iterates over a range of a snapshot without entering the known {@link TombstoneGaps}. Each
- * stretch between two gaps gets its own RocksDB iterator, because only a bound stops one amid
- * deleted keys.
+ * Takes a RocksDB snapshot and iterates over a key range of it. It jumps over the known {@link
+ * TombstoneGaps}, the ranges that have only deleted keys. Each <i>stretch</i> between two gaps gets
+ * its own RocksDB iterator, because only an iterator's bound stops it from walking through a run of
+ * tombstones.
  *
  * <p>One thread at a time may use it, between {@link RocksHandles#enter} and {@link
  * RocksHandles#exit}.
@@ -42,10 +43,12 @@ final class GapIterator implements AutoCloseable {
 
   private @Nullable Stretch stretch;
 
-  // RocksDB counts for each thread.
+  // RocksDB counts the skipped tombstones per thread. These are the thread of the last step, and its
+  // count at the end of that step.
   private @Nullable Thread thread;
 
   private long counted;
+
   private long skipped;
 
   /**
@@ -62,6 +65,7 @@ final class GapIterator implements AutoCloseable {
     this.start = start;
     this.end = end;
     this.reverse = reverse;
+    // The gaps are valid for the snapshot only if they did not change while it was taken.
     GapList before = ofStore.known();
     Snapshot taken = handles.db.getSnapshot();
     while (ofStore.known() != before) {

@@ -7,7 +7,11 @@ import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BiPredicate;
 
-/** Sorted ranges of stored keys that neither overlap nor touch. See {@link TombstoneGaps}. */
+/**
+ * A sorted list of <i>gaps</i>, the key ranges without a live key that scans skip: see {@link
+ * TombstoneGaps}. Gaps neither overlap nor touch. A put into a gap splits it. Not thread-safe, so a
+ * shared list is copied before it is changed.
+ */
 final class GapList {
   /** A gap is given up after this many puts, because each costs its writer microseconds. */
   static final int MAX_SPLITS = 1024;

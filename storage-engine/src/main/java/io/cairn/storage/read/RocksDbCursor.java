@@ -16,7 +16,14 @@ import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 
-/** Reads the records of a snapshot, and reports the {@link TombstoneGaps} that it meets. */
+/**
+ * The cursor of a scan: reads a key range from a snapshot of the store. When a step walks over many
+ * tombstones, it reports their range to the {@link TombstoneGaps}, so that later scans skip it.
+ *
+ * <p>The reader uses it as a {@link StoreCursor}. The node also sees it as an {@link OpenCursor},
+ * and may {@link #unpin} or {@link #revoke} it from another thread if it holds on to too much old
+ * data.
+ */
 final class RocksDbCursor implements StoreCursor, OpenCursor {
   private static final int FIRST_KEY_BYTES = 256;
   private static final int FIRST_VALUE_BYTES = 4096;
@@ -38,12 +45,15 @@ final class RocksDbCursor implements StoreCursor, OpenCursor {
   private final long writtenBeforeBytes;
   private final GapIterator keys;
 
-  /** Held while {@link #keys} is used, because the store's owner may reach in between two steps. */
+  /** Held while {@link #keys} is used, because another thread may unpin or revoke the cursor. */
   private final ReentrantLock inUse = new ReentrantLock();
 
-  private boolean wasRead;
+  private boolean wasRead; // since the last unpin()
 
-  /** Doubles with each gap, so that a long scan does not stop at thousands of small ones. */
+  /**
+   * The tombstones that a step must skip for its range to be reported as a gap. Doubles with each
+   * gap, so that a long scan does not stop at thousands of small ones.
+   */
   private long leastGapKeys = MIN_GAP_KEYS;
 
   private boolean started;
@@ -200,7 +210,7 @@ final class RocksDbCursor implements StoreCursor, OpenCursor {
 
   @Override
   public boolean unpin() {
-    if (!tryReachIn()) {
+    if (!tryEnterBetweenSteps()) {
       return true;
     }
     try {
@@ -216,7 +226,7 @@ final class RocksDbCursor implements StoreCursor, OpenCursor {
 
   @Override
   public boolean revoke() {
-    if (!tryReachIn()) {
+    if (!tryEnterBetweenSteps()) {
       return false;
     }
     try {
@@ -245,7 +255,7 @@ final class RocksDbCursor implements StoreCursor, OpenCursor {
   }
 
   /** Returns false if the store is closed, or if the cursor is in a step. */
-  private boolean tryReachIn() {
+  private boolean tryEnterBetweenSteps() {
     if (!handles.tryEnter()) {
       return false;
     }

@@ -22,12 +22,14 @@ import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 
 /**
- * One measurement of {@link KeyValueStore#keptBytes}, which RocksDB does not report.
+ * Estimates how much disk space the snapshots of open cursors keep from being freed, which RocksDB
+ * does not report. An instance makes one measurement of {@link KeyValueStore#keptBytes}.
  *
- * <p>It divides the table files into parts of equal size, and reads the last few keys of each. The
- * part's space is divided like the versions of these keys that the cursors and the store itself
- * see. So it does not matter how often a key was written, or whether it was overwritten, deleted or
- * cleared.
+ * <p>It divides the key range into <i>parts</i> of equal size on disk, and samples the last few
+ * keys of each. It reads them through each cursor's snapshot and in the current store, and notes
+ * which cursors see each old version. The part's space is then divided in the same proportions as
+ * the sample. So it does not matter how often a key was written, or whether it was overwritten,
+ * deleted or cleared.
  *
  * <p>One thread may use it, between {@link RocksHandles#enter} and {@link RocksHandles#exit}.
  */
@@ -52,6 +54,8 @@ final class SnapshotSpace {
   private final RocksHandles handles;
   private final List<OpenCursor> cursors;
   private final List<View> views = new ArrayList<>();
+
+  /** The result: the bytes that each group of cursors keeps. The empty group has the live data. */
   private final Map<Set<OpenCursor>, Long> shares = new HashMap<>();
 
   // The parts that were read to their start. They are too small for their size on disk to be exact,
@@ -127,7 +131,10 @@ final class SnapshotSpace {
     }
   }
 
-  /** Disk space beyond the sample and the data that was not read is garbage, which nobody keeps. */
+  /**
+   * Scales a sample up to its part, and adds it to the result. Disk space beyond the sample and the
+   * unread data is garbage, which no cursor keeps.
+   */
   private void add(Map<Set<OpenCursor>, Long> sample, long diskBytes, long unreadBytes) {
     long sampleBytes = sample.values().stream().mapToLong(Long::longValue).sum();
     double scale = (double) Math.min(diskBytes, sampleBytes + unreadBytes) / sampleBytes;

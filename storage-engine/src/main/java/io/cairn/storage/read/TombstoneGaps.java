@@ -32,8 +32,8 @@ public final class TombstoneGaps {
   private volatile GapList known = new GapList();
 
   // Guarded by this
-  private @Nullable GapList unproven;
-  private @Nullable RocksDbBatch underWay;
+  private @Nullable GapList unproven; // the range that learn() is verifying
+  private @Nullable RocksDbBatch underWay; // the batch that is being written
 
   /**
    * @param mostBytes the store's share of the heap for gaps

@@ -80,8 +80,9 @@ public final class Levels {
   }
 
   /**
-   * True if the range of a file of the last level encloses a file with further levels between them.
-   * RocksDB would delete both together, although that file may hide values in those levels.
+   * True if this file of the last level covers the key range of a file in a higher level, and a
+   * level between the two has files. RocksDB would delete both together, although the higher file
+   * may hide values in the levels between.
    */
   public boolean enclosesHighFile(SstFileMetaData last) {
     return IntStream.range(1, LAST_LEVEL)

@@ -52,7 +52,10 @@ public final class RangeSize {
     return bytes(start, end);
   }
 
-  /** Takes stored keys. */
+  /**
+   * Estimates the bytes between two stored keys, that is, keys in the encoding of {@link
+   * StoreFormat}.
+   */
   public long bytes(byte[] from, byte[] to) {
     try (Slice first = new Slice(from);
         Slice last = new Slice(to)) {

@@ -23,8 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Refuses a folder that this process cannot open as a store, before RocksDB touches it. Renews the
- * damaged files that hold no data.
+ * Checks a store's folder before RocksDB opens it, and refuses one that is damaged or that a newer
+ * version wrote. RocksDB would misreport some of these cases, or delete the table files. Damaged
+ * files that hold no data, such as CURRENT, are repaired.
  */
 public final class StoreFolder {
   private static final Pattern WRITER =

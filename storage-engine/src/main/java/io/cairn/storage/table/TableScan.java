@@ -18,8 +18,9 @@ import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 
 /**
- * Scans stored keys in order, past bad blocks. The range of a bad block is read from the other
- * tables, so it may lack keys, and have old or deleted ones.
+ * Scans the table files of a damaged store in key order for the {@code SalvageReader}, and
+ * continues past bad blocks. The key range of a bad block is recorded as a {@link Hole}, and is
+ * read from the other tables only. So it may lack keys, and have old or deleted ones.
  */
 public final class TableScan {
   /** The end of a bad block is searched among keys that are this much longer than those nearby. */
@@ -103,7 +104,10 @@ public final class TableScan {
     scan(tables.stream().filter(table -> !bad.contains(table)).toList(), start, end);
   }
 
-  /** Finds the end of a bad block: takes keys as numbers, doubles a step, and then halves it. */
+  /**
+   * Finds the first readable key after a bad block by exponential search: treats keys as numbers,
+   * doubles a step until a seek succeeds, and then bisects.
+   */
   private final class Search {
     private final TableView view;
     private final ReadOptions read;

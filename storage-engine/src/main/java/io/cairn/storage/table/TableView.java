@@ -41,6 +41,8 @@ public final class TableView implements AutoCloseable {
   private static final int NEXT_FILE = 3;
   private static final int LAST_SEQUENCE = 4;
   private static final int NEW_FILE = 100;
+
+  /** Above every real file number and sequence number. */
   private static final long ABOVE_ALL = 1L << 55;
 
   private final DBOptions options =

@@ -21,11 +21,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Saves how far each shard is committed. After a crash, the marks tell acknowledged writes from
- * those that a new leader may cut off, so that a leader on an old copy of its disk is noticed. A
- * start also replays the marked records into the stores, which would otherwise wait in the heap for
- * a leader. And if a log is lost, a mark tells a repair to which epoch the store's offset belongs.
- * Thread-safe.
+ * Saves a <i>commit mark</i> for each shard of the node: the epoch and the end offset up to which
+ * its log is known to be committed. Thread-safe. The marks have three uses:
+ *
+ * <p>After a crash, they tell acknowledged writes from those that a new leader may cut off, so that
+ * a leader on an old copy of its disk is noticed. At startup, the records below a mark are replayed
+ * into the store, instead of waiting in the heap until a leader confirms that they are committed.
+ * And if a log is lost, its mark tells a repair to which epoch the store's offset belongs.
  *
  * <p>Two files are overwritten in turn and in place, which takes one fsync and no free space. An
  * entry has shard (4 bytes), epoch (8), end offset (8) and CRC32C (4), big-endian. Each intact
@@ -41,14 +43,19 @@ public final class CommitMarks {
   private static final long FSYNC_PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final Path directory;
+
+  /** The marks are fsynced whenever the stores have applied this many bytes. */
   private final long stepBytes;
   private final Map<Integer, CommitMark> marks = new ConcurrentHashMap<>();
+
+  /** The heap size of the records that were applied since the last fsync. */
   private final AtomicLong unsavedBytes = new AtomicLong();
 
-  private volatile boolean hasNews;
+  /** True if a mark has changed since the last write. */
+  private volatile boolean isDirty;
 
   // Guarded by this
-  private long saves;
+  private long fsyncs; // its parity selects the file that is written next
   private boolean isFsynced = true;
   private long fsyncedAtNanos = System.nanoTime();
   private boolean hasWarned;
@@ -107,17 +114,23 @@ public final class CommitMarks {
     }
   }
 
-  /** Another epoch wins even if it is older, because a snapshot may have replaced the log. */
+  /**
+   * Updates the mark in memory. A mark of another epoch replaces the known one even if it is older,
+   * because a snapshot may have replaced the log.
+   */
   private void note(int shard, CommitMark mark) {
     CommitMark known = of(shard);
     if (mark.endOffset() > 0
         && (mark.epoch() != known.epoch() || mark.endOffset() > known.endOffset())) {
       marks.put(shard, mark);
-      hasNews = true;
+      isDirty = true;
     }
   }
 
-  /** Notes a batch that a store has taken. Waits for the disk if the marks are due. */
+  /**
+   * Records the mark of a batch that a store has applied. Blocks for an fsync if {@code stepBytes}
+   * have been applied since the last one.
+   */
   public void onApplied(int shard, CommitMark mark, long memoryBytes) {
     note(shard, mark);
     if (unsavedBytes.addAndGet(memoryBytes) >= stepBytes) {
@@ -139,18 +152,18 @@ public final class CommitMarks {
    */
   public synchronized void save(boolean isLast) {
     boolean mustFsync = isLast || System.nanoTime() - fsyncedAtNanos >= FSYNC_PERIOD_NANOS;
-    if (hasNews || (mustFsync && !isFsynced)) {
+    if (isDirty || (mustFsync && !isFsynced)) {
       write(mustFsync);
     }
   }
 
   /** Turns to the other file only after an fsync, so that a power cut cannot tear both. */
   private void write(boolean mustFsync) {
-    hasNews = false;
+    isDirty = false;
     if (mustFsync) {
       unsavedBytes.set(0);
     }
-    Path file = file(saves);
+    Path file = file(fsyncs);
     try (FileChannel channel =
         DurableFiles.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
       ByteBuffer bytes = encode(new TreeMap<>(marks));
@@ -159,7 +172,7 @@ public final class CommitMarks {
       }
       if (mustFsync) {
         channel.force(false);
-        if (saves < 2) {
+        if (fsyncs < 2) {
           DurableFiles.fsyncDirectory(directory);
         }
       }
@@ -173,7 +186,7 @@ public final class CommitMarks {
     }
     isFsynced = mustFsync;
     if (mustFsync) {
-      saves++;
+      fsyncs++;
       fsyncedAtNanos = System.nanoTime();
     }
   }

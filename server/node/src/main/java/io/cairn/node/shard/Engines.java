@@ -18,7 +18,12 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Opens the log and the store of each shard. Tests replace them by failing ones. */
+/**
+ * Everything that the shards do with the node's disk: opens each shard's log and store, installs
+ * snapshots, deletes shards, and keeps small files about them, such as their commit marks, epoch
+ * history and damage. {@code DiskEngines} implements it, and tests substitute implementations that
+ * fail.
+ */
 public interface Engines extends AutoCloseable {
 
   /**
@@ -65,7 +70,12 @@ public interface Engines extends AutoCloseable {
   /** Returns what {@link #saveMergedHistory} has kept, or {@link ReplicaHistory#NONE}. */
   ReplicaHistory mergedHistory(int shard);
 
-  /** See {@link io.cairn.node.data.DamagedReplica#maybeSetAside}. */
+  /**
+   * See {@link io.cairn.node.data.DamagedReplica#maybeSetAside}.
+   *
+   * @param successor the operations that the shard's other replicas, or a copy from them, are known
+   *     to have
+   */
   void maybeSetAside(int shard, ReplicaHistory successor) throws IOException;
 
   /** True if {@link #maybeSetAside} would not set the files aside. */

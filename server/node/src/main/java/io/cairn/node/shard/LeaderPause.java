@@ -11,8 +11,10 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Pauses the writes of the shards that this node leads, for a backup or a snapshot read. Its
- * methods and callbacks run on the owner's executor.
+ * Pauses the writes of the shards that this node leads, so that their log ends form a consistent
+ * point in time, called a <i>cut</i>. A backup ({@code CutCall}) or a snapshot read ({@code
+ * HoldCall}) owns an instance, and calls {@link #pause} and then {@link #resume}. All methods and
+ * callbacks run on the owner's executor.
  */
 public final class LeaderPause {
 
@@ -27,8 +29,9 @@ public final class LeaderPause {
 
   /**
    * @param cut a number that no other pause has in this process
+   * @param pauses the metric that records how long writes were paused
    * @param events runs one task at a time, and never one inside another
-   * @param onObstacle gets a shard that has refused, and the rest of a sentence about it
+   * @param onObstacle gets a shard that has refused, and a reason such as "has another leader"
    */
   public LeaderPause(
       long cut,
@@ -58,7 +61,7 @@ public final class LeaderPause {
 
             @Override
             protected void onRefused(Refusal reason) {
-              drop(
+              reportObstacle(
                   shard,
                   switch (reason) {
                     case PAUSED -> "is paused by a backup, a scan or a move";
@@ -89,7 +92,7 @@ public final class LeaderPause {
     for (Shard shard : paused) {
       Consumer<Refusal> onRefused =
           reason ->
-              drop(
+              reportObstacle(
                   shard,
                   switch (reason) {
                     case NOT_LEADER -> "has another leader";
@@ -108,7 +111,7 @@ public final class LeaderPause {
     return pausedNanos;
   }
 
-  private void drop(Shard shard, String why) {
+  private void reportObstacle(Shard shard, String why) {
     events.execute(() -> onObstacle.accept(shard, why));
   }
 }

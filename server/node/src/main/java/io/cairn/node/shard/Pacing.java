@@ -13,17 +13,26 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * Applies backpressure from a replica's store to the writers, through a {@link Throttle}. A leader
- * delays its responses. A follower delays the report that its log is durable, and therefore its
- * acknowledgements. To the protocol these look like a slow network and a slow disk. While the sweep
- * of expired keys is late, a leader also holds back the confirmations of new expiring keys. Used by
- * the thread that runs the replica.
+ * Applies backpressure to the writers of one shard, by delaying what its {@code ReplicaDriver}
+ * would pass on at once. Used by the thread that runs the replica.
+ *
+ * <p>While the store's compactions fall behind, a leader delays its <i>confirmations</i>, the
+ * responses to successful writes. A follower delays the report that its log is durable, and
+ * therefore its <i>acknowledgements</i> to the leader. To the protocol these look like a slow
+ * network and a slow disk. While the sweep that deletes expired keys is late, a leader also delays
+ * the confirmations of new keys with a TTL. Each of the three delays has its own {@link Throttle}.
  */
 final class Pacing {
-  /** Well within the default deadline of clients, so that no call fails by it. */
+  /**
+   * The longest delay of a confirmation: well within the default deadline of clients, so that it
+   * fails no call.
+   */
   private static final long CONFIRMATION_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-  /** Well within the pause in which a split waits for all acknowledgements. */
+  /**
+   * The longest delay of an acknowledgement: well within the pause in which a split waits for all
+   * acknowledgements.
+   */
   private static final long ACKNOWLEDGEMENT_MILLIS = 200;
 
   private final BooleanSupplier isInSyncFollower;
@@ -31,14 +40,21 @@ final class Pacing {
   private final Consumer<Input.LogDurable> replica;
   private final Throttle<PendingWrite> confirmations;
   private final Throttle<Input.LogDurable> acknowledgements;
+
+  /** Confirmations of keys with a TTL. They pass through {@link #confirmations} afterwards. */
   private final Throttle<PendingWrite> expiring;
   private volatile double expiringPerSecond;
+
+  /** The bytes given to the log since its last report, which the next acknowledgement covers. */
   private long appendedBytes;
   private boolean isSlowed;
 
   /**
-   * @param delays is told of each item that is held back
-   * @param isInSyncFollower no writer waits for other followers, and they are to catch up
+   * @param delays counts each item that is held back
+   * @param isInSyncFollower only an in-sync follower delays acknowledgements. No writer waits for
+   *     the other followers, and they need to catch up.
+   * @param answers receives each write when its response may be sent
+   * @param replica receives each report of the log when it may be acknowledged
    */
   Pacing(
       long lagTimeoutMillis,
@@ -82,7 +98,10 @@ final class Pacing {
     }
   }
 
-  /** A write that reads its key, as a lock's renewal does, is no faster than the sweep anyway. */
+  /**
+   * Counts the keys with a TTL that are written without being read first. A write that reads its
+   * key, such as the renewal of a lock, is no faster than the sweep anyway.
+   */
   private static long unreadExpiringKeys(Proposal proposal) {
     WriteGuard guard = proposal.guard();
     return proposal.operations().stream().filter(Operation::isExpiring).count()

@@ -7,14 +7,18 @@ import io.cairn.replication.core.replica.WriteResult;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call that waits for the replica: the context of a proposal or of a read barrier. It is answered
- * once, on its {@link ReplyLane}.
+ * A client's write or read that waits for a replica. It travels through the replica as the context
+ * of a proposal or of a read barrier, and is answered once, on its {@link ReplyLane}.
+ *
+ * <p>{@code ReplicaDriver} records when the call was <i>taken</i> from the queue, <i>resumed</i>
+ * after being blocked, <i>settled</i> (its result is known), and <i>released</i> by backpressure.
+ * If the call turns out slow, {@link #explain} derives from these times what it waited for.
  */
 public abstract sealed class PendingCall extends Wait permits PendingWrite, PendingRead {
   private final ReplyLane lane;
   private final long beganNanos;
 
-  /** The era in which a {@link LingerPolicy} released it; 0 if none did. */
+  /** The {@link LingerPolicy}'s era in which the call was handed to the replica, else 0. */
   long era;
 
   // The call's progress through the replica, recorded by the thread that runs the replica
@@ -22,7 +26,10 @@ public abstract sealed class PendingCall extends Wait permits PendingWrite, Pend
   /** Null until the replica takes the call. */
   private @Nullable ReplicaStalls stalls;
 
-  /** How far it needs the log. For a write, the log's end when it was accepted stands in. */
+  /**
+   * The log offset that the call waits for. For a write, the log's end when it was accepted serves
+   * as an approximation.
+   */
   private long neededOffset;
 
   /** The stage that blocked the call before the replica could process it; null if none did. */
@@ -103,8 +110,8 @@ public abstract sealed class PendingCall extends Wait permits PendingWrite, Pend
   }
 
   /**
-   * Disk and followers work at the same time. Their stalls claim first, and the rest of the wait
-   * goes to whichever finished last.
+   * Attributes the call's time to stages. The disk and the followers work in parallel, so their
+   * recorded stalls are attributed first, and the rest of the wait goes to whichever finished last.
    */
   @Override
   protected final void explain(Breakdown time) {

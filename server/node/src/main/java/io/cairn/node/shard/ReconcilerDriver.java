@@ -25,12 +25,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the node's {@link ReplicaReconciler} on the cluster's thread, and its jobs on other threads.
- * Only the cluster's thread calls it.
+ * Does the I/O for the node's {@link ReplicaReconciler}, which decides which replicas to open,
+ * split and delete so that the node matches the cluster metadata. It also drives the {@link
+ * Repairer}.
+ *
+ * <p>Only the cluster's thread calls it. Opening, splitting and deleting a shard wait for the disk,
+ * so they run as <i>jobs</i> on other threads, and report their end to the cluster's thread. After
+ * a temporary failure that report is delayed, which spaces out the retries.
  */
 public final class ReconcilerDriver implements ReconcilerHost {
   private static final Logger LOG = LoggerFactory.getLogger(ReconcilerDriver.class);
-  private static final long AGAIN_MILLIS = 1_000;
+  private static final long RETRY_MILLIS = 1_000;
   private static final long MAX_PAUSE_MILLIS = 100;
 
   /** The longest time that a split waits for the parent's replica, before it is tried again. */
@@ -76,7 +81,10 @@ public final class ReconcilerDriver implements ReconcilerHost {
     advance(1);
   }
 
-  /** Checks again after a pause. The pause grows, because a full store may be awaited all day. */
+  /**
+   * Advances repairs and reconciler, and repeats that after a pause until the reconciler is done.
+   * The pause grows, because a full store may be awaited all day.
+   */
   private void advance(long pauseMillis) {
     shards.rest().disturb();
     if (nextStep != null) {
@@ -176,8 +184,9 @@ public final class ReconcilerDriver implements ReconcilerHost {
   }
 
   /**
-   * A replica that was away has not compared its log with the leader's, and may have the last copy
-   * of acknowledged writes. So the leader is asked what it has.
+   * Deletes a replica that this node no longer needs. A replica that was away has not compared its
+   * log with the leader's, and may have the last copy of acknowledged writes. So it first asks for
+   * the <i>successor</i> history: the operations that the shard's remaining replicas have.
    */
   @Override
   public void delete(int shard) {
@@ -201,7 +210,7 @@ public final class ReconcilerDriver implements ReconcilerHost {
   /** May be called from any thread. */
   private void delete(int shard, CommitMark committed, @Nullable ReplicaHistory successor) {
     if (successor == null) {
-      end(shard, AGAIN_MILLIS);
+      end(shard, RETRY_MILLIS);
       return;
     }
     begin(
@@ -215,7 +224,7 @@ public final class ReconcilerDriver implements ReconcilerHost {
   }
 
   private void begin(int shard, Job job) {
-    shards.inBackground(() -> end(shard, succeeds(shard, job) ? 0 : AGAIN_MILLIS));
+    shards.inBackground(() -> end(shard, succeeds(shard, job) ? 0 : RETRY_MILLIS));
   }
 
   private void end(int shard, long delayMillis) {
@@ -232,7 +241,7 @@ public final class ReconcilerDriver implements ReconcilerHost {
       job.run();
       return true;
     } catch (IOException | RuntimeException failed) {
-      if (mayPass(shard, failed) || shards.damage().isReparable(failed)) {
+      if (isTransient(shard, failed) || shards.damage().isReparable(failed)) {
         LOG.warn("Shard {} cannot be opened or deleted now: {}", shard, failed.getMessage());
       } else {
         shards.failStop().fail("Shard " + shard + " cannot be opened or deleted", failed);
@@ -241,7 +250,7 @@ public final class ReconcilerDriver implements ReconcilerHost {
     }
   }
 
-  private boolean mayPass(int shard, Exception failed) {
+  private boolean isTransient(int shard, Exception failed) {
     return engines.isOutOfSpace(shard, failed)
         || failed instanceof StoreClosedException
         || failed instanceof ReplicaLog.LogClosedException

@@ -21,17 +21,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the node's {@link ReplicaRepairs} on the cluster's thread, and their jobs on other threads.
- * Only the cluster's thread calls it.
+ * Does the I/O for the node's {@link ReplicaRepairs}, which decides how to replace damaged
+ * replicas: it stops a replica, fetches a copy from another node, and reopens or discards the
+ * shard.
+ *
+ * <p>Only the cluster's thread calls it, through the {@code ReconcilerDriver}. Each of these steps
+ * runs as a <i>job</i> on another thread, and reports its outcome to the cluster's thread.
  */
 public final class Repairer implements RepairHost {
 
-  /** The node's cluster, as the repairs need it. */
+  /** The calls to other nodes and to the metadata quorum that a repair needs. */
   public interface Links {
     /** Does the job of {@link RepairHost#copy}, and reports its end from any thread. */
     void copy(ShardMetadata shard, Consumer<Outcome> then);
 
-    /** Reports from any thread what other nodes have of a shard; null if none tells now. */
+    /**
+     * Asks other nodes which operations they have of a shard. The callback runs on any thread, and
+     * gets null if no node answers now.
+     */
     void askHistory(int shard, Consumer<@Nullable ReplicaHistory> then);
 
     void proposeForRepair(IsrChange change);
@@ -77,8 +84,9 @@ public final class Repairer implements RepairHost {
   }
 
   /**
-   * A replica without a log serves nothing, and no other one can take over. It would have to lead
-   * in a new epoch, which only a new process gets. So the node stops, as a standalone one does.
+   * Stops the node if the log of a damaged replica has failed, and no other replica can take over.
+   * A replica without a log serves nothing. To recover it would have to lead in a new epoch, which
+   * only a new process gets. So the node stops, as a standalone node does.
    */
   private void maybeStopNode(int shard) {
     RunningReplica own = shards.shard(shard).slot().runningOrNull();

@@ -27,25 +27,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Steps a shard's replica and carries out its effects. One pass, called a turn, takes all queued
- * inputs, steps the replica, wakes the log, sends to the other nodes, answers, and wakes the store.
+ * Runs a shard's {@link Replica}, the protocol's state machine: feeds it the queued events, and
+ * carries out the effects that it returns. One pass, called a <i>turn</i>, takes all queued events,
+ * steps the replica, wakes the log, sends to the other nodes, answers calls, and wakes the store.
  *
  * <p>Only one thread at a time has the turn, but any thread may take it while it is free: an event
  * loop, the ticker, the threads of log and store, or one of the node's helpers. This saves most of
  * the wake-ups of a write through three nodes. A wake-up takes a third as long as an fsync.
  *
- * <p>The queue needs no limit of its own. Calls hold a share of the node's bytes in flight, and
- * log, store and flush have at most one report each under way.
+ * <p>The event queue needs no limit of its own. Calls hold a share of the node's bytes in flight,
+ * and log, store and flush have at most one report each under way.
  */
 final class ReplicaDriver extends Worker<ReplicaEvent> implements WriteDelay.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaDriver.class);
   private static final ReplicaEvent TICK = new ReplicaEvent.TickDue();
+
+  /**
+   * The replica {@linkplain #answersPromptly answers promptly} for this long after a confirmation.
+   */
   private static final long PROMPT_NANOS = Shards.TICK_MILLIS * 1_000_000L;
 
   /** Ticks are this far apart only if the process or the ticker has stood still. */
   private static final long STALE_TICK_NANOS = 10 * PROMPT_NANOS;
 
-  /** One object, so that a round wakes the replica once. */
+  /** Always the same object, so that a {@code Round} wakes the replica only once. */
   final Runnable wakeUp = this::wake;
 
   final ReplicaStalls stalls;
@@ -56,8 +61,8 @@ final class ReplicaDriver extends Worker<ReplicaEvent> implements WriteDelay.Lis
   private final Applier applier;
   private final ApplyRule applyRule;
   private final Pacing pacing;
-  private final WriteQueue queue = new WriteQueue();
-  private final IdleTimers rest;
+  private final WriteQueue unansweredWrites = new WriteQueue();
+  private final IdleTimers idleTimers;
   private final FailStop failStop;
   private final ShardMetrics metrics;
   private final ReplicaLinks links;
@@ -67,10 +72,13 @@ final class ReplicaDriver extends Worker<ReplicaEvent> implements WriteDelay.Lis
   private final Runnable onServing;
   private final AtomicBoolean tickIsDue = new AtomicBoolean();
   private final Consumer<Effect> effects = this::carryOut;
+
+  // Collected during a turn, and passed on in batches at its end
   private final List<Effect.Send> sends = new ArrayList<>();
   private final List<ReplyLane.Settled> answers = new ArrayList<>();
   private List<Proposal> proposals = new ArrayList<>();
   private List<ReadBarrier> reads = new ArrayList<>();
+
   private Role lastRole = Role.RECOVERING;
 
   /** True if the high watermark has risen while the current batch of inputs was processed. */
@@ -83,11 +91,12 @@ final class ReplicaDriver extends Worker<ReplicaEvent> implements WriteDelay.Lis
   private long confirmedNanos = System.nanoTime() - PROMPT_NANOS;
 
   /** The input that is being handled, which is the cause of the answers that it brings. */
-  private @Nullable Input current;
+  private @Nullable Input currentInput;
 
+  /** When the current turn began. */
   private long turnNanos;
   private long tickedNanos = System.nanoTime();
-  private boolean hasConfirmed;
+  private boolean hasConfirmed; // a write was confirmed in the current turn
   private volatile boolean answersPromptly;
 
   /**
@@ -116,7 +125,7 @@ final class ReplicaDriver extends Worker<ReplicaEvent> implements WriteDelay.Lis
     failStop = dependencies.node().failStop;
     metrics = dependencies.metrics();
     links = dependencies.node().links;
-    rest = dependencies.node().rest;
+    idleTimers = dependencies.node().rest;
     onCommitted = dependencies.onCommitted();
     onServing = dependencies.onServing();
     ReplicaStatus status = replica.status();
@@ -130,7 +139,7 @@ final class ReplicaDriver extends Worker<ReplicaEvent> implements WriteDelay.Lis
                 status.role() == Role.FOLLOWER
                     && status.isr().contains(dependencies.node().self.nodeId()),
             write -> {
-              queue.leave(write, turnNanos);
+              unansweredWrites.leave(write, turnNanos);
               answerLater(write);
             },
             durable -> replica.step(durable, effects));
@@ -147,7 +156,7 @@ final class ReplicaDriver extends Worker<ReplicaEvent> implements WriteDelay.Lis
         case Input input -> onInput(input);
         case ReplicaEvent.TickDue _ -> onTick();
         case ReplicaEvent.Task(Runnable action) -> {
-          rest.disturb();
+          idleTimers.disturb();
           action.run();
         }
       }
@@ -166,9 +175,9 @@ final class ReplicaDriver extends Worker<ReplicaEvent> implements WriteDelay.Lis
       proposals = new ArrayList<>();
     }
     pacing.release(applier.backlog(), began);
-    notePromptness(began);
+    updatePromptness(began);
     stalls.onTurn(began);
-    carryOn();
+    dispatchEffects();
     if (replica.status().role() != lastRole) {
       onRoleChange();
     }
@@ -177,8 +186,8 @@ final class ReplicaDriver extends Worker<ReplicaEvent> implements WriteDelay.Lis
   }
 
   private void onInput(Input input) {
-    rest.onInput(input);
-    current = input;
+    idleTimers.onInput(input);
+    currentInput = input;
     switch (input) {
       case Input.LogDurable durable -> pacing.onDurable(durable, turnNanos);
       case Input.MetadataChanged _, Input.Committed _ -> {
@@ -187,15 +196,15 @@ final class ReplicaDriver extends Worker<ReplicaEvent> implements WriteDelay.Lis
       }
       default -> replica.step(input, effects);
     }
-    current = null;
+    currentInput = null;
   }
 
   private void admit(Proposal proposal) {
-    rest.disturb();
+    idleTimers.disturb();
     PendingWrite write = PendingWrite.of(proposal);
     write.onTaken(stalls, replica.status().logEndOffset(), turnNanos);
     Limit limit =
-        queue.enterOrRefuse(write, proposal.consistency(), proposal.recordBytes(), turnNanos);
+        unansweredWrites.enterOrRefuse(write, proposal.consistency(), proposal.recordBytes(), turnNanos);
     if (limit == null) {
       proposals.add(proposal);
     } else {
@@ -206,7 +215,7 @@ final class ReplicaDriver extends Worker<ReplicaEvent> implements WriteDelay.Lis
   }
 
   private void admit(ReadBarrier barrier) {
-    rest.disturb();
+    idleTimers.disturb();
     PendingCall read = PendingRead.at(barrier);
     boolean hasRead = barrier.kind() == ReadBarrier.Kind.COMMITTED;
     read.onTaken(stalls, hasRead ? barrier.offset() : replica.status().logEndOffset(), turnNanos);
@@ -221,7 +230,7 @@ final class ReplicaDriver extends Worker<ReplicaEvent> implements WriteDelay.Lis
     pacing.limitExpiring(keysPerSecond);
   }
 
-  private void notePromptness(long nowNanos) {
+  private void updatePromptness(long nowNanos) {
     if (hasConfirmed) {
       hasConfirmed = false;
       confirmedNanos = nowNanos;
@@ -236,7 +245,8 @@ final class ReplicaDriver extends Worker<ReplicaEvent> implements WriteDelay.Lis
   }
 
   /**
-   * False if its writes may take long, so that no others should wait for them. May be called from
+   * True if the replica has just confirmed a write, and holds none back. Otherwise its writes may
+   * take long, so a {@link ReplyLane} should not let other writes wait for them. May be called from
    * any thread.
    */
   boolean answersPromptly() {
@@ -270,7 +280,7 @@ final class ReplicaDriver extends Worker<ReplicaEvent> implements WriteDelay.Lis
    * Starts the work that the replica has asked for, the slowest first: this node's disk, then the
    * other nodes, then the answers, then the change feeds and the store.
    */
-  private void carryOn() {
+  private void dispatchEffects() {
     log.begin();
     for (int i = 0; i < sends.size(); i++) {
       links.send(shard, sends.get(i).to(), sends.get(i).message());
@@ -440,7 +450,7 @@ final class ReplicaDriver extends Worker<ReplicaEvent> implements WriteDelay.Lis
 
   private void noteSettled(PendingCall call) {
     call.onSettled(turnNanos);
-    switch (current) {
+    switch (currentInput) {
       case Input.LogDurable _ -> call.endsBy(Stage.FSYNC, Breakdown.NO_PEER);
       case Input.Applied _ -> call.endsBy(Stage.BACKPRESSURE, Breakdown.NO_PEER);
       case Input.Received received when received.message() instanceof PeerMessage.Ack ->
@@ -455,6 +465,7 @@ final class ReplicaDriver extends Worker<ReplicaEvent> implements WriteDelay.Lis
     answerLater(call);
   }
 
+  /** Adds the call to its lane's batch of answers, which is handed over at the end of the turn. */
   private void answerLater(PendingCall call) {
     call.onReleased(turnNanos);
     if (!call.takesAnswer()) {

@@ -19,13 +19,19 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds a shard's replica on this node: a {@link RunningReplica}, or a placeholder that refuses all
- * requests. It swaps between the two, and gives each the shard's keys and the newest metadata.
- * Thread-safe.
+ * The replaceable part of a {@link Shard}. While this node <i>holds</i> the shard, that is, has its
+ * log and store open, the slot contains a {@link RunningReplica}. Otherwise it contains a
+ * placeholder, which only follows the metadata and refuses all requests.
+ *
+ * <p>The content is swapped when the shard moves to or from this node, is rebuilt from a snapshot,
+ * or is closed because of damage. The slot passes the shard's key range and the newest metadata on
+ * to its replica. Thread-safe.
  */
 final class ReplicaSlot {
   private final int number;
   private final ProcessId self;
+
+  /** Released when a replica in this slot first leads and serves. */
   private final CountDownLatch serving = new CountDownLatch(1);
   private final AtomicInteger openings = new AtomicInteger();
   private final ReplicaLinks links;
@@ -113,7 +119,7 @@ final class ReplicaSlot {
     return own != null && own.isStarted();
   }
 
-  /** Returns the number of times that the shard was opened before. */
+  /** Counts an opening of the shard, and returns the number of earlier ones. */
   int countOpening() {
     return openings.getAndIncrement();
   }
@@ -148,7 +154,10 @@ final class ReplicaSlot {
     }
   }
 
-  /** Returns the first input of a shard that is split from this one, once the replica is free. */
+  /**
+   * Returns the state that a shard split from this one inherits, as the first input of its replica.
+   * Completes once this replica has processed its queued inputs.
+   */
   CompletableFuture<@Nullable Input> inheritance() {
     RunningReplica own = held();
     CompletableFuture<@Nullable Input> inheritance = new CompletableFuture<>();
@@ -198,7 +207,10 @@ final class ReplicaSlot {
     }
   }
 
-  /** Stops the replica. Returns false if it had already stopped for another reason. */
+  /**
+   * Tells the replica that it is damaged, and waits until it has stopped. Returns false if it had
+   * already stopped for another reason.
+   */
   boolean stopDamaged(FailStop failStop) {
     RunningReplica own = held();
     CountDownLatch taken = new CountDownLatch(1);

@@ -35,9 +35,11 @@ final class ReplicaStore {
   private final int shard;
   private final ReplicaLog log;
   private final Engines engines;
-  private final ReopenBackoff pause = new ReopenBackoff(System.nanoTime());
+  private final ReopenBackoff backoff = new ReopenBackoff(System.nanoTime());
   private volatile KeyValueStore store;
-  private final AtomicReference<@Nullable RuntimeException> repeated = new AtomicReference<>();
+  private final AtomicReference<@Nullable RuntimeException> repeatedFailure = new AtomicReference<>();
+
+  /** The error that has stopped the store; null while the store works. */
   private volatile @Nullable RuntimeException failure;
   private boolean hasFailedBefore;
 
@@ -69,10 +71,10 @@ final class ReplicaStore {
       throw error;
     }
     LOG.warn("Shard {}: its store has stopped, and is reopened: {}", shard, error.getMessage());
-    pause.onFailure(System.nanoTime());
-    // A full disk may keep a store from reopening, and is no bad disk.
+    backoff.onFailure(System.nanoTime());
+    // A full disk may keep a store from reopening, but does not mean that the disk is faulty.
     if (hasFailedBefore && !(error instanceof StoreException full && StoreWriter.mayPass(full))) {
-      repeated.set(error);
+      repeatedFailure.set(error);
     }
     hasFailedBefore = true;
     failure = error;
@@ -89,7 +91,7 @@ final class ReplicaStore {
    * @return true if the store works again
    */
   boolean tryReopen(long appliedOffset, BooleanSupplier isCancelled) {
-    if (!pause.isOver(System.nanoTime()) || isCancelled.getAsBoolean()) {
+    if (!backoff.isOver(System.nanoTime()) || isCancelled.getAsBoolean()) {
       return false;
     }
     RuntimeException error = null;
@@ -106,7 +108,7 @@ final class ReplicaStore {
         | CorruptRecordException failed) {
       error = failed;
     }
-    pause.onAttemptEnded(System.nanoTime());
+    backoff.onAttemptEnded(System.nanoTime());
     if (error != null) {
       onFailure(error);
       return false;
@@ -139,7 +141,7 @@ final class ReplicaStore {
     }
   }
 
-  /** Returns a sentence without its full stop while the store is stopped, else null. */
+  /** Returns why the store is stopped, as a sentence without its full stop; null if it works. */
   @Nullable String problemOrNull() {
     RuntimeException error = failure;
     return error == null
@@ -151,10 +153,10 @@ final class ReplicaStore {
   }
 
   /**
-   * Returns the newest error since the last call, unless it was the first of this replica. One
-   * error may have passed, but a second one points to the disk.
+   * Returns the newest error since the last call, unless it was this replica's first. A single
+   * error may be transient, but a second one points to a faulty disk.
    */
   @Nullable RuntimeException takeRepeatedFailureOrNull() {
-    return repeated.getAndSet(null);
+    return repeatedFailure.getAndSet(null);
   }
 }

@@ -19,13 +19,14 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way of a call to its replica and back: it enters through {@code submit}, and its answer
- * returns through {@link #answerSoon}. A lane is the thread on which calls arrive and are answered:
- * an event loop, or the thread for calls from this process.
+ * Carries calls from the thread on which they arrive to their replicas, and the answers back to
+ * that thread. Each gRPC event loop has a lane, and so has the thread for calls from this process.
+ * A call enters through {@code submit}, and its answer returns through {@link #answerSoon}.
  *
- * <p>Handing over to another thread is expensive, so calls are handed over in batches. One task
- * gives the answers of all shards, and then steps the replicas with the calls that have arrived,
- * unless the {@link LingerPolicy} lets more proposals gather.
+ * <p>Handing over to another thread is expensive, so calls are handed over in batches. One task,
+ * {@link #serve()}, gives the answers of all shards, and then steps the replicas with the calls
+ * that have arrived. The {@link LingerPolicy} may hold writes back briefly, so that they form
+ * larger records.
  */
 public final class ReplyLane {
 
@@ -41,15 +42,19 @@ public final class ReplyLane {
   private final @Nullable ScheduledExecutorService timer;
   private final BooleanSupplier isCurrent;
   private final Queue<Settled> settled = new ConcurrentLinkedQueue<>();
-  private final AtomicBoolean isPlanned = new AtomicBoolean();
-  private final Runnable plan = this::plan;
+  private final AtomicBoolean isServeScheduled = new AtomicBoolean();
+  private final Runnable scheduleServe = this::scheduleServe;
   private final Runnable serve = this::serve;
   private final Runnable stepReplicas = this::stepReplicas;
 
   // Used only by the lane's own thread
-  private final LingerPolicy rule = new LingerPolicy();
+  private final LingerPolicy linger = new LingerPolicy();
+
+  /** The writes that linger. {@link #heldShards} has the shard of each at the same index. */
   private final List<Proposal> held = new ArrayList<>();
-  private final List<Shard> heldFor = new ArrayList<>();
+  private final List<Shard> heldShards = new ArrayList<>();
+
+  /** The replicas that have been given calls, and are stepped by the next task. */
   private final List<ReplicaDriver> toStep = new ArrayList<>();
   private boolean isTimerSet;
 
@@ -80,9 +85,9 @@ public final class ReplyLane {
     PendingWrite write = PendingWrite.of(proposal);
     if (isCurrent()) {
       held.add(proposal);
-      heldFor.add(shard);
-      rule.onHeld(proposal.recordBytes(), write.beganNanos());
-      plan();
+      heldShards.add(shard);
+      linger.onHeld(proposal.recordBytes(), write.beganNanos());
+      scheduleServe();
     } else {
       handOver(shard, proposal, write);
     }
@@ -92,7 +97,7 @@ public final class ReplyLane {
   void submit(Shard shard, ReadBarrier barrier) {
     handOver(shard, barrier, PendingRead.at(barrier));
     if (isCurrent()) {
-      plan();
+      scheduleServe();
     }
   }
 
@@ -101,7 +106,7 @@ public final class ReplyLane {
     ReplicaDriver replica = shard.driverOrNull();
     if (replica == null) {
       if (isCurrent()) {
-        rule.onStall();
+        linger.onStall();
       }
       refuse(call);
       return;
@@ -131,20 +136,20 @@ public final class ReplyLane {
   void answerSoon(Settled calls) {
     settled.add(calls);
     if (isCurrent()) {
-      plan();
+      scheduleServe();
     } else {
-      Round.atEnd(plan);
+      Round.atEnd(scheduleServe);
     }
   }
 
-  private void plan() {
-    if (!isPlanned.get() && isPlanned.compareAndSet(false, true)) {
+  private void scheduleServe() {
+    if (!isServeScheduled.get() && isServeScheduled.compareAndSet(false, true)) {
       executor.execute(serve);
     }
   }
 
   private void serve() {
-    isPlanned.set(false);
+    isServeScheduled.set(false);
     if (!settled.isEmpty()) {
       answerAll();
     }
@@ -161,7 +166,7 @@ public final class ReplyLane {
     }
     for (Settled ofShard : all) {
       for (PendingCall call : ofShard.calls) {
-        rule.onAnswered(call.era);
+        linger.onAnswered(call.era);
         try {
           call.answer(ofShard.failStop.hasFailed());
         } catch (RuntimeException | Error failed) {
@@ -184,7 +189,10 @@ public final class ReplyLane {
     }
   }
 
-  /** Leaves an exception to the executor, in a task of its own: the other calls must go on. */
+  /**
+   * Rethrows an exception in a separate task of the executor, so that the remaining calls are still
+   * answered. An error stops the node.
+   */
   private void onFailure(FailStop failStop, Throwable failed) {
     if (failed instanceof RuntimeException exception) {
       executor.execute(() -> {
@@ -196,29 +204,30 @@ public final class ReplyLane {
   }
 
   private void stepReplicas() {
-    boolean releases = !held.isEmpty() && !holdsOn();
+    boolean releases = !held.isEmpty() && !keepsLingering();
     if (releases) {
-      long era = rule.onReleased();
+      long era = linger.onReleased();
       for (int i = 0; i < held.size(); i++) {
         PendingWrite write = PendingWrite.of(held.get(i));
         write.era = era;
-        handOver(heldFor.get(i), held.get(i), write);
+        handOver(heldShards.get(i), held.get(i), write);
       }
       held.clear();
-      heldFor.clear();
+      heldShards.clear();
     }
     for (int i = 0; i < toStep.size(); i++) {
       toStep.get(i).workOrWake();
       if (releases && !toStep.get(i).answersPromptly()) {
-        rule.onStall();
+        linger.onStall();
       }
     }
     toStep.clear();
   }
 
-  @SuppressWarnings("FutureReturnValueIgnored") // the task only plans another one
-  private boolean holdsOn() {
-    long nanos = rule.nanosToHold(System.nanoTime());
+  /** True if the held writes should wait longer. Then a timer is set to check again. */
+  @SuppressWarnings("FutureReturnValueIgnored") // the task only schedules another one
+  private boolean keepsLingering() {
+    long nanos = linger.nanosToHold(System.nanoTime());
     if (nanos == 0 || timer == null) {
       return false;
     }
@@ -231,6 +240,6 @@ public final class ReplyLane {
 
   private void onTimer() {
     isTimerSet = false;
-    plan();
+    scheduleServe();
   }
 }

@@ -11,33 +11,34 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the key that divides the requests for a busy shard in two halves. Samples the requests at
- * random, and only between {@link #look} and {@link #stop}. Any thread may add a key.
+ * Finds where to split a busy shard: the <i>middle</i> key, which divides its requests in two
+ * halves. Requests are sampled at random, but only while the {@code UsageMeter} searches, from its
+ * first {@link #look} until {@link #stop}. Any thread may add a key.
  *
- * <p>It compares two periods. The first gives the middle key; the second shows whether that key
- * still halves the requests. If keys are written in ascending order, no key divides the future
- * requests.
+ * <p>The middle must halve the samples of two consecutive periods: the first gives the candidates,
+ * and the second shows whether a candidate still halves the requests. If keys are written in
+ * ascending order, none does, and a split would not divide the future requests either.
  */
 public final class RequestedKeys {
-  private static final int ONE_IN = 32;
+  private static final int SAMPLE_ONE_IN = 32;
 
-  /** The most keys sampled in a period. A period does not end with fewer than {@link #LEAST}. */
-  private static final int MOST = 256;
+  /** The most keys sampled in a period. A period does not end with fewer than {@link #MIN_SAMPLES}. */
+  private static final int MAX_SAMPLES = 256;
 
-  private static final int LEAST = 64;
+  private static final int MIN_SAMPLES = 64;
 
   /** How many calls of {@link #look} make a period. */
-  private static final int PERIOD = 10;
+  private static final int LOOKS_PER_PERIOD = 10;
 
   /** Each side of the middle key must get at least this share of the requests. */
   private static final double MIN_SHARE = 0.25;
 
   private volatile boolean looking;
 
-  // The rest only with this object's lock
+  // Guarded by this
   private long epoch;
   private int looks;
-  private int count;
+  private int offeredKeys;
   private List<Key> earlier = List.of();
   private List<Key> current = new ArrayList<>();
   private @Nullable Key middle;
@@ -57,16 +58,16 @@ public final class RequestedKeys {
   }
 
   private void add(Key key) {
-    if (ThreadLocalRandom.current().nextInt(ONE_IN) == 0) {
+    if (ThreadLocalRandom.current().nextInt(SAMPLE_ONE_IN) == 0) {
       keep(key);
     }
   }
 
-  /** Offers the key to the period's sample, where every offered key has the same chance. */
+  /** Offers the key to the period's sample, where all have the same chance (reservoir sampling). */
   synchronized void keep(Key key) {
-    count++;
-    int place = count <= MOST ? current.size() : ThreadLocalRandom.current().nextInt(count);
-    if (place < MOST) {
+    offeredKeys++;
+    int place = offeredKeys <= MAX_SAMPLES ? current.size() : ThreadLocalRandom.current().nextInt(offeredKeys);
+    if (place < MAX_SAMPLES) {
       Key copy = Key.of(key.toByteArray());
       if (place == current.size()) {
         current.add(copy);
@@ -89,13 +90,13 @@ public final class RequestedKeys {
       looking = true;
     }
     looks++;
-    if (looks >= PERIOD && current.size() >= LEAST) {
+    if (looks >= LOOKS_PER_PERIOD && current.size() >= MIN_SAMPLES) {
       Collections.sort(current);
       middle = earlier.isEmpty() ? null : middle(earlier, current);
       earlier = current;
       current = new ArrayList<>();
       looks = 0;
-      count = 0;
+      offeredKeys = 0;
     }
     return middle;
   }
@@ -107,7 +108,7 @@ public final class RequestedKeys {
     current = new ArrayList<>();
     middle = null;
     looks = 0;
-    count = 0;
+    offeredKeys = 0;
   }
 
   /**

@@ -34,7 +34,16 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A replica with its log, its store and the threads that drive them. */
+/**
+ * A shard's replica while its log and store are open on this node. It connects the state machine
+ * ({@link Replica}) with the three workers that run it on the node's shared threads: the {@link
+ * ReplicaDriver} steps it, the {@link ShardLog} writes its log, and the {@link Applier} writes its
+ * store. The {@code report} methods queue an input for the state machine.
+ *
+ * <p>It also does the replica's remaining I/O: reads the log for followers that are behind, reads
+ * keys for a merge, copies and flushes the store, and collects damage. {@code ShardOpener} creates
+ * it, and a {@code ReplicaSlot} holds it.
+ */
 final class RunningReplica {
 
   /**
@@ -57,18 +66,20 @@ final class RunningReplica {
   private static final Logger LOG = LoggerFactory.getLogger(RunningReplica.class);
 
   /** The most retries of a log read whose records the log thread has yet to append. */
-  private static final int APPEND_PATIENCE = 1_000;
+  private static final int MAX_APPEND_RETRIES = 1_000;
 
   private static final long CONGESTION_MILLIS = 10;
   private static final int FEW_SHARDS = 32;
-  private static final long SMALL_FLUSH_BYTES = 4 << 20;
-  private static final long NOTE_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final long PRE_SPLIT_FLUSH_BYTES = 4 << 20;
+  private static final long SAVE_COMMITTED_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final long APPEND_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
   final Replica replica;
   final ReplicaLog log;
   final ReplicaDriver driver;
   final ApplyRule applyRule;
+
+  /** How far the deletion of expired keys is behind; see {@link Shard#onSweep}. */
   volatile long expiryLateMillis;
   final FeedSource feedSource;
 
@@ -83,7 +94,7 @@ final class RunningReplica {
   private volatile boolean closed; // set under the lock, so that no flush meets a closed store
   private long reportedFlushedOffset;
   private long appendedBytesAtFlush;
-  private long notedAtNanos = System.nanoTime();
+  private long committedSavedAtNanos = System.nanoTime();
 
   /**
    * @param replica a replica that has recovered the log
@@ -100,7 +111,7 @@ final class RunningReplica {
     ShardMetrics metrics = dependencies.metrics();
     shardLog =
         new ShardLog(shard, log, node.logs, node.engines, node.failStop, metrics, this::reportNow);
-    shardLog.outlive(this::outlives);
+    shardLog.outlive(this::maybeRecordDamage);
     applier = new Applier(shard, store, node.appliers, node.failStop, metrics, this::reportNow);
     driver =
         new ReplicaDriver(
@@ -109,7 +120,7 @@ final class RunningReplica {
             shardLog,
             applier,
             applyRule,
-            read -> threadFor(read).execute(() -> readLog(read, APPEND_PATIENCE)),
+            read -> threadFor(read).execute(() -> readLog(read, MAX_APPEND_RETRIES)),
             read -> node.catchUp.execute(() -> readKeys(read)));
   }
 
@@ -210,14 +221,14 @@ final class RunningReplica {
    * yet to append them, or the connection is congested. The answer has no records if they have been
    * trimmed.
    */
-  private void readLog(Effect.ReadLog read, int patience) {
+  private void readLog(Effect.ReadLog read, int retriesLeft) {
     if (node.links.isCongested(read.to())) {
-      threadFor(read).after(CONGESTION_MILLIS, () -> readLog(read, patience));
+      threadFor(read).after(CONGESTION_MILLIS, () -> readLog(read, retriesLeft));
       return;
     }
-    if (read.fromOffset() >= log.endOffset() && patience > 0) {
+    if (read.fromOffset() >= log.endOffset() && retriesLeft > 0) {
       LockSupport.parkNanos(this, APPEND_CHECK_NANOS);
-      threadFor(read).execute(() -> readLog(read, patience - 1));
+      threadFor(read).execute(() -> readLog(read, retriesLeft - 1));
       return;
     }
     List<LogRecord> records = new ArrayList<>();
@@ -232,7 +243,7 @@ final class RunningReplica {
     } catch (ReplicaLog.OffsetOutOfRangeException trimmed) {
       LOG.debug("Shard {}: {}", dependencies.shard(), trimmed.getMessage());
     } catch (ReplicaLog.LogFailedException failed) {
-      if (!outlives(failed)) {
+      if (!maybeRecordDamage(failed)) {
         node.failStop.fail("Reading the log of shard " + dependencies.shard() + " failed", failed);
         return;
       }
@@ -242,8 +253,11 @@ final class RunningReplica {
     reportNow(new Input.LogRead(read.to(), read.fromOffset(), records));
   }
 
-  /** Notes the failure if it is damage. Returns true if the node goes on despite it. */
-  private boolean outlives(RuntimeException failed) {
+  /**
+   * Records the failure if it is damage that a copy from another node can repair. Returns true in
+   * that case, in which the node keeps running.
+   */
+  private boolean maybeRecordDamage(RuntimeException failed) {
     boolean isReparable = node.config.cluster() != null && DamagedShards.isCauseOf(failed);
     if (isReparable) {
       onDamage(failed);
@@ -392,7 +406,7 @@ final class RunningReplica {
       return;
     }
     shardLog.maybeWakeIdle();
-    if (System.nanoTime() - notedAtNanos > NOTE_NANOS) {
+    if (System.nanoTime() - committedSavedAtNanos > SAVE_COMMITTED_NANOS) {
       noteCommitted();
     }
     if (store.hasStopped() || store.backgroundErrorOrNull() != null) {
@@ -406,7 +420,7 @@ final class RunningReplica {
     long appendedBytes = shardLog.appendedBytes();
     long mostBytes = node.config.storage().flushAfterBytes();
     if (appendedBytes - appendedBytesAtFlush
-            >= (soonSplit ? Math.min(SMALL_FLUSH_BYTES, mostBytes) : mostBytes)
+            >= (soonSplit ? Math.min(PRE_SPLIT_FLUSH_BYTES, mostBytes) : mostBytes)
         || shardLog.isAtRest()) {
       store().flush();
       appendedBytesAtFlush = appendedBytes;
@@ -437,7 +451,7 @@ final class RunningReplica {
   void close() {
     synchronized (this) {
       if (closed) {
-        return; // the folder may hold a snapshot by now, for which the note would be wrong
+        return; // the folder may hold a snapshot by now, to which this offset does not apply
       }
       closed = true;
     }
@@ -449,7 +463,7 @@ final class RunningReplica {
   }
 
   private void noteCommitted() {
-    notedAtNanos = System.nanoTime();
+    committedSavedAtNanos = System.nanoTime();
     try {
       node.engines.noteCommitted(dependencies.shard(), replica.status().appliedOffset());
     } catch (IOException failed) {

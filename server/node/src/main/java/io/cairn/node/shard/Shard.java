@@ -26,9 +26,14 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One shard of the cluster. This node holds it, or knows who leads it and refuses all requests. The
- * replica is replaced when the shard moves to or from this node, or is rebuilt from a snapshot
- * ({@link ReplicaSlot}). This object stays the same. Any thread may call it.
+ * One shard of the cluster, as the rest of the node uses it. The services propose writes, wait for
+ * reads and get the store here, and the cluster delivers peer messages and ticks. Any thread may
+ * call it.
+ *
+ * <p>Every shard of the cluster has such an object, whether or not this node <i>holds</i> it, that
+ * is, has its log and store. A shard that is not held only knows its leader, and refuses all
+ * requests. The replica inside is replaced when the shard moves to or from this node, or is rebuilt
+ * from a snapshot ({@link ReplicaSlot}), but this object stays the same.
  */
 public final class Shard {
   private final int number;
@@ -139,7 +144,7 @@ public final class Shard {
     commitAction = action;
   }
 
-  /** Costs one volatile read if nobody waits for it. */
+  /** Runs the action of {@link #whenHighWatermarkRises}. Costs one volatile read if none is set. */
   void onCommitted() {
     Runnable action = commitAction;
     if (action != null) {
@@ -293,7 +298,7 @@ public final class Shard {
     call.lane().submit(this, ReadBarrier.applied(keys, call));
   }
 
-  /** Claims the stalls of this shard's disk and followers between two times. */
+  /** Attributes the stalls of this shard's disk and followers between two times to a slow call. */
   public void explainStalls(Breakdown time, long fromNanos, long toNanos) {
     ReplicaDriver replica = driverOrNull();
     if (replica != null) {
@@ -302,7 +307,9 @@ public final class Shard {
     }
   }
 
-  /** Begins a cut; see {@link ReadBarrier.Kind#PAUSE}. */
+  /**
+   * Pauses writes for a cut, a consistent point across shards; see {@link ReadBarrier.Kind#PAUSE}.
+   */
   public void pause(long cut, PendingPause call) {
     call.lane().submit(this, ReadBarrier.pause(cut, call));
   }

@@ -24,13 +24,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries out the appends, fsyncs, truncations and trims of a shard's log. It runs in short tasks,
- * called turns, on the threads of the {@link LogWriter}. Only one turn runs at a time, so the state
+ * Carries out a replica's effects on its write-ahead log: appends, fsyncs, truncations
+ * (<i>cuts</i>) and trims. It reports back to the replica how far the log is durable, and whether
+ * it has space.
+ *
+ * <p>It runs in short tasks, called <i>turns</i>, on the threads of the {@link LogWriter}. Small
+ * appends run on the log thread, in a group commit with other shards ({@link #appendInGroup}).
+ * Anything slower runs in the pool ({@link #workAlone}). Only one turn runs at a time, so the state
  * needs no lock.
  *
  * <p>Its queue holds at most {@code log.max-unsynced-records} records, and one trim for each flush
- * of the store. Any failure is final: it is not retried, and it stops the node. A full disk is not
- * a failure: the log waits for space, which looks like a stalled disk to the rest of the node.
+ * of the store. Any failure is final: it is not retried, and it stops the node, unless the replica
+ * can be repaired ({@link #outlive}). A full disk is not a failure: the log waits for space, which
+ * looks like a stalled disk to the rest of the node.
  */
 final class ShardLog {
   private static final Logger LOG = LoggerFactory.getLogger(ShardLog.class);
@@ -38,6 +44,9 @@ final class ShardLog {
   /** After this time without a record, a log releases its reserved space. */
   private static final long REST_NANOS = TimeUnit.MINUTES.toNanos(1);
 
+  /**
+   * The same while puts are refused, for a log above {@link #LARGE_BYTES}; see {@link #mayRest}.
+   */
   private static final long EARLY_REST_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final long LARGE_BYTES = 8 << 20;
   private static final long SPACE_CHECK_MILLIS = 200;
@@ -61,12 +70,16 @@ final class ShardLog {
   private final List<Effect.ForLog> effects = new ArrayList<>();
 
   private final CountDownLatch closed = new CountDownLatch(1);
-  private volatile CountDownLatch kept = new CountDownLatch(0);
+
+  /** Released when the task of {@link #keepLost} has ended, or if there is none. */
+  private volatile CountDownLatch lostRecordsSaved = new CountDownLatch(0);
   private volatile boolean isStopping;
   private volatile boolean isUpkeepDue;
   private volatile LogSpace reportedSpace = LogSpace.AVAILABLE;
   private volatile long spaceSinceNanos = System.nanoTime();
   private final AtomicLong appendedBytes = new AtomicLong();
+
+  /** The number of truncations so far. Each report of the durable offset carries it. */
   private int cuts;
 
   /** The log's last epoch when its history was last saved. */
@@ -76,7 +89,7 @@ final class ShardLog {
   private int cutsReported;
 
   /** The replica's latest decision about which records may be deleted. */
-  private volatile Effect.TrimLog unneeded = new Effect.TrimLog(0);
+  private volatile Effect.TrimLog latestTrim = new Effect.TrimLog(0);
 
   /** True if the first pending log operation is being retried after it found the disk full. */
   private boolean isRetry;
@@ -90,8 +103,8 @@ final class ShardLog {
    */
   private volatile boolean hasGivenUp;
 
-  private Predicate<RuntimeException> outlives = failed -> false;
-  private volatile @Nullable RuntimeException outlived;
+  private Predicate<RuntimeException> isSurvivable = failed -> false;
+  private volatile @Nullable RuntimeException survivedFailure;
 
   // The group that is being appended
   private int groupRecords;
@@ -125,9 +138,12 @@ final class ShardLog {
     reportedStartOffset = log.startOffset();
   }
 
-  /** Names the failures that end only this log, because its replica is replaced. Call it first. */
+  /**
+   * Sets which failures end only this log and not the node, because the replica will be replaced by
+   * a copy. Call it before the first turn.
+   */
   void outlive(Predicate<RuntimeException> failures) {
-    outlives = failures;
+    isSurvivable = failures;
   }
 
   ReplicaLog log() {
@@ -161,7 +177,7 @@ final class ShardLog {
     isStopping = true;
     begin();
     Uninterruptibles.awaitUninterruptibly(closed);
-    Uninterruptibles.awaitUninterruptibly(kept);
+    Uninterruptibles.awaitUninterruptibly(lostRecordsSaved);
   }
 
   /**
@@ -288,8 +304,8 @@ final class ShardLog {
       } catch (Throwable alsoFailed) {
         failure.addSuppressed(alsoFailed);
       }
-      if (failure instanceof ReplicaLog.LogFailedException failed && outlives.test(failed)) {
-        outlived = failed;
+      if (failure instanceof ReplicaLog.LogFailedException failed && isSurvivable.test(failed)) {
+        survivedFailure = failed;
       } else {
         fail(failure);
       }
@@ -301,7 +317,7 @@ final class ShardLog {
    * thread.
    */
   @Nullable RuntimeException outlivedOrNull() {
-    return outlived;
+    return survivedFailure;
   }
 
   private void fail(Throwable failure) {
@@ -315,7 +331,7 @@ final class ShardLog {
   void maybeWakeIdle() {
     boolean isDue =
         log.space() != reportedSpace
-            || log.canTrim(trimOffset(unneeded))
+            || log.canTrim(trimOffset(latestTrim))
             || mayRest()
             || hasFailed();
     if (isDue && !hasGivenUp) {
@@ -327,7 +343,8 @@ final class ShardLog {
   /**
    * True if the log has been idle long enough to release its reserved space ({@link
    * ReplicaLog#rest}). On a nearly full disk it keeps that space, which a new leader may need. But
-   * while puts are refused, a large log rests early: what it has filled ahead may be all they lack.
+   * while puts are refused, a large log rests early, because its preallocated space may be all that
+   * the puts need.
    */
   private boolean mayRest() {
     long idleNanos = System.nanoTime() - appendedAtNanos;
@@ -349,7 +366,7 @@ final class ShardLog {
       log.checkUsable();
       return false;
     } catch (RuntimeException failed) {
-      return true; // its turn gets it, too, and stops the node
+      return true; // the next turn meets the same failure, and handles it
     }
   }
 
@@ -428,19 +445,22 @@ final class ShardLog {
   }
 
   private void onTrimLog(Effect.TrimLog trim) {
-    unneeded = trim;
+    latestTrim = trim;
     maybeTrim();
   }
 
   private void maybeTrim() {
-    long offset = trimOffset(unneeded);
+    long offset = trimOffset(latestTrim);
     if (savedEpoch != log.lastEpoch() && log.canTrim(offset) && engines.saveHistory(shard, log)) {
       savedEpoch = log.lastEpoch();
     }
     log.trim(offset);
   }
 
-  /** While space is short, nothing outside the ISR holds the log: no follower, and no copy. */
+  /**
+   * Returns the offset below which records may be deleted. While space is short, no records are
+   * kept for followers outside the ISR, or for copies of the store.
+   */
   private long trimOffset(Effect.TrimLog trim) {
     boolean isShort = log.isShortOfSpace();
     return Math.min(trim.beforeOffset(isShort), pins.heldOffset(isShort));
@@ -465,7 +485,7 @@ final class ShardLog {
    */
   void keepLost(List<LogRecord> records) {
     CountDownLatch done = new CountDownLatch(1);
-    kept = done;
+    lostRecordsSaved = done;
     writer.inPool(
         () -> {
           try {

@@ -23,7 +23,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Opens a shard, and replays the operations that its log has and its store lacks. */
+/**
+ * Opens a shard's log and store, checks that they belong together, and recovers the replica from
+ * them. Committed records that the store lacks are replayed into it. Failures are turned into
+ * messages that tell the operator what to do.
+ */
 final class ShardOpener {
   private static final Logger LOG = LoggerFactory.getLogger(ShardOpener.class);
 

@@ -14,13 +14,18 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The shards of the cluster, and the keys that each of them has. Immutable. */
+/**
+ * The node's routing table: finds the {@link Shard} of a key, and divides a key range among shards.
+ * Immutable: {@code Shards} builds a new table when the metadata changes.
+ */
 public final class ShardTable {
 
   /** The part of a range that belongs to one shard. */
   public record Part(Shard shard, ScanRange range) {}
 
   private final List<Shard> all;
+
+  /** The shards in key order, with the same indexes as {@link #ranges}. */
   private final List<Shard> byKey;
   private final KeyRanges ranges;
   private final ClusterMetadata metadata;

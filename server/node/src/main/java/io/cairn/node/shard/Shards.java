@@ -40,7 +40,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** All shards of the node. Opens them, routes keys to them, and closes them. */
+/**
+ * All shards of the node. Opens them at startup, routes keys to them, gives them ticks, and closes
+ * them. The {@code ReconcilerDriver} and the {@code Repairer} add and delete shards while the node
+ * runs.
+ *
+ * <p>The node <i>knows</i> every shard of the cluster, but <i>holds</i> only those whose log and
+ * store it has open. Thread-safe, except where a method names its thread.
+ */
 public final class Shards {
 
   private static final Logger LOG = LoggerFactory.getLogger(Shards.class);
@@ -311,7 +318,10 @@ public final class Shards {
     return new ScanRange(keys.start().toByteArray(), keys.end().toByteArray(), false, false);
   }
 
-  /** Runs the task every 50 ms, or every 200 ms at {@link IdleTimers}. The task must not block. */
+  /**
+   * Runs the task every 50 ms, or every 200 ms while the node is idle ({@link IdleTimers}). The
+   * task must not block.
+   */
   public void onTick(Runnable task) {
     onTick.add(task);
   }
@@ -325,7 +335,7 @@ public final class Shards {
       held += shard.isHeld() ? 1 : 0;
     }
     heap.onShards(held);
-    if (operations != operationsAtTick) { // most reads pass the replicas by
+    if (operations != operationsAtTick) { // most reads bypass the replicas, but are activity too
       operationsAtTick = operations;
       rest().disturb();
     }
@@ -344,6 +354,7 @@ public final class Shards {
     return heap;
   }
 
+  /** Returns the timers that slow down while the node is idle. */
   public IdleTimers rest() {
     return runtime.rest;
   }
@@ -424,7 +435,8 @@ public final class Shards {
    * Called when a stopped shard has a complete copy, which replaces its files when it is opened.
    */
   void onCopied(int number) {
-    // The copy may be newer than this node's metadata. In a first opening that proves divergence.
+    // The copy may be newer than this node's metadata. A replica that is opened for the first time
+    // would take that as proof of divergence, so the next opening must not count as the first.
     shard(number).slot().countOpening();
     damage.onReplaced(number);
     metrics.shard(number).snapshotReceived();

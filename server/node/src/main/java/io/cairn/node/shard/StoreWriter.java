@@ -36,9 +36,11 @@ public final class StoreWriter implements AutoCloseable {
   private final OperationCursor cursor = new OperationCursor();
   private KeyValueStore store;
   private StoreBatch batch;
+
+  /** The size of the largest batch since the buffers were freed; see {@link #bufferBytes}. */
   private long largestBytes;
   private long endOffset;
-  private boolean isRefused;
+  private boolean isBeingRefused;
   private long refusedSinceNanos;
   private volatile @Nullable String problem;
 
@@ -151,14 +153,14 @@ public final class StoreWriter implements AutoCloseable {
       }
       largestBytes = Math.max(largestBytes, batch.sizeBytes());
       batch.clear();
-      onTaken();
+      onAccepted();
       return true;
     } catch (StoreException refused) {
       if (!mayPass(refused)) {
         throw refused;
       }
-      if (!isRefused) {
-        isRefused = true;
+      if (!isBeingRefused) {
+        isBeingRefused = true;
         refusedSinceNanos = System.nanoTime();
       } else if (System.nanoTime() - refusedSinceNanos >= PROBLEM_NANOS) {
         onRefused(refused);
@@ -172,7 +174,10 @@ public final class StoreWriter implements AutoCloseable {
     store = reopened;
   }
 
-  /** The most that the batch keeps: a buffer that doubles, and a copy of each size. */
+  /**
+   * Returns an upper bound of the memory that the batch retains: its buffer grows by doubling, and
+   * it keeps a copy of each size.
+   */
   long bufferBytes() {
     return 6 * largestBytes;
   }
@@ -197,8 +202,8 @@ public final class StoreWriter implements AutoCloseable {
     problem = "The store of shard " + shard + " takes no writes: " + refused.getMessage();
   }
 
-  private void onTaken() {
-    isRefused = false;
+  private void onAccepted() {
+    isBeingRefused = false;
     if (problem != null) {
       LOG.info("Shard {}: the store takes writes again", shard);
       problem = null;
@@ -215,7 +220,10 @@ public final class StoreWriter implements AutoCloseable {
     batch.close();
   }
 
-  /** The threads that may replay or apply records at once. Each needs several copies of one. */
+  /**
+   * Returns how many threads may replay or apply records at once. Each needs heap for several
+   * copies of the largest record or batch.
+   */
   static int mostAtOnce(HeapBudget budget) {
     long largest = Math.max(BATCH_BYTES, budget.config().log().maxRecordBytes());
     return (int) Math.max(2, budget.heapBytes() / (16 * largest));

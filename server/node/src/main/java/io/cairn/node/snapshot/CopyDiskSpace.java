@@ -12,8 +12,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds disk space for the incoming copy of one shard. The old store normally stays until the copy
- * is complete. It is deleted earlier only if all of this holds (I16):
+ * Makes disk space for a copy of a shard that a {@code SnapshotTransfer} receives from another node.
+ * The replica's old store normally stays until the copy is complete. It is deleted earlier only if all of this holds (I16):
  *
  * <ul>
  *   <li>The copy does not fit beside it, and does fit in its place.
@@ -58,7 +58,7 @@ final class CopyDiskSpace {
     long spareBytes = replicas.freeBytes() - bytes;
     long lackingBytes = spareBytes < 0 ? -spareBytes : reserveBytes - spareBytes;
     String obstacle = lackingBytes > 0 ? deleteStore(lackingBytes, successor, metadata) : null;
-    if (lackingBytes > 0 && obstacle == null) { // shared files stay until the other half drops them
+    if (lackingBytes > 0 && obstacle == null) { // measure: a split may still share the files
       spareBytes = replicas.freeBytes() - bytes;
     }
     if (spareBytes >= 0) {
@@ -75,7 +75,10 @@ final class CopyDiskSpace {
     throw new IOException(problem);
   }
 
-  /** Returns null if it has made room, and otherwise the rest of the {@link #problem}. */
+  /**
+   * Deletes the old store if that is allowed and frees enough. Returns null if it was deleted, and
+   * otherwise the text to append to the {@link #problem}, which may be empty.
+   */
   private @Nullable String deleteStore(
       long lackingBytes, ReplicaHistory successor, ClusterMetadata metadata) throws IOException {
     if (storeBytes() < lackingBytes) {

@@ -47,8 +47,10 @@ import org.jspecify.annotations.Nullable;
  *                       when all files are on disk
  * </pre>
  *
- * A complete copy replaces log and store, even after a crash. Of an incomplete one, the next copy
- * keeps the files that it has too, also in a later process.
+ * An instance writes and verifies the files as they arrive, for a {@code SnapshotTransfer}. If the
+ * transfer is interrupted, the next one reuses the files that both copies have in common, also after
+ * a restart. When the shard is next opened, even after a crash, {@link #install} replaces its log
+ * and store by a complete copy.
  */
 public final class ReceivedSnapshot implements AutoCloseable {
 
@@ -69,16 +71,22 @@ public final class ReceivedSnapshot implements AutoCloseable {
   /** The files on disk that a later copy may reuse, by name. */
   private final Map<String, Content> contents = new TreeMap<>();
 
+  /** The length and checksum of a received file, and whether its blocks were verified. */
   private static final class Content {
     final CRC32C crc = new CRC32C();
     long bytes;
     boolean isVerified;
   }
 
+  /** The source's id of the current copy; null until its header has arrived. */
   private @Nullable String id;
   private @Nullable Copy position;
+
+  /** The name of the file that is being written through {@link #open}. */
   private @Nullable String openName;
   private @Nullable FileChannel open;
+
+  /** The lines that {@link #describe} adds to the file {@code complete}. */
   private String description = "";
 
   /** Takes over the files that an earlier copy left in the directory. Needs no free space. */
@@ -198,6 +206,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
         .toList();
   }
 
+  /** Reads a file that an earlier transfer has left, so that it can be offered for reuse. */
   private void adopt(String name, Path file) throws ClosedChannelException {
     Content content = new Content();
     try (FileChannel channel = DurableFiles.open(file, StandardOpenOption.READ)) {

@@ -16,14 +16,18 @@ import java.util.Map;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the files of a copy in chunks, one file after the other, from any position to the end. */
+/**
+ * Reads the files of a store's copy as checksummed chunks, which the {@code SnapshotSource} sends.
+ * It goes through the files in order, from any position, and skips the bytes that the receiver
+ * already has.
+ */
 final class SnapshotChunks implements AutoCloseable {
   static final int CHUNK_BYTES = 256 << 10;
 
   private final Path directory;
   private final List<String> files;
   private final Map<String, Long> reusedBytes;
-  private int next;
+  private int fileIndex;
   private long offset;
   private @Nullable FileChannel open;
 
@@ -40,7 +44,7 @@ final class SnapshotChunks implements AutoCloseable {
   }
 
   private void moveTo(int index) {
-    next = index;
+    fileIndex = index;
     offset = index < files.size() ? reusedBytes.getOrDefault(files.get(index), 0L) : 0;
   }
 
@@ -70,10 +74,10 @@ final class SnapshotChunks implements AutoCloseable {
 
   /** Returns null after the last chunk. Each file has a chunk, if need be an empty one. */
   @Nullable SnapshotChunk nextOrNull() throws IOException {
-    if (next == files.size()) {
+    if (fileIndex == files.size()) {
       return null;
     }
-    String name = files.get(next);
+    String name = files.get(fileIndex);
     FileChannel channel = open;
     if (channel == null) {
       channel = DurableFiles.open(directory.resolve(name), StandardOpenOption.READ);
@@ -85,7 +89,7 @@ final class SnapshotChunks implements AutoCloseable {
     offset += bytes.length;
     if (offset == channel.size()) {
       close();
-      moveTo(next + 1);
+      moveTo(fileIndex + 1);
     }
     return chunk;
   }

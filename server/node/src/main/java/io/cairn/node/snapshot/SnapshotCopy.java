@@ -21,23 +21,29 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A copy of a shard's store for one receiver. If the connection breaks, the receiver may fetch the
- * rest later. While the disk has room, the log keeps the records that follow the copy, and the copy
- * keeps the files that the store has compacted away.
+ * The sender's side of a snapshot: a checkpoint of a shard's store, which the {@link
+ * SnapshotSource} makes for one receiving node. If the connection breaks, the receiver may fetch
+ * the rest later.
+ *
+ * <p>The checkpoint consists of hard links, so it keeps table files on disk that the store has
+ * compacted away. It also pins the log, which keeps the records that the receiver needs after the
+ * copy. Both last only while the disk has room ({@link #mustGiveWay}).
  */
 final class SnapshotCopy implements AutoCloseable {
   private final String id;
   private final Shard shard;
   private final int receiver;
 
-  /** The store's applied offset before the remains of its splits were dropped for this copy. */
+  /** The store's applied offset before its {@link SplitLeftovers} were dropped for this copy. */
   private final long begunOffset;
 
   private final Path directory;
   private final LogPins.Pin pin;
   private final ReplicaLog log;
-  private final Shard.Copy made;
+  private final Shard.Copy position;
   private final List<String> files;
+
+  /** By file name, the leading bytes that the receiver already has, and that are not sent. */
   private Map<String, Long> reusedBytes = Map.of();
   private final long totalBytes;
   private final ReplicaHistory history;
@@ -49,7 +55,7 @@ final class SnapshotCopy implements AutoCloseable {
       long begunOffset,
       Path directory,
       LogPins.Pin pin,
-      Shard.Copy made)
+      Shard.Copy position)
       throws IOException {
     this.id = id;
     this.shard = shard;
@@ -57,7 +63,7 @@ final class SnapshotCopy implements AutoCloseable {
     this.receiver = receiver;
     this.directory = directory;
     this.pin = pin;
-    this.made = made;
+    this.position = position;
     log = shard.log();
     history = shard.history();
     long bytes = 0;
@@ -69,7 +75,7 @@ final class SnapshotCopy implements AutoCloseable {
       files = found.stream().map(file -> directory.relativize(file).toString()).toList();
     }
     totalBytes = bytes;
-    pin.onCopied(made.appliedOffset());
+    pin.onCopied(position.appliedOffset());
   }
 
   /** Returns the number of a file's hard links; 0 if that is unknown. */
@@ -117,7 +123,7 @@ final class SnapshotCopy implements AutoCloseable {
 
   /** True if the log has dropped records that follow the copy, or the disk needs its files. */
   boolean mustGiveWay() {
-    return log.startOffset() > made.appliedOffset()
+    return log.startOffset() > position.appliedOffset()
         || (isShortOfSpace() && files.stream().anyMatch(this::isCompactedAway));
   }
 
@@ -126,8 +132,8 @@ final class SnapshotCopy implements AutoCloseable {
     return file.endsWith(".sst") && links(directory.resolve(file)) == 1;
   }
 
-  boolean predatesSplit(SplitLeftovers remains) {
-    return remains.isSplitBetween(shard.number(), begunOffset, shard.status().appliedOffset());
+  boolean predatesSplit(SplitLeftovers leftovers) {
+    return leftovers.isSplitBetween(shard.number(), begunOffset, shard.status().appliedOffset());
   }
 
   SnapshotHeader header() {
@@ -137,9 +143,9 @@ final class SnapshotCopy implements AutoCloseable {
   SnapshotHeader header(Set<String> reused) {
     return headerWith(history)
         .setSnapshotId(id)
-        .setAppliedOffset(made.appliedOffset())
-        .setPreviousCrc(made.previousCrc())
-        .setPreviousEpoch(made.previousEpoch())
+        .setAppliedOffset(position.appliedOffset())
+        .setPreviousCrc(position.previousCrc())
+        .setPreviousEpoch(position.previousEpoch())
         .setTotalBytes(totalBytes)
         .addAllReusedFiles(reused)
         .build();

@@ -37,14 +37,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies shards from other nodes, one at a time. Asks the leader first, because it keeps the log
- * records that follow the copy, then the other in-sync replicas ({@link SourceChoice}). If this
- * node is forced to lead the shard meanwhile, it keeps its own data. A copy is used only when all
- * its blocks are verified.
+ * Fetches copies of shards' stores from other nodes: for a replica that cannot catch up from the
+ * leader's log ({@link #fetch(int)}), and for a damaged one ({@link #fetchForRepair}). A copy is
+ * used only when all its blocks are verified.
+ *
+ * <p>All work runs as steps on one thread, so one shard is copied at a time. The leader is asked
+ * first, because it keeps the log records that follow the copy, then the other in-sync replicas
+ * ({@link SourceChoice}). If an operator forces this node to lead the shard meanwhile, it keeps its
+ * own data.
  */
 public final class SnapshotFetcher implements AutoCloseable {
 
-  /** The node's replicas that have stopped to be copied, and their disk. */
+  /** What the fetcher needs of the node's replicas that are stopped while they await a copy. */
   public interface Replicas {
 
     /**
@@ -77,13 +81,13 @@ public final class SnapshotFetcher implements AutoCloseable {
   }
 
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotFetcher.class);
-  private static final long AGAIN_MILLIS = 500;
+  private static final long RETRY_MILLIS = 500;
 
-  /** The time in which a follower's store gets what its leader's has. */
+  /** The time that a follower is given to apply what its leader has applied. */
   private static final long APPLY_MILLIS = 2_000;
 
   private final DataDirectory directory;
-  private final DiskFullPolicy room;
+  private final DiskFullPolicy diskFullPolicy;
   private final SourceChannels channels;
   private final MetadataQuorum quorum;
   private final Replicas replicas;
@@ -92,7 +96,7 @@ public final class SnapshotFetcher implements AutoCloseable {
   private final Limits limits;
   private final Context.CancellableContext context = Context.ROOT.withCancellation();
   private final Map<Integer, SnapshotTransfer> unfinished = new ConcurrentSkipListMap<>();
-  private final NodeThread receiver;
+  private final NodeThread thread;
 
   /**
    * @param newChannel opens a channel to a node; returns null if its address is unknown
@@ -106,15 +110,15 @@ public final class SnapshotFetcher implements AutoCloseable {
       Hello hello,
       Limits limits) {
     this.directory = directory;
-    room = new DiskFullPolicy(directory.path());
+    diskFullPolicy = new DiskFullPolicy(directory.path());
     var _ = BlockingClientCall.class; // a gRPC before 1.70 fails now, not at the first copy
     this.quorum = quorum;
     this.replicas = replicas;
     this.failStop = failStop;
     this.hello = hello;
     this.limits = limits;
-    receiver = new NodeThread("cairn-snapshot-fetch", failStop);
-    channels = new SourceChannels(newChannel, receiver);
+    thread = new NodeThread("cairn-snapshot-fetch", failStop);
+    channels = new SourceChannels(newChannel, thread);
     for (int shard : directory.shardNumbers()) {
       if (ReceivedSnapshot.isPartial(directory.snapshot(shard))) {
         later(shard, 0, () -> deleteWhenNeedless(shard));
@@ -127,19 +131,19 @@ public final class SnapshotFetcher implements AutoCloseable {
     later(shard, 0, () -> attempt(shard));
   }
 
-  private SnapshotTransfer copyOf(int shard) throws IOException {
+  private SnapshotTransfer transferOf(int shard) throws IOException {
     SnapshotTransfer copy = unfinished.get(shard);
     if (copy == null) {
       copy = new SnapshotTransfer(directory, shard, hello, quorum, replicas, limits);
       unfinished.put(shard, copy);
-      later(shard, AGAIN_MILLIS, () -> deleteWhenNeedless(shard));
+      later(shard, RETRY_MILLIS, () -> deleteWhenNeedless(shard));
     }
     return copy;
   }
 
   /**
-   * Watches an unfinished copy, because the replica may get in sync with its own files, or move
-   * away.
+   * Polls an unfinished copy, and deletes it when it is no longer needed: the replica may get in
+   * sync with its own files, or move away.
    */
   private void deleteWhenNeedless(int shard) throws IOException {
     Path files = directory.snapshot(shard);
@@ -149,7 +153,7 @@ public final class SnapshotFetcher implements AutoCloseable {
     if (isRegistered() && (isInSync(shard) || !isWanted(shard))) {
       forget(shard);
     } else {
-      later(shard, AGAIN_MILLIS, () -> deleteWhenNeedless(shard));
+      later(shard, RETRY_MILLIS, () -> deleteWhenNeedless(shard));
     }
   }
 
@@ -179,7 +183,7 @@ public final class SnapshotFetcher implements AutoCloseable {
 
   /** Queues a step. A shard that has to wait lets the others go first. */
   private void later(int shard, long delayMillis, Step step) {
-    receiver.after(
+    thread.after(
         delayMillis,
         () -> {
           try {
@@ -199,7 +203,7 @@ public final class SnapshotFetcher implements AutoCloseable {
     boolean isInSync = isInSync(shard);
     boolean isWanted = isWanted(shard);
     if (!isCurrent && (isInSync || !isWanted)) {
-      later(shard, AGAIN_MILLIS, () -> attempt(shard));
+      later(shard, RETRY_MILLIS, () -> attempt(shard));
       return;
     }
     if (isInSync) { // only an operator can force this
@@ -212,12 +216,12 @@ public final class SnapshotFetcher implements AutoCloseable {
       finish(shard, false);
       return;
     }
-    SnapshotTransfer copy = copyOf(shard);
+    SnapshotTransfer copy = transferOf(shard);
     int source = copy.nextSource(sources(quorum.current().shards().get(shard)));
     if (source != NodeMetadata.NONE && fetch(copy, source, Least.ANY) == Outcome.WHOLE) {
       finish(shard, true);
     } else {
-      later(shard, AGAIN_MILLIS, () -> attempt(shard));
+      later(shard, RETRY_MILLIS, () -> attempt(shard));
     }
   }
 
@@ -231,13 +235,13 @@ public final class SnapshotFetcher implements AutoCloseable {
     try {
       replicas.reopen(shard, received);
     } catch (RuntimeException failed) {
-      if (!room.isOutOfSpace(shard, failed)) {
+      if (!diskFullPolicy.isOutOfSpace(shard, failed)) {
         throw failed;
       }
       if (warns) {
         LOG.warn("Shard {} is opened when its disk has free space: {}", shard, failed.getMessage());
       }
-      later(shard, AGAIN_MILLIS, () -> reopen(shard, received, false));
+      later(shard, RETRY_MILLIS, () -> reopen(shard, received, false));
     }
   }
 
@@ -253,7 +257,7 @@ public final class SnapshotFetcher implements AutoCloseable {
   private void beginRepair(ShardMetadata agreed, Consumer<RepairHost.Outcome> then)
       throws IOException, InterruptedException {
     int shard = agreed.shard();
-    SnapshotTransfer copy = copyOf(shard);
+    SnapshotTransfer copy = transferOf(shard);
     copy.close(); // the replica may have run since the source made its last checkpoint
     List<Integer> sources = sources(agreed);
     sources.removeIf(node -> node != agreed.leader() && node != copy.origin());
@@ -262,19 +266,19 @@ public final class SnapshotFetcher implements AutoCloseable {
       then.accept(repair(copy, source, new Least(agreed.epoch(), 0)));
       return;
     }
-    SnapshotHeader leaders =
+    SnapshotHeader leaderHeader =
         source == NodeMetadata.NONE ? null : headerOrNull(shard, agreed.leader());
-    if (leaders == null) {
+    if (leaderHeader == null) {
       then.accept(RepairHost.Outcome.FAILED);
       return;
     }
-    Least least = new Least(agreed.epoch(), leaders.getAppliedOffset());
+    Least least = new Least(agreed.epoch(), leaderHeader.getAppliedOffset());
     later(
         shard,
         APPLY_MILLIS,
         () -> {
           // A follower's damage is no reason to distrust the leader.
-          boolean isDone = repair(copyOf(shard), source, least) == RepairHost.Outcome.DONE;
+          boolean isDone = repair(transferOf(shard), source, least) == RepairHost.Outcome.DONE;
           then.accept(isDone ? RepairHost.Outcome.DONE : RepairHost.Outcome.FAILED);
         });
   }
@@ -350,13 +354,18 @@ public final class SnapshotFetcher implements AutoCloseable {
     }
   }
 
-  /** The metadata counts only once it knows this process: before, it may be an old version. */
+  /**
+   * True once the metadata names this process. Until then it may be an old version, and is not
+   * acted on.
+   */
   private boolean isRegistered() {
     NodeMetadata self = quorum.current().nodes().get(hello.getNodeId());
     return self != null && self.incarnation() == hello.getIncarnation();
   }
 
-  /** An ISR can still name this node with the disk that it had before. */
+  /**
+   * True if the ISR has this node with its present disk, and not with a disk that it had before.
+   */
   private boolean isInSync(int shard) {
     ClusterMetadata metadata = quorum.current();
     NodeMetadata self = metadata.nodes().get(hello.getNodeId());
@@ -400,7 +409,7 @@ public final class SnapshotFetcher implements AutoCloseable {
   @Override
   public void close() {
     context.cancel(null);
-    NodeThread.end(receiver, 5);
+    NodeThread.end(thread, 5);
     channels.close();
     for (SnapshotTransfer copy : unfinished.values()) {
       try {

@@ -46,14 +46,16 @@ import org.slf4j.LoggerFactory;
  * time with a limited rate, to leave disk and network to the clients' calls.
  *
  * <p>Keeps the log records that follow a copy until its receiver has had time to continue from
- * there. When the disk is short of space, a copy gives way instead. Its receiver then asks for a
- * new copy, and gets only the files that have changed. The same happens when the shard is split
+ * there. When the disk is short of space, the copy is abandoned instead. Its receiver then asks for
+ * a new copy, and gets only the files that have changed. The same happens when the shard is split
  * ({@link SplitLeftovers}).
  */
 public final class SnapshotSource implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotSource.class);
   private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
   private static final long SPACE_CHECK_MILLIS = 200;
+
+  /** How often a waiting receiver gets a sign of life while its copy is prepared. */
   private static final long HEADER_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long STALLED_SECONDS = 30;
   private static final long APPLIED_SECONDS = 10;
@@ -65,22 +67,22 @@ public final class SnapshotSource implements AutoCloseable {
   private static final long KEEP_SECONDS = 60;
 
   private final IntFunction<@Nullable Shard> shards;
-  private final IntFunction<ReplicaHistory> merged;
+  private final IntFunction<ReplicaHistory> mergedHistories;
   private final Path directory;
   private final long bytesPerSecond;
   private final NodeThread sender;
   private final NodeThread compactor;
 
   /** Copies whose call ended early, and when it did. Used only by the sender's thread. */
-  private final Map<SnapshotCopy, Long> kept = new HashMap<>();
+  private final Map<SnapshotCopy, Long> resumable = new HashMap<>();
 
-  private final SplitLeftovers remains;
+  private final SplitLeftovers leftovers;
   private final FileMatcher matcher = new FileMatcher();
   private long headerNanos;
   private long checkedNanos = System.nanoTime();
 
   /** Each node's newest call. A node makes one at a time, so it has given up its earlier calls. */
-  private final Map<Integer, ServerCallStreamObserver<SnapshotPart>> newest =
+  private final Map<Integer, ServerCallStreamObserver<SnapshotPart>> newestCalls =
       new ConcurrentHashMap<>();
 
   private volatile boolean closed;
@@ -100,20 +102,20 @@ public final class SnapshotSource implements AutoCloseable {
 
   /**
    * @param shards finds an open shard by its number
-   * @param merged returns the history of a shard that was merged
+   * @param mergedHistories returns the history of a shard that was merged
    */
   public SnapshotSource(
       IntFunction<@Nullable Shard> shards,
-      IntFunction<ReplicaHistory> merged,
+      IntFunction<ReplicaHistory> mergedHistories,
       Supplier<ClusterMetadata> metadata,
       Path directory,
       long bytesPerSecond,
       FailStop failStop) {
     this.shards = shards;
-    this.merged = merged;
+    this.mergedHistories = mergedHistories;
     this.directory = directory;
     this.bytesPerSecond = bytesPerSecond;
-    remains = new SplitLeftovers(metadata, directory.resolveSibling("").toFile()::getUsableSpace);
+    leftovers = new SplitLeftovers(metadata, directory.resolveSibling("").toFile()::getUsableSpace);
     sender = new NodeThread("cairn-snapshot-send", failStop);
     compactor = new NodeThread("cairn-snapshot-compact", failStop);
     delete(directory);
@@ -125,7 +127,7 @@ public final class SnapshotSource implements AutoCloseable {
       receiver.onError(
           Status.UNAVAILABLE.withDescription("the node is stopping").asRuntimeException());
     } else {
-      newest.put(request.getFrom().getNodeId(), receiver);
+      newestCalls.put(request.getFrom().getNodeId(), receiver);
       sender.execute(() -> sendNow(request, receiver));
     }
   }
@@ -136,7 +138,7 @@ public final class SnapshotSource implements AutoCloseable {
       return;
     }
     ReplicaHistory former =
-        request.getHeaderOnly() ? merged.apply(request.getShard()) : ReplicaHistory.NONE;
+        request.getHeaderOnly() ? mergedHistories.apply(request.getShard()) : ReplicaHistory.NONE;
     if (former.lastEpoch() > 0) {
       SnapshotHeader.Builder header =
           SnapshotCopy.headerWith(former)
@@ -156,7 +158,7 @@ public final class SnapshotSource implements AutoCloseable {
       return;
     }
     int node = request.getFrom().getNodeId();
-    SnapshotCopy copy = takeKeptOrNull(request.getShard(), node);
+    SnapshotCopy copy = takeResumableOrNull(request.getShard(), node);
     try {
       StoreException known = store.damageOrNull();
       if (known != null) {
@@ -172,7 +174,7 @@ public final class SnapshotSource implements AutoCloseable {
         }
         long begunOffset = store.appliedOffset();
         if (!request.getHeaderOnly()) {
-          dropRemains(shard.number(), store, receiver);
+          dropLeftovers(shard.number(), store, receiver);
         }
         copy = SnapshotCopy.make(shard, directory, node, begunOffset);
         reuse(copy, request, receiver);
@@ -211,8 +213,8 @@ public final class SnapshotSource implements AutoCloseable {
           copy.close();
         }
       } else if (copy != null) {
-        kept.put(copy, System.nanoTime());
-        watchKept(copy);
+        resumable.put(copy, System.nanoTime());
+        watchResumable(copy);
       }
       if (!receiver.isCancelled()) {
         receiver.onError(
@@ -224,14 +226,15 @@ public final class SnapshotSource implements AutoCloseable {
   }
 
   /**
-   * Can take minutes. The receiver gets empty parts meanwhile, or it would ask the next replica,
-   * which would begin the same compaction.
+   * Compacts away the keys that a split has given to another shard, which can take minutes. The
+   * receiver gets empty parts meanwhile, or it would ask the next replica, which would begin the
+   * same compaction.
    */
-  private void dropRemains(
+  private void dropLeftovers(
       int shard, KeyValueStore store, ServerCallStreamObserver<SnapshotPart> receiver)
       throws IOException {
     Future<?> dropped =
-        CompletableFuture.runAsync(() -> remains.maybeDrop(shard, store), compactor);
+        CompletableFuture.runAsync(() -> leftovers.maybeDrop(shard, store), compactor);
     while (!closed) {
       try {
         Uninterruptibles.getUninterruptibly(dropped, HEADER_NANOS, TimeUnit.NANOSECONDS);
@@ -284,32 +287,32 @@ public final class SnapshotSource implements AutoCloseable {
     }
   }
 
-  private @Nullable SnapshotCopy takeKeptOrNull(int shard, int node) {
-    for (SnapshotCopy copy : kept.keySet()) {
+  private @Nullable SnapshotCopy takeResumableOrNull(int shard, int node) {
+    for (SnapshotCopy copy : resumable.keySet()) {
       if (copy.isFor(shard, node)) {
-        kept.remove(copy);
+        resumable.remove(copy);
         return copy;
       }
     }
     return null;
   }
 
-  private void watchKept(SnapshotCopy copy) {
-    dropKept();
-    if (kept.containsKey(copy) && !closed) {
-      sender.after(SPACE_CHECK_MILLIS, () -> watchKept(copy));
+  private void watchResumable(SnapshotCopy copy) {
+    expireResumable();
+    if (resumable.containsKey(copy) && !closed) {
+      sender.after(SPACE_CHECK_MILLIS, () -> watchResumable(copy));
     }
   }
 
-  private void dropKept() {
+  private void expireResumable() {
     long now = System.nanoTime();
-    for (SnapshotCopy copy : List.copyOf(kept.keySet())) {
-      long ageNanos = now - kept.getOrDefault(copy, now);
+    for (SnapshotCopy copy : List.copyOf(resumable.keySet())) {
+      long ageNanos = now - resumable.getOrDefault(copy, now);
       if (ageNanos > TimeUnit.SECONDS.toNanos(KEEP_SECONDS)
           || copy.isShortOfSpace()
           || copy.mustGiveWay()
-          || copy.predatesSplit(remains)) {
-        kept.remove(copy);
+          || copy.predatesSplit(leftovers)) {
+        resumable.remove(copy);
         copy.close();
       }
     }
@@ -336,7 +339,7 @@ public final class SnapshotSource implements AutoCloseable {
       throws IOException {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(STALLED_SECONDS);
     for (checkSpace(copy); !receiver.isReady(); checkSpace(copy)) {
-      if (receiver.isCancelled() || closed || !newest.containsValue(receiver)) {
+      if (receiver.isCancelled() || closed || !newestCalls.containsValue(receiver)) {
         throw new IOException("the receiver is gone");
       }
       if (System.nanoTime() - deadline > 0) {
@@ -349,8 +352,8 @@ public final class SnapshotSource implements AutoCloseable {
   private void checkSpace(SnapshotCopy copy) throws IOException {
     if (System.nanoTime() - checkedNanos > TimeUnit.MILLISECONDS.toNanos(SPACE_CHECK_MILLIS)) {
       checkedNanos = System.nanoTime();
-      dropKept();
-      if (copy.predatesSplit(remains)) {
+      expireResumable();
+      if (copy.predatesSplit(leftovers)) {
         throw new IOException("the shard was split. The next copy has only its own keys");
       }
       if (copy.mustGiveWay()) {
@@ -373,7 +376,7 @@ public final class SnapshotSource implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
-    sender.execute(() -> kept.keySet().forEach(SnapshotCopy::close));
+    sender.execute(() -> resumable.keySet().forEach(SnapshotCopy::close));
     NodeThread.end(sender, 5);
     compactor.shutdown(); // closing its store cancels a compaction
   }

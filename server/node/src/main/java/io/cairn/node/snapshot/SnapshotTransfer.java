@@ -22,16 +22,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The copy of one shard to this node, over as many calls as it takes. Used by the thread of the
- * {@link SnapshotFetcher}.
+ * Receives the copy of one shard from another node, over as many gRPC calls as it takes. For each
+ * call it checks that the offered copy is recent enough and fits on the disk, and writes its parts
+ * to a {@link ReceivedSnapshot}. Used by the thread of the {@link SnapshotFetcher}.
  */
 final class SnapshotTransfer {
 
   /**
-   * The least that a copy must have. A repair needs all that the leader's log had when it began.
+   * The oldest log position that an acceptable copy may have. A repair needs all that the leader's
+   * log had when it began. Any other transfer accepts {@link #ANY}.
    *
    * @param epoch of the copy's last record
-   * @param appliedOffset 0 if the leader is asked, which sees to that itself
+   * @param appliedOffset 0 if the source is the leader, which applies its whole log before it makes
+   *     the copy
    */
   record Least(long epoch, long appliedOffset) {
     static final Least ANY = new Least(0, 0);
@@ -53,7 +56,7 @@ final class SnapshotTransfer {
   private final long waitMillis;
   private final ReceivedSnapshot snapshot;
   private final SourceChoice choice;
-  private final CopyDiskSpace room;
+  private final CopyDiskSpace diskSpace;
 
   SnapshotTransfer(
       DataDirectory directory,
@@ -72,7 +75,7 @@ final class SnapshotTransfer {
     snapshot = new ReceivedSnapshot(files, StoreVerifier::verifyOpens);
     choice = new SourceChoice(snapshot.source(), limits.bytesPerSecond());
     Path store = files.resolveSibling("store");
-    room = new CopyDiskSpace(shard, hello.getNodeId(), store, limits.reserveBytes(), replicas);
+    diskSpace = new CopyDiskSpace(shard, hello.getNodeId(), store, limits.reserveBytes(), replicas);
   }
 
   int shard() {
@@ -90,12 +93,12 @@ final class SnapshotTransfer {
 
   /** See {@link CopyDiskSpace#problemOrNull}. May be called from any thread. */
   @Nullable String problemOrNull() {
-    return room.problemOrNull();
+    return diskSpace.problemOrNull();
   }
 
   /** Returns which of these nodes to call now, or {@link NodeMetadata#NONE}. */
   int nextSource(List<Integer> sources) {
-    return room.isLacking() ? NodeMetadata.NONE : choice.next(sources, System.nanoTime());
+    return diskSpace.isLacking() ? NodeMetadata.NONE : choice.next(sources, System.nanoTime());
   }
 
   /**
@@ -132,7 +135,7 @@ final class SnapshotTransfer {
           source,
           failed.getMessage());
       choice.onInterrupted(source, snapshot.receivedBytes());
-      if (room.blocksOtherShards()) {
+      if (diskSpace.blocksOtherShards()) {
         SnapshotSource.delete(files);
       }
       return Outcome.INTERRUPTED;
@@ -188,7 +191,7 @@ final class SnapshotTransfer {
       throw new IOException("the copy is of an epoch that this node has yet to hear of");
     }
     long receivedBytes = snapshot.receivedBytes(); // they are either reused or deleted
-    room.make(header.getTotalBytes() - receivedBytes, history, quorum.current());
+    diskSpace.make(header.getTotalBytes() - receivedBytes, history, quorum.current());
     if (!choice.accepts(source, receivedBytes, System.nanoTime())) {
       throw new IOException(
           "this node waits for node " + choice.origin() + ", which has sent a part of it");

@@ -11,30 +11,33 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A thread with a queue. It takes all items that have gathered, and processes them together.
+ * A queue whose items are processed in batches, by one thread at a time. A subclass, such as {@code
+ * ReplicaDriver}, implements {@link #work}. Whichever thread holds the <i>turn</i> does the work,
+ * so the worker's state needs no lock. The queue has no limit of its own; each subclass explains
+ * what bounds it.
  *
  * <p>Waking a thread costs more than most of the work. So {@link #put} and {@link #wake} are two
  * calls, and a caller that puts several items wakes the thread only once. The calling thread may
- * also do the work itself ({@link #workOrWake}). Only one thread works at a time, so the worker's
- * state needs no lock. The queue has no limit of its own; each subclass explains what bounds it.
+ * also do the work itself ({@link #workOrWake}).
  *
- * <p>The first {@link #wake} starts the thread. It ends after ten seconds with nothing to do. A
- * worker with helpers wakes one of those instead, and needs a thread only to start and to end.
+ * <p>The first {@link #wake} starts the worker's own thread. It ends after ten seconds with nothing
+ * to do. A worker that was given <i>helpers</i>, a pool that many workers share, wakes one of those
+ * instead, and needs its own thread only to start and to end.
  *
  * <p>Any exception stops the node: a worker never continues after a failure. Nothing interrupts the
  * thread, because an interrupt would close the file channel during an fsync.
  */
 public abstract class Worker<T> {
-  private static final long TURN_NANOS = 100_000L;
-  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long TURN_POLL_NANOS = 100_000L;
+  private static final long DEFAULT_IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /** The most times that one call of {@link #workOrWake} processes the queue. */
-  private static final int TURNS = 3;
+  private static final int MAX_TURNS = 3;
 
   private final ConcurrentLinkedQueue<T> queue = new ConcurrentLinkedQueue<>();
   private final String name;
   private final FailStop failStop;
-  private final long patienceNanos;
+  private final long idleNanos;
   private final OnDemandThread thread;
   private final Runnable wakeUp;
   private final @Nullable Executor helpers;
@@ -52,23 +55,23 @@ public abstract class Worker<T> {
   private volatile boolean ended;
 
   protected Worker(String name, FailStop failStop) {
-    this(name, failStop, null, TIMEOUT_NANOS);
+    this(name, failStop, null, DEFAULT_IDLE_NANOS);
   }
 
   protected Worker(String name, FailStop failStop, Executor helpers) {
-    this(name, failStop, helpers, TIMEOUT_NANOS);
+    this(name, failStop, helpers, DEFAULT_IDLE_NANOS);
   }
 
   /**
    * @param helpers threads that many workers share, or null
-   * @param patienceNanos the idle time after which the thread ends
+   * @param idleNanos the idle time after which the thread ends
    */
   @SuppressWarnings("this-escape") // the callbacks run only later
-  protected Worker(String name, FailStop failStop, @Nullable Executor helpers, long patienceNanos) {
+  protected Worker(String name, FailStop failStop, @Nullable Executor helpers, long idleNanos) {
     this.helpers = helpers;
     this.name = name;
     this.failStop = failStop;
-    this.patienceNanos = patienceNanos;
+    this.idleNanos = idleNanos;
     thread = new OnDemandThread(name, this::loop);
     wakeUp = thread::wake;
     failStop.onFailureWake(wakeUp);
@@ -126,7 +129,7 @@ public abstract class Worker<T> {
    * processes the new items. The caller must hold no lock, and must have time for the work.
    */
   public final void workOrWake() {
-    for (int i = 0; i < TURNS && takesTurn(); i++) {
+    for (int i = 0; i < MAX_TURNS && takesTurn(); i++) {
       try {
         workOnce();
       } catch (Throwable failure) {
@@ -160,6 +163,7 @@ public abstract class Worker<T> {
     return true;
   }
 
+  /** Passes the items that were queued after the end to {@link #end}. */
   private synchronized void endAgain() {
     List<T> late = new ArrayList<>();
     drainTo(late);
@@ -204,7 +208,7 @@ public abstract class Worker<T> {
         }
       }
       while (!turn.compareAndSet(false, true)) {
-        LockSupport.parkNanos(this, TURN_NANOS);
+        LockSupport.parkNanos(this, TURN_POLL_NANOS);
       }
       if (broken) {
         return;
@@ -233,9 +237,9 @@ public abstract class Worker<T> {
     long since = System.nanoTime();
     sleeping = true;
     if (!isNeeded()) {
-      LockSupport.parkNanos(this, patienceNanos);
+      LockSupport.parkNanos(this, idleNanos);
     }
-    boolean rests = System.nanoTime() - since >= patienceNanos && !isNeeded();
+    boolean rests = System.nanoTime() - since >= idleNanos && !isNeeded();
     sleeping = false;
     if (rests) {
       thread.rest(this::isNeeded);

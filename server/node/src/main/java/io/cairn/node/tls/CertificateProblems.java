@@ -16,8 +16,11 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the reasons why callers would refuse the node's certificate. Each reason continues a
- * sentence that names the file. A renewal is rejected if it would add one. At startup there are no
+ * Finds the reasons why callers would refuse the node's certificate, such as its expiry or a
+ * missing host name. Each reason is a clause that follows the file's name in a message: "lacks the
+ * node's host ...".
+ *
+ * <p>{@code TlsFiles} rejects renewed files if they would add a reason. At startup there are no
  * older files to fall back on, so the reasons are only reported.
  */
 final class CertificateProblems {
@@ -112,7 +115,10 @@ final class CertificateProblems {
     return hosts.isEmpty() ? droppedHostOrNull(former, next) : null;
   }
 
-  /** The node does not know whom its clients trust, only that the former chain satisfied them. */
+  /**
+   * True if the renewed chain seems to lack an intermediate certificate. This is a guess: the node
+   * does not know whom its clients trust, only that the former chain satisfied them.
+   */
   private static boolean lacksIssuer(Certificates former, Certificates next) {
     X509Certificate top = next.top();
     if (isRoot(top) || top.getIssuerX500Principal().equals(former.top().getIssuerX500Principal())) {
@@ -186,6 +192,9 @@ final class CertificateProblems {
     }
   }
 
+  /**
+   * True if a trial handshake with these files succeeds, and verifies the host unless it is null.
+   */
   private static boolean serves(Certificates files, @Nullable String host) {
     return TrialHandshake.succeeds(files.clientPort, files.chain.get(0), host);
   }

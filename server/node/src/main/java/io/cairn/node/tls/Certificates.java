@@ -27,8 +27,9 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The contents of the TLS files as they were loaded together, checked against each other.
- * Immutable.
+ * One version of the node's TLS files, parsed and checked against each other, and the TLS contexts
+ * of the client and peer ports that are built from them. Immutable: {@code TlsFiles} makes a new
+ * instance for each renewal.
  */
 final class Certificates {
   private static final Comparator<X509Certificate> BY_END =
@@ -43,7 +44,11 @@ final class Certificates {
 
   final List<X509Certificate> chain;
   final PrivateKey key;
+
+  /** The CAs of {@code tls.client-ca}; null if that is not set. */
   final @Nullable CertificateAuthorities clients;
+
+  /** The CAs of {@code tls.peer-ca}; null if that is not set. */
   final @Nullable CertificateAuthorities peers;
   final NodeCertificatePolicy rule;
   final SslContext clientPort;
@@ -170,9 +175,10 @@ final class Certificates {
   }
 
   /**
-   * The client port trusts {@code tls.peer-ca} for the sake of nodes, so its other certificates
-   * count as none. One that may yet become a node's is refused too, because a connection is judged
-   * only once, and this node may not have learned of all nodes.
+   * Returns why the client port refuses a caller's certificate, or null. That port trusts {@code
+   * tls.peer-ca} only for the sake of nodes, so any other certificate from those CAs counts as no
+   * certificate. One that may later turn out to be a node's is refused even where certificates are
+   * optional, because a connection is judged only once, and this node may not know all nodes yet.
    */
   private @Nullable String objectionOrNull(List<X509Certificate> caller, ClientAuth asked) {
     String why = isOfClient(caller) ? null : rule.objectionOrNull(caller, this);
@@ -190,7 +196,10 @@ final class Certificates {
         .toList();
   }
 
-  /** A CA that has a successor in its file is not needed. */
+  /**
+   * Returns the node's chain, and the CAs that expire last: one of the peer CAs that have signed
+   * the chain, and one of the client CAs. A CA that has a successor in its file is not needed.
+   */
   private List<X509Certificate> needed() {
     List<X509Certificate> needed = new ArrayList<>(chain);
     if (peers != null) {

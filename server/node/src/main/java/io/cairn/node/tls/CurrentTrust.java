@@ -13,12 +13,16 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the signatures of a handshake's certificate, and then whether that certificate may use the
- * port.
+ * The trust manager of the node's TLS handshakes. It verifies the other side's certificate chain
+ * against the trusted CAs, and then asks whether there is an <i>objection</i>: a reason why that
+ * certificate may not use the port. The CAs are looked up for each handshake, so they can change
+ * without a restart.
  */
 final class CurrentTrust extends X509ExtendedTrustManager {
   private final Supplier<CertificateAuthorities> authorities;
   private final Function<List<X509Certificate>, @Nullable String> objection;
+
+  /** The CAs that a server names to the caller when it requests a certificate. */
   private final List<X509Certificate> announced;
   private final Consumer<CertificateException> onRefusedCaller;
 
@@ -34,8 +38,8 @@ final class CurrentTrust extends X509ExtendedTrustManager {
   }
 
   /**
-   * Admits only nodes, by the newest files and the {@link NodeCertificatePolicy}. Announces no CA:
-   * a server asks once, and would announce the list after it has changed.
+   * Admits only nodes, by the newest files and the {@link NodeCertificatePolicy}. Announces no CA,
+   * because a server reads that list only once, and would keep announcing it after a renewal.
    */
   static CurrentTrust inNodes(
       Supplier<Certificates> current, Consumer<CertificateException> onRefusedCaller) {

@@ -16,13 +16,18 @@ import javax.naming.ldap.Rdn;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides for all three ports whether a certificate belongs to a node. A signature of {@code
- * tls.peer-ca} is not enough, because that CA may sign for clients too. Thread-safe.
+ * Decides whether a certificate belongs to a node of the cluster, for the client, peer and metadata
+ * ports. A signature of {@code tls.peer-ca} is not enough, because that CA may sign for clients too.
+ * So the names in the certificate are checked as well: see {@link #objectionOrNull}. Thread-safe.
  */
 public final class NodeCertificatePolicy {
+  /** The names of {@code tls.peer-names}; empty if that is not set. */
   private final List<String> allowedNames;
 
-  /** Null if the names are listed, or if the node lets everybody in anyway. */
+  /**
+   * Stands in for {@link #allowedNames}. Null if those are set, or if the node does not
+   * authenticate clients and so admits everybody anyway.
+   */
   private final @Nullable NodeHosts hosts;
 
   private volatile Predicate<String> isUser = name -> false;

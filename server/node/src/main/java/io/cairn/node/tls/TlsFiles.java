@@ -35,13 +35,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The TLS files of a node, for all of its ports and calls. New connections use the newest usable
- * files; open ones continue, unless the client port no longer trusts their certificate.
+ * Loads the node's certificate, key and trusted CAs, and provides the TLS credentials of all its
+ * ports and outgoing calls. It also reports certificates that are flawed or expire soon.
  * Thread-safe.
+ *
+ * <p>{@link #maybeReload} picks up changed files without a restart, and keeps the old ones if the
+ * new ones are unusable. New connections use the newest usable files. Open ones continue, unless
+ * the client port no longer trusts their certificate.
  */
 public final class TlsFiles {
   private static final Logger LOG = LoggerFactory.getLogger(TlsFiles.class);
-  private static final Duration WARNING = Duration.ofDays(14);
+  private static final Duration EXPIRY_WARNING = Duration.ofDays(14);
 
   private final WatchedFiles<Certificates> files;
   private final CertificateProblems certificateProblems;
@@ -228,7 +232,7 @@ public final class TlsFiles {
     for (X509Certificate needed : files.value().needed) {
       Instant end = Certificates.end(needed);
       Duration third = Duration.between(needed.getNotBefore().toInstant(), end).dividedBy(3);
-      if (now.plus(WARNING).isAfter(end) && now.plus(third).isAfter(end)) {
+      if (now.plus(EXPIRY_WARNING).isAfter(end) && now.plus(third).isAfter(end)) {
         return "The certificate %s %s at %s: replace its file, which needs no restart."
             .formatted(Certificates.name(needed), now.isAfter(end) ? "ended" : "ends", end);
       }

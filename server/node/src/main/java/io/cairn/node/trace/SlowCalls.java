@@ -26,11 +26,15 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Explains slow calls, in the log and in the metrics. Never logs a value. Thread-safe. */
+/**
+ * Reports where the time of slow calls went. When such a call ends, its {@link Trace} divides the
+ * time among stages, such as the fsync or a follower. This class adds those parts to the metrics,
+ * and logs a line if the call exceeds the configured threshold. Never logs a value. Thread-safe.
+ */
 public final class SlowCalls {
   private static final Logger LOG = LoggerFactory.getLogger("io.cairn.slow");
 
-  /** The metrics also count calls that are too fast for the log, from this time on. */
+  /** The metrics count every call that takes this long, even if it is too fast for the log. */
   private static final long COUNTED_NANOS = MILLISECONDS.toNanos(100);
 
   private final long loggedNanos;
@@ -40,7 +44,10 @@ public final class SlowCalls {
   private final JvmPauses pauses = new JvmPauses();
   private final Map<Cause, Counter> seconds = new ConcurrentHashMap<>();
 
-  /** One for each longest stage, so that clients who wait for a lock do not hide a slow disk. */
+  /**
+   * Limits the log lines separately by a call's longest stage, so that clients who wait for a lock
+   * do not hide a slow disk.
+   */
   private final Map<Stage, LogThrottle> throttles = new ConcurrentHashMap<>();
 
   /**

@@ -27,8 +27,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delivers clients' requests to the gRPC services over TCP, and provides the threads that answer
- * them. Requests are served on the event loop that read them, so the node owns the loops.
+ * The gRPC server of the client port, and its Netty event loops. Requests are served on the event
+ * loop that read them, so the node creates the loops itself, and gives each a reply lane ({@link
+ * Lanes}).
  */
 public final class NettyTransport {
   private static final long CUT_OFF_SECONDS = 5;

@@ -26,14 +26,17 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The connections of plain stubs: those that have carried a key-value call or a watch without the
+ * Tracks the connections of plain gRPC stubs, so that a node that is cut off from its cluster can
+ * send them GOAWAY. Unlike Cairn's clients, such stubs do not poll the node's health, and would
+ * keep calling it. Thread-safe.
+ *
+ * <p>A connection is <i>plain</i> once it has carried a key-value call or a watch without the
  * {@linkplain Forwarding#HEADER header} that other nodes and Cairn's clients send. gRPC gives a
  * service no access to its connection, so the two are matched by the caller's address.
  *
- * <p>A connection is spared once it has carried a read that any replica answers. Such reads still
- * work here, and if the whole cluster has lost its quorum, some balancers offer no new connection.
- *
- * <p>Thread-safe.
+ * <p>A connection is <i>spared</i> from GOAWAY once it has carried a read that any replica answers.
+ * Such reads still work here, and if the whole cluster has lost its quorum, some balancers offer no
+ * new connection.
  */
 final class PlainConnections implements ServerInterceptor {
 

@@ -30,7 +30,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Monitors the node's disk. All shards share it, so each of its problems is reported once. */
+/**
+ * Detects that the node's disk is slow, hung, full or out of inodes, and describes that for the log
+ * and the status. All shards share the disk, so each of its problems is reported once.
+ *
+ * <p>{@code PeriodicTasks} calls the checks, and any thread may ask for the results. {@link #judge}
+ * passes the longest current wait for the disk to {@link DiskHealth}, which decides whether the
+ * disk is <i>sick</i>: slow for seconds, or repeatedly.
+ */
 public final class DiskMonitor {
   private static final Logger LOG = LoggerFactory.getLogger(DiskMonitor.class);
 
@@ -41,10 +48,15 @@ public final class DiskMonitor {
   /** Short enough to notice a hang before a leader blames its followers for it. */
   static final long PROBE_MILLIS = 500;
 
-  /** A busy node's fsyncs and reads may also wait this long for threads, or for each other. */
+  /**
+   * Subtracted from the waits of real fsyncs and reads: on a busy node they may queue this long for
+   * threads, or behind each other.
+   */
   private static final long QUEUE_MILLIS = 750;
 
   private static final long HANG_MILLIS = 2_000;
+
+  /** How long a stop may be overdue on a disk that is sick, but does not hang. */
   private static final long CRAWLING_STOP_MILLIS = 20_000;
   private static final StoreStatistics ZEROS = new StoreStatistics(0, 0, 0, 0);
 
@@ -86,7 +98,12 @@ public final class DiskMonitor {
     waits.add(waitMillis);
   }
 
-  /** Judges the disk after this many ticks. Returns the ticks until the next time. */
+  /**
+   * Updates the disk's health, and logs a change. Returns the ticks until the next call.
+   *
+   * @param probedMillis the latest wait of the {@link DiskProbe}
+   * @param ticks that have passed since the last call
+   */
   int judge(long probedMillis, int ticks) {
     long longest = 0;
     for (Shard shard : shards) {
@@ -192,7 +209,10 @@ public final class DiskMonitor {
     }
   }
 
-  /** May wait for the disk. Without free space no file can be made either, which proves nothing. */
+  /**
+   * Checks whether the disk refuses new files although it has free space. A full disk refuses them
+   * too, which proves nothing. May wait for the disk.
+   */
   void checkInodes() {
     boolean isSuspected =
         held().anyMatch(shard -> shard.isDiskStalled() || shard.storeProblemOrNull() != null);

@@ -36,8 +36,10 @@ final class DiskProbe {
   private final ByteBuffer block =
       ByteBuffer.allocateDirect(2 * BLOCK_BYTES).alignedSlice(BLOCK_BYTES).slice(0, BLOCK_BYTES);
   private @Nullable FileChannel channel;
+
+  /** The folder whose last fsync was slow. It is probed again until it is quick. */
   private @Nullable Path slowFolder;
-  private int turn;
+  private int nextFolder;
 
   /** When the step under way began; 0 if there is none. */
   private volatile long beganNanos;
@@ -61,7 +63,7 @@ final class DiskProbe {
   /** Probes once. Waits for the disk. */
   void run() {
     List<Path> all = folders.get();
-    Path folder = slowFolder == null ? all.get(Math.floorMod(turn++, all.size())) : slowFolder;
+    Path folder = slowFolder == null ? all.get(Math.floorMod(nextFolder++, all.size())) : slowFolder;
     long ofFile = Math.max(timed(this::write), timed(() -> open().read(block.clear(), 0)));
     long ofFolder = timed(() -> DurableFiles.fsyncDirectory(folder));
     slowFolder = ofFolder >= DiskHealth.SLOW_MILLIS ? folder : null;
@@ -86,7 +88,10 @@ final class DiskProbe {
     open().force(false);
   }
 
-  /** The file has no name once it is open. Its reads bypass the cache where that is possible. */
+  /**
+   * Returns the probe file, which has no name once it is open. Its reads bypass the page cache
+   * where that is possible.
+   */
   private FileChannel open() throws IOException {
     if (channel == null && DurableFiles.hasWindowsRules()) {
       channel = open(READ); // if Java refuses direct access, the file stays open under its name

@@ -29,8 +29,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The tasks that a node runs periodically for its shards and its disk, and their latest results.
- * Any thread may read the results.
+ * Runs the node's periodic tasks for its shards and its disk, such as ticks, flushes and the scrub,
+ * and keeps their latest results. {@link #table} lists the tasks with their threads and periods.
+ * Most run less often while the node is idle, which is called <i>at rest</i>. Any thread may read
+ * the results.
  */
 public final class PeriodicTasks {
   /**
@@ -74,7 +76,7 @@ public final class PeriodicTasks {
   private final Map<On, NodeThread> threads = new ConcurrentHashMap<>();
   private final List<Task> periodicTasks;
 
-  /** Asked by the thread that reclaims, until it has been false. */
+  /** True while the node starts, which delays compactions; see {@link #reclaim}. */
   private volatile BooleanSupplier isStarting = () -> false;
 
   public PeriodicTasks(
@@ -119,7 +121,10 @@ public final class PeriodicTasks {
     stayAwakeIf(!usage().copied().isEmpty());
   }
 
-  /** Not in a store's turn with the {@link Reclaimer}, which can be hours away. */
+  /**
+   * Adapts the options of all stores. This is a task of its own, because a store's turn with the
+   * {@link Reclaimer} can be hours away.
+   */
   private void adaptStores() {
     for (KeyValueStore store : stores()) {
       try {

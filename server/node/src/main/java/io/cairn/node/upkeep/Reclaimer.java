@@ -18,15 +18,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Frees the disk space of deleted and overwritten data. The stores take turns. In its turn, a store
- * is compacted if much of it is deleted or the disk is short of space, and then {@linkplain
- * KeyValueStore#collectGarbage searched for other garbage}. It is also compacted here if the disk
- * has no room for its own compactions. Used by one thread.
+ * Frees the disk space of deleted and overwritten data in the node's stores. {@code PeriodicTasks}
+ * calls it regularly, on one thread.
+ *
+ * <p>The stores take turns, and each pauses after its turn. In its turn, a store is compacted if
+ * much of it is deleted, if the disk is short of space, or if the disk has no room for RocksDB's
+ * own compactions. Then it is {@linkplain KeyValueStore#collectGarbage searched for other garbage}.
  */
 final class Reclaimer {
   private static final Logger LOG = LoggerFactory.getLogger(Reclaimer.class);
 
-  /** A compaction rewrites files, so it waits for this much deleted data and this part of all. */
+  /**
+   * A compaction rewrites files, so it waits until this many bytes are deleted, and one part in
+   * {@link #MIN_PART} of the store.
+   */
   private static final long MIN_BYTES = 1 << 20;
 
   private static final int MIN_PART = 8;
@@ -46,7 +51,10 @@ final class Reclaimer {
   /** The pause after a failure. Even in a hurry it outlasts RocksDB's recovery from a full disk. */
   private static final long FAILURE_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(60);
 
-  /** Lets {@link SlowCursors} end the readers for which a compaction would keep what is deleted. */
+  /**
+   * Gives {@link SlowCursors} time to end the cursors whose snapshots would keep the deleted data
+   * through a compaction.
+   */
   private static final long READERS_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   /** Searches that find little take at most the thread's time divided by this number. */
@@ -64,6 +72,7 @@ final class Reclaimer {
   /** In the order of the stores' last turns. */
   private final Map<KeyValueStore, Pause> pauses = new LinkedHashMap<>();
 
+  /** The stores whose compaction was postponed once by {@link #READERS_PAUSE_NANOS}. */
   private final Set<KeyValueStore> waitedForReaders = new HashSet<>();
   private final LongSupplier nanos;
   private final DutyCycle searches;
@@ -74,8 +83,10 @@ final class Reclaimer {
   }
 
   /**
-   * Gives turns until a store has had work to do, because the free space may have changed then.
-   * Returns true if one had.
+   * Gives turns to the stores that are due, and stops after the first that had work to do, because
+   * the free space may have changed. Returns true if one had work.
+   *
+   * @param isShort true if the disk is short of space
    */
   boolean takeTurns(List<KeyValueStore> stores, long freeBytes, boolean isShort) {
     long now = nanos.getAsLong();
@@ -145,8 +156,9 @@ final class Reclaimer {
   }
 
   /**
-   * Removing garbage gets the time that it needs, so that it keeps up with the writers. Returns
-   * true if some is left.
+   * Collects a store's garbage in steps. Steps that find little are rationed, but those that remove
+   * much are not, so that they keep up with the writers. Returns true if the turn ended with
+   * garbage left.
    */
   private boolean search(KeyValueStore store, long roomBytes) {
     long end = nanos.getAsLong() + PAUSE_NANOS;

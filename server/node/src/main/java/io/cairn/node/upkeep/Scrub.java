@@ -28,12 +28,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads each shard's files once in {@code storage.scrub-every}, one shard at a time and slowly. So
- * damage in data that nobody reads is found while other replicas are still sound. The progress is
- * kept in the shard's folder, and a restart continues from there.
+ * Verifies the checksums of each shard's store and log once in {@code storage.scrub-every}, one
+ * shard at a time and at a limited rate. So damage in data that nobody reads is found while other
+ * replicas are still sound. The progress is kept in the shard's folder, and a restart continues
+ * from there. Runs on its own thread of {@code PeriodicTasks}.
  */
 final class Scrub {
   private static final Logger LOG = LoggerFactory.getLogger(Scrub.class);
+
+  /** How often {@link #scrubDue} is called. */
   static final long LOOK_MILLIS = 1_000;
   private static final long SAVE_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long RETRY_MILLIS = 600_000;
@@ -50,12 +53,12 @@ final class Scrub {
   private final ByteRateLimiter pace;
   private volatile boolean closed;
 
-  /** By the open store, so that a replica that is replaced is looked at anew. */
-  private final Map<KeyValueStore, Progress> known = new WeakHashMap<>();
+  /** Keyed by the open store, so that a replaced replica's progress is read from disk again. */
+  private final Map<KeyValueStore, Progress> progressByStore = new WeakHashMap<>();
 
   /**
-   * The pauses of the damaged replicas that keep serving. They are read again, because a read error
-   * may pass.
+   * For each damaged replica that keeps serving, the pause before its next scrub, which doubles
+   * each time. Such replicas are read again early, because a read error may be transient.
    */
   private final Map<KeyValueStore, Long> recheckMillis = new WeakHashMap<>();
 
@@ -66,25 +69,28 @@ final class Scrub {
     pace = new ByteRateLimiter(config.scrubBytesPerSecond(), () -> closed);
   }
 
-  /** Takes the longest overdue first, so that a node that often restarts gets to all of them. */
+  /**
+   * Scrubs the shards that are due, the longest overdue first, so that a node that often restarts
+   * gets to all of them.
+   */
   void scrubDue() {
     record Due(Shard shard, KeyValueStore store, Progress progress) {}
     List<Due> due = new ArrayList<>();
     for (Shard shard : shards.held()) {
       KeyValueStore store = shard.storeOrNull();
       if (store != null) {
-        Progress progress = known.computeIfAbsent(store, _ -> read(shard.number()));
+        Progress progress = progressByStore.computeIfAbsent(store, _ -> read(shard.number()));
         // A time far ahead was noted by a wrong clock.
         long ageMillis = Math.abs(System.currentTimeMillis() - progress.doneMillis);
-        boolean isKept =
+        boolean servesDamaged =
             shards.damage().ofOrNull(shard.number()) != null && !shards.damage().othersServe();
         long pauseMillis = recheckMillis.getOrDefault(store, LOOK_MILLIS);
-        if (!isKept) {
+        if (!servesDamaged) {
           recheckMillis.remove(store);
         }
         if (ageMillis >= periodMillis) {
           due.add(new Due(shard, store, progress));
-        } else if (isKept && ageMillis >= pauseMillis) {
+        } else if (servesDamaged && ageMillis >= pauseMillis) {
           recheckMillis.put(store, 2 * pauseMillis);
           due.add(new Due(shard, store, new Progress(progress.doneMillis, Place.START)));
         }
@@ -93,7 +99,7 @@ final class Scrub {
     due.sort(Comparator.comparingLong(each -> each.progress.doneMillis));
     for (Due each : due) {
       if (!closed) {
-        known.put(each.store, scrub(each.shard, each.progress));
+        progressByStore.put(each.store, scrub(each.shard, each.progress));
       }
     }
   }

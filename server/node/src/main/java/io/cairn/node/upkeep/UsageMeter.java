@@ -27,8 +27,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Measures the free space of the disk, how busy the processors and the readers are, and the sizes
- * and the load of the shards.
+ * Measures the node's {@link NodeUsage}: the free space of the disk, how busy the processors and
+ * the reader threads are, and the size and load of each shard. The cluster splits, merges and moves
+ * shards by these figures. {@code PeriodicTasks} measures on one thread, and any thread may read
+ * the result.
  */
 final class UsageMeter {
   private static final Logger LOG = LoggerFactory.getLogger(UsageMeter.class);
@@ -65,7 +67,7 @@ final class UsageMeter {
   // Only for the thread that measures
 
   private Map<Integer, Load> loads = Map.of();
-  private Map<Integer, Reading> looks = Map.of();
+  private Map<Integer, EmptyCheck> emptyChecks = Map.of();
 
   /** The time for which reads occupy the reader threads, in nanoseconds. */
   private Rate readers = Rate.NONE;
@@ -76,11 +78,14 @@ final class UsageMeter {
   /** The share of the time that all processes of the machine or container use, smoothed. */
   private double machineShare;
 
-  /** The measurements in that mean, so that a node that has just started does not seem idle. */
+  /**
+   * The number of samples in that mean, so that a node that has just started does not seem idle.
+   */
   private int machineSamples;
 
   /**
-   * The same for this process alone. It heeds a container's limit of less than whole processors.
+   * The smoothed CPU share of this process alone. It respects a container's limit of a fraction of
+   * a processor.
    */
   private double quotaShare;
 
@@ -131,8 +136,8 @@ final class UsageMeter {
    * @param appliedOffset the store's applied offset at that time
    * @param isEmpty true if it had no key
    */
-  private record Reading(long appliedOffset, boolean isEmpty) {
-    static final Reading NONE = new Reading(-1, false);
+  private record EmptyCheck(long appliedOffset, boolean isEmpty) {
+    static final EmptyCheck NONE = new EmptyCheck(-1, false);
   }
 
   /** Measures the disk at once, because the first heartbeat reports its size. */
@@ -179,7 +184,7 @@ final class UsageMeter {
     boolean waitsForDisk = readers.perSecond() / 1e9 > BUSY * readThreads;
     boolean isSaturated = ownShare > BUSY || waitsForDisk;
     Map<Integer, ShardUsage> shards = new HashMap<>();
-    Map<Integer, Reading> newerLooks = new HashMap<>();
+    Map<Integer, EmptyCheck> newerChecks = new HashMap<>();
     Set<Integer> copied = new HashSet<>();
     Map<Integer, ScanRange> ranges = ranges(metadata);
     for (Shard shard : held) {
@@ -187,8 +192,8 @@ final class UsageMeter {
         copied.add(shard.number());
       }
       Load load = loads.getOrDefault(shard.number(), Load.NONE);
-      Reading reading = look(shard, load);
-      newerLooks.put(shard.number(), reading);
+      EmptyCheck emptyCheck = checkEmpty(shard, load);
+      newerChecks.put(shard.number(), emptyCheck);
       long operations = Math.round(load.operations.perSecond());
       long readMillis = Math.round(load.read.perSecond() / 1e6);
       boolean isHeavy = ShardUsage.weight(operations, readMillis) >= MIN_LOAD;
@@ -199,10 +204,10 @@ final class UsageMeter {
               operations,
               middleOrNull(shard, isHeavy && (isSaturated || load.isAtLimit())),
               shard.status().highWatermark(),
-              reading.isEmpty,
+              emptyCheck.isEmpty,
               readMillis));
     }
-    looks = newerLooks;
+    emptyChecks = newerChecks;
     double writes = loads.values().stream().mapToDouble(load -> load.writes.perSecond()).sum();
     boolean isBusy = waitsForDisk || !canRelieve(Math.max(ownShare, machineShare), writes);
     measure(isBusy, isSaturated, shards, copied);
@@ -227,7 +232,10 @@ final class UsageMeter {
     return newer;
   }
 
-  /** Reads only move to the new leader, so for them any machine will do that is not busy itself. */
+  /**
+   * True if this machine has the CPU time to take load from another. Reads only move to the new
+   * leader, so with few writes it need only not be busy. With many it needs {@link #SPARE}.
+   */
   static boolean canRelieve(double usedShare, double writesPerSecond) {
     return usedShare <= (writesPerSecond < MIN_LOAD ? BUSY : 1 - SPARE);
   }
@@ -262,14 +270,14 @@ final class UsageMeter {
    * Checks whether the shard's store is empty, if this node leads the shard and it is idle. Reuses
    * the last result until the store changes.
    */
-  private Reading look(Shard shard, Load load) {
+  private EmptyCheck checkEmpty(Shard shard, Load load) {
     ReplicaStatus status = shard.status();
     if (status.role() != ReplicaStatus.Role.LEADER || load.operations.perSecond() >= 1) {
-      return Reading.NONE;
+      return EmptyCheck.NONE;
     }
-    Reading before = looks.getOrDefault(shard.number(), Reading.NONE);
+    EmptyCheck before = emptyChecks.getOrDefault(shard.number(), EmptyCheck.NONE);
     long applied = status.appliedOffset();
-    return before.appliedOffset == applied ? before : new Reading(applied, shard.isEmpty());
+    return before.appliedOffset == applied ? before : new EmptyCheck(applied, shard.isEmpty());
   }
 
   /** Looks for the key that halves the shard's requests, but only if a split may be of use. */
