@@ -76,7 +76,7 @@ final class RatisMember implements AutoCloseable {
 
   /** Runs tasks that wait for the network or the disk. One thread per task; usually none runs. */
   private final ExecutorService blockingTasks =
-      Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("cairn-metadata-aside").factory());
+      Executors.newCachedThreadPool(RatisSupervisor.daemon("cairn-metadata-aside"));
 
   /** The last entry of the newest candidate that has asked for a vote since the last tick. */
   private final AtomicReference<@Nullable TermIndex> candidate = new AtomicReference<>();

@@ -251,5 +251,6 @@ public abstract class CallState {
     nodes.close();
     cluster.close();
     waiting.retryAll(); // they fail now: the timer would not wake them
+    callbacks.close();
   }
 }

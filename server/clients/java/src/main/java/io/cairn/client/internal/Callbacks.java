@@ -1,26 +1,44 @@
 package io.cairn.client.internal;
 
+import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the user's code. Listeners get virtual threads of their own, and may block. The callbacks of
- * a call's future run on the thread that brings the answer, because a hand-over would cut the
+ * Runs the user's code. Listeners get threads of their own, and may block. The callbacks of a
+ * call's future run on the thread that brings the answer, because a hand-over would cut the
  * throughput to a fifth. The client needs that thread, so it never waits there. Thread-safe.
+ *
+ * <p>The listeners' threads are not virtual. A program whose own virtual threads kept all carriers
+ * busy would otherwise not hear that it has lost a lock.
  */
-public final class Callbacks implements Executor {
-  private final ThreadFactory threads = Thread.ofVirtual().name("cairn-client-listener").factory();
+public final class Callbacks implements Executor, AutoCloseable {
+  private final ThreadFactory threads =
+      new ThreadFactoryBuilder().setNameFormat("cairn-client-listener").setDaemon(true).build();
+
+  private final ThreadPoolExecutor pool =
+      new ThreadPoolExecutor(
+          0,
+          Integer.MAX_VALUE,
+          1,
+          TimeUnit.SECONDS,
+          new SynchronousQueue<>(),
+          threads,
+          (task, closed) -> threads.newThread(task).start());
 
   /** Not null while this thread runs the callbacks of a call. */
   @SuppressWarnings("ThreadLocalUsage") // the threads of another client are free to wait
   private final ThreadLocal<@Nullable Boolean> completing = new ThreadLocal<>();
 
-  /** Runs a task that may block. */
+  /** Runs a task that may block. Works after {@link #close} too. */
   @Override
   public void execute(Runnable task) {
-    threads.newThread(task).start();
+    pool.execute(task);
   }
 
   /** Completes the future of a call with its failure, or with its result if there is none. */
@@ -53,5 +71,11 @@ public final class Callbacks implements Executor {
           "A callback of an asynchronous call must not make a blocking call, because it runs on the"
               + " thread that brings the answers: use async(), or thenApplyAsync.");
     }
+  }
+
+  /** Ends the idle threads. */
+  @Override
+  public void close() {
+    pool.shutdown();
   }
 }
