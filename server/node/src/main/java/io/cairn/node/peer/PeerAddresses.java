@@ -25,6 +25,7 @@ final class PeerAddresses {
   private List<String> addresses;
   private String address; // the one being used, perhaps no longer listed
   private PeerConnection connection; // to the address
+  private @Nullable String rejected; // tried last, if no connection to it could be made
   private boolean nobodyThere;
   private @Nullable String stranger;
 
@@ -53,12 +54,13 @@ final class PeerAddresses {
 
   /** Switches to the next address. Returns true if all have been tried. */
   synchronized boolean tryNext() {
-    int next = addresses.indexOf(address) + 1;
+    int next = addresses.indexOf(rejected == null ? address : rejected) + 1;
     boolean triedAll = next == addresses.size();
     String other = addresses.get(triedAll ? 0 : next);
     if (!other.equals(address)) {
       connectAnew(other);
     }
+    rejected = other.equals(address) ? null : other;
     return triedAll;
   }
 
