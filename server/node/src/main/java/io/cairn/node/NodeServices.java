@@ -82,7 +82,7 @@ final class NodeServices {
     PeriodicTasks upkeep = node.upkeep();
     ReadPool pool = new ReadPool(config, failStop);
     parts.add(pool::close);
-    upkeep.disk().watch(pool.diskReads()::waitMillis);
+    upkeep.disk().watch(pool::checkStalls);
     upkeep.watchReaders(pool::busyNanos);
     CallContext callContext =
         new CallContext(

@@ -48,6 +48,11 @@ public final class StoreRows {
     }
   }
 
+  /** Returns true if a key and its stored value are small enough for a row. */
+  public static boolean fits(byte[] key, int valueLength) {
+    return key.length + valueLength <= RowRing.MAX_ROW_BYTES;
+  }
+
   /** Returns true if {@link #get} would probably know the key. */
   public boolean has(byte[] key) {
     long current = generation;
@@ -83,7 +88,7 @@ public final class StoreRows {
    */
   public void onRead(long earlierStamp, byte[] key, byte[] value, int length) {
     cache.onMiss();
-    if (key.length + length > RowRing.MAX_ROW_BYTES) {
+    if (!fits(key, length)) {
       return;
     }
     if (!isUsed) {

@@ -1,5 +1,5 @@
 /**
- * The row cache: recently read records outside the heap, shared by all stores of a node. Makes no
+ * Internal: the row cache: recently read records outside the heap, shared by all stores of a node. Makes no
  * call of RocksDB.
  */
 @NullMarked

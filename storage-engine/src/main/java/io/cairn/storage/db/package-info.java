@@ -1,5 +1,5 @@
 /**
- * One open RocksDB database: the native library, the options, the handles and their lifetime, and
+ * Internal: one open RocksDB database: the native library, the options, the handles and their lifetime, and
  * the translation of RocksDB's errors.
  */
 @NullMarked

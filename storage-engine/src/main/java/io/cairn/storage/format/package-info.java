@@ -1,5 +1,5 @@
 /**
- * The bytes of a store: the layout of its keys and values, and its write batches in RocksDB's
+ * Internal: the bytes of a store: the layout of its keys and values, and its write batches in RocksDB's
  * serialized form. Pure Java, without native calls. See docs/internals/storage-format.md.
  */
 @NullMarked

@@ -73,7 +73,7 @@ final class BlockSearch {
       }
       Table.Loaded loaded = table.loadedOrNull();
       if (loaded == null) {
-        return true;
+        continue; // most keys are in an older table, and one with only range deletes has none
       }
       reader.select(table.nativePath);
       KeyFilter filter = loaded.filter();

@@ -70,7 +70,8 @@ final class Directory {
 
   /** Copies the parts from the file, if there is room. */
   void keepIfRoom(TableReader reader, Allocation memory, Need need) {
-    MemorySegment room = memory.allocateOrNull(BlockEntries.length(span.length()), need);
+    boolean isSmall = span.length() > 0 && span.length() <= BlockEntries.MAX_BLOCK_BYTES;
+    MemorySegment room = isSmall ? memory.allocateOrNull(span.length(), need) : null;
     if (room != null) {
       reader.readInto(room, span);
       copy = room;

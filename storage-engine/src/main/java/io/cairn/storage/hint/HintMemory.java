@@ -45,11 +45,13 @@ public final class HintMemory {
   /** Returns a reader for the calling thread, which must {@link #giveBack} it. */
   TableReader borrowReader() {
     TableReader idle = idleReaders.poll();
-    return idle == null ? new TableReader() : idle;
+    TableReader reader = idle == null ? new TableReader() : idle;
+    reader.begin();
+    return reader;
   }
 
   void giveBack(TableReader reader) {
-    reader.close();
+    reader.end();
     idleReaders.add(reader);
   }
 

@@ -34,9 +34,13 @@ final class NativeCalls {
 
   /** Returns true on 64-bit Linux, if both libraries export what is needed. */
   static boolean exist() {
-    return System.getProperty("os.name").equals("Linux")
-        && ADDRESS.byteSize() == Long.BYTES
-        && Stream.of("preadv2", HASH_64, LZ4).allMatch(name -> symbols().find(name).isPresent());
+    try {
+      return System.getProperty("os.name").equals("Linux")
+          && ADDRESS.byteSize() == Long.BYTES
+          && Stream.of("preadv2", HASH_64, LZ4).allMatch(name -> symbols().find(name).isPresent());
+    } catch (UnsupportedOperationException noLinker) {
+      return false;
+    }
   }
 
   private static SymbolLookup symbols() {

@@ -4,6 +4,7 @@ import io.cairn.storage.hint.HintMemory.Allocation;
 import io.cairn.storage.hint.HintMemory.Need;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.nio.charset.Charset;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +24,7 @@ final class Table {
   final byte[] lastKey;
 
   /** The path for the C library. */
-  final MemorySegment nativePath;
+  final byte[] nativePath;
 
   private final long bytes;
 
@@ -36,7 +37,7 @@ final class Table {
 
   Table(SstFileMetaData file) {
     path = Path.of(file.path(), file.fileName());
-    nativePath = Arena.ofAuto().allocateFrom(path.toString());
+    nativePath = (path + "\0").getBytes(Charset.forName(System.getProperty("native.encoding")));
     firstKey = file.smallestKey();
     lastKey = file.largestKey();
     bytes = file.size();

@@ -5,6 +5,7 @@ import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,21 +23,40 @@ final class TableReader {
   /** The cursor for lookups. */
   final BlockEntries entries = new BlockEntries();
 
-  private final Arena arena = Arena.ofAuto();
-  private final MemorySegment struct = arena.allocate(NativeCalls.STRUCT_BYTES, Long.BYTES);
-  private final MemorySegment nativeBuffer = arena.allocate(BUFFER_BYTES);
   private final byte[] buffer = new byte[BUFFER_BYTES];
 
-  private MemorySegment path = MemorySegment.NULL;
+  // Set from begin to end. An automatic arena could fail for lack of direct memory.
+  private @Nullable Arena arena;
+  private MemorySegment struct = MemorySegment.NULL;
+  private MemorySegment nativeBuffer = MemorySegment.NULL;
+
+  private byte[] path = new byte[1];
   private int file = NOT_OPEN;
 
-  /** Makes the following calls use a file. */
-  void select(MemorySegment newPath) {
-    close();
+  /** Begins the work of one thread, which must call {@link #end}. */
+  void begin() {
+    arena = Arena.ofConfined();
+    MemorySegment both = arena.allocate(NativeCalls.STRUCT_BYTES + BUFFER_BYTES, Long.BYTES);
+    struct = both.asSlice(0, NativeCalls.STRUCT_BYTES);
+    nativeBuffer = both.asSlice(NativeCalls.STRUCT_BYTES);
+  }
+
+  void end() {
+    closeFile();
+    Objects.requireNonNull(arena).close();
+  }
+
+  /**
+   * Makes the following calls use a file.
+   *
+   * @param newPath ends with a zero byte
+   */
+  void select(byte[] newPath) {
+    closeFile();
     path = newPath;
   }
 
-  void close() {
+  private void closeFile() {
     if (file != NOT_OPEN) {
       NativeCalls.close(file);
       file = NOT_OPEN;
@@ -45,7 +65,8 @@ final class TableReader {
 
   private int file() {
     if (file == NOT_OPEN) {
-      file = NativeCalls.open(path);
+      MemorySegment.copy(path, 0, nativeBuffer, JAVA_BYTE, 0, path.length);
+      file = NativeCalls.open(nativeBuffer);
       require(file != NOT_OPEN, "it cannot be opened");
     }
     return file;

@@ -1,5 +1,5 @@
 /**
- * Read hints: tells the kernel which blocks of the table files a batch of gets will need, so that
+ * Internal: read hints, which tell the kernel which blocks of the table files a batch of gets will need, so that
  * the disk reads them all at once. Start at {@link io.cairn.storage.hint.ReadHints}.
  *
  * <p>To find a block, this package reads the Bloom filters and indexes of RocksDB's table format,

@@ -164,6 +164,7 @@ public final class KeyReader {
       throw handles.errors.corruption(StoredValue.NOT_ONE);
     }
     rows.onRead(stamp, key, stored, length);
+    prefetcher.onRead(StoreRows.fits(key, length));
     return record;
   }
 }

@@ -6,6 +6,7 @@ import io.cairn.storage.format.StoreFormat;
 import io.cairn.storage.hint.ReadHints;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
 import org.rocksdb.PerfContext;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -15,10 +16,11 @@ import org.rocksdb.RocksDBException;
  * cache.
  *
  * <p>A hint for a block in the file cache is wasted. So until the hints start a read of the disk,
- * only the first keys of each batch get one.
+ * only a few random keys of each batch get one.
  *
  * <p>A block that a batch reads from the disk would only push another one out of the block cache,
- * and the row cache and the file cache have its data anyway. So it stays out.
+ * and the row cache and the file cache have its data anyway. So it stays out. Values that are too
+ * large for the row cache are the exception: some of them are let in, so that hot ones get cached.
  *
  * <p>Thread-safe. Threads may overwrite each other's counts, which affects only speed.
  */
@@ -28,6 +30,8 @@ final class Prefetcher {
 
   /** After a read of the disk, so many batches get all their hints. */
   private static final int HINTED_BATCHES = 8;
+
+  private static final int LARGE_VALUES_PER_FILL = 8;
 
   /** Limits the effect of gets that were announced, but never came. */
   private static final int MAX_UNCACHED_GETS = 2_048;
@@ -42,6 +46,7 @@ final class Prefetcher {
   private final StoreRows rows;
   private int hintedBatches;
   private int uncachedGets;
+  private boolean hasLargeValues;
 
   Prefetcher(RocksDB db, Hints hints, StoreRows rows) {
     this.db = db;
@@ -51,20 +56,27 @@ final class Prefetcher {
 
   /** See {@link KeyValueStore#prefetch}. */
   boolean prefetch(List<byte[]> keys) throws RocksDBException {
-    int first = hintedBatches > 0 ? keys.size() : Math.min(SAMPLED_KEYS, keys.size());
-    List<byte[]> missing = notInRows(keys.subList(0, first));
-    if (missing.isEmpty() || !hints.willRead(missing)) {
-      hintedBatches = Math.max(0, hintedBatches - 1);
-      return hintedBatches > 0;
+    if (hintedBatches <= 0 && !needsDisk(notInRows(sample(keys)))) {
+      return false;
+    }
+    List<byte[]> missing = notInRows(keys);
+    if (!needsDisk(missing) && hintedBatches > 0) {
+      return --hintedBatches > 0;
     }
     hintedBatches = HINTED_BATCHES;
-    List<byte[]> rest = notInRows(keys.subList(first, keys.size()));
-    if (!rest.isEmpty()) {
-      hints.willRead(rest);
-    }
-    int gets = Math.min(MAX_UNCACHED_GETS, uncachedGets + missing.size() + rest.size());
+    int gets = Math.min(MAX_UNCACHED_GETS, uncachedGets + missing.size());
     uncachedGets = hasMissedIndexOrFilter() ? 0 : gets;
     return true;
+  }
+
+  private boolean needsDisk(List<byte[]> storedKeys) throws RocksDBException {
+    return !storedKeys.isEmpty() && hints.willRead(storedKeys);
+  }
+
+  private static List<byte[]> sample(List<byte[]> keys) {
+    int count = Math.min(SAMPLED_KEYS, keys.size());
+    int first = ThreadLocalRandom.current().nextInt(keys.size() - count + 1);
+    return keys.subList(first, first + count);
   }
 
   private List<byte[]> notInRows(List<byte[]> keys) {
@@ -96,6 +108,13 @@ final class Prefetcher {
       return false;
     }
     uncachedGets--;
-    return true;
+    return !hasLargeValues || ThreadLocalRandom.current().nextInt(LARGE_VALUES_PER_FILL) != 0;
+  }
+
+  /** Notes whether the row cache can hold the record that a get has read. */
+  void onRead(boolean fitsRowCache) {
+    if (hasLargeValues == fitsRowCache) {
+      hasLargeValues = !fitsRowCache;
+    }
   }
 }

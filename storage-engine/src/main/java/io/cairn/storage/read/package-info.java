@@ -1,5 +1,5 @@
 /**
- * Reads of an open store: gets through the row cache, cursors on snapshots, and the ranges of
+ * Internal: reads of an open store: gets through the row cache, cursors on snapshots, and the ranges of
  * tombstones that cursors skip.
  */
 @NullMarked

@@ -1,5 +1,5 @@
 /**
- * A store's table files (SSTs): their levels, sizes and indexes, their checksums, checkpoints of
+ * Internal: a store's table files (SSTs): their levels, sizes and indexes, their checksums, checkpoints of
  * them, and the reading of damaged ones.
  */
 @NullMarked

@@ -61,6 +61,9 @@ final class RandomTree implements AutoCloseable {
         closeDb();
         open();
       }
+      if (random.nextInt(8) == 0) {
+        deleteNothingFromEndToEnd();
+      }
       write(random.ints(KEYS / 20, 0, KEYS).mapToObj(keys::get).toList());
     }
   }
@@ -139,6 +142,17 @@ final class RandomTree implements AutoCloseable {
       db.flush(waiting);
     }
     snapshots.forEach(db::releaseSnapshot);
+  }
+
+  /** Flushes a file without keys, whose range deletes lie before and after all keys. */
+  private void deleteNothingFromEndToEnd() throws RocksDBException {
+    byte[] high = new byte[20];
+    Arrays.fill(high, (byte) -1);
+    db.deleteRange(new byte[0], new byte[1]);
+    db.deleteRange(high, Arrays.copyOf(high, 21));
+    try (FlushOptions waiting = new FlushOptions()) {
+      db.flush(waiting);
+    }
   }
 
   List<Path> files() {

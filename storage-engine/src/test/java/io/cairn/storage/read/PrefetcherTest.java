@@ -10,6 +10,7 @@ import io.cairn.storage.engine.StoreInternals;
 import io.cairn.storage.engine.StoreResources;
 import io.cairn.storage.format.StoreFormat;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
@@ -64,7 +65,29 @@ class PrefetcherTest {
 
     needsDisk = true;
     assertThat(prefetcher.prefetch(KEYS)).isTrue();
-    assertThat(hints).isEqualTo(2 + 32);
+    assertThat(hints).isEqualTo(2 + 2 + 32);
+  }
+
+  @Test
+  void hotKeysAtTheStartOfEachBatchDoNotHideTheColdOnes() throws RocksDBException {
+    KEYS.subList(0, 2).forEach(store::get);
+    needsDisk = false;
+    for (int i = 0; i < 8; i++) {
+      prefetcher.prefetch(KEYS);
+    }
+    needsDisk = true;
+    for (int i = 0; i < 20; i++) {
+      prefetcher.prefetch(KEYS);
+    }
+    assertThat(prefetcher.prefetch(KEYS)).isTrue();
+  }
+
+  @Test
+  void someValuesThatAreTooLargeForRowsEnterTheBlockCache() throws RocksDBException {
+    prefetcher.onRead(false);
+    prefetcher.prefetch(Collections.nCopies(1_000, bytes("key")));
+    assertThat(IntStream.range(0, 1_000).filter(_ -> prefetcher.bypassesCache()).count())
+        .isBetween(750L, 970L);
   }
 
   @Test

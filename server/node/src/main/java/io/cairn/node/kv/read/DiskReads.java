@@ -198,7 +198,8 @@ public final class DiskReads implements Executor {
     }
   }
 
-  private void startReaderIfNeeded() {
+  /** Also call it periodically, for the reads that wait behind one that hangs. Any thread. */
+  void startReaderIfNeeded() {
     if (addsReader(waitMillis() > 0)) {
       startReader();
     }

@@ -49,6 +49,17 @@ public final class ReadPool implements AutoCloseable {
     return multiReads;
   }
 
+  /**
+   * Starts further readers if reads wait behind one that hangs. Call it at each tick.
+   *
+   * @return the age of the oldest get under way, in milliseconds
+   */
+  public long checkStalls() {
+    diskReads.startReaderIfNeeded();
+    multiReads.startReaderIfNeeded();
+    return diskReads.waitMillis();
+  }
+
   /** Returns the {@link Occupancy#busyNanos} of the gets and the multi-gets. */
   public long busyNanos() {
     return diskReads.busyNanos() + multiReads.busyNanos();

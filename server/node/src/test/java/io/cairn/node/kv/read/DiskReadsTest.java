@@ -205,9 +205,13 @@ class DiskReadsTest {
   void hintsStayAheadOfALongQueueButNotFarAhead() {
     addGets(withHints(true), 1_000, () -> {});
     readers.remove().run();
+    assertThat(readers).as("further readers for a long queue").isNotEmpty();
+    while (!readers.isEmpty()) {
+      readers.remove().run();
+    }
+    assertThat(done).filteredOn(step -> step.startsWith("finish")).hasSize(1_000);
     assertThat(done).containsSubsequence("announce 520", "read 500", "announce 700");
     assertThat(done).filteredOn("prefetch"::equals).hasSizeLessThan(40);
-    assertThat(readers).as("further readers for a long queue").isNotEmpty();
   }
 
   @Test
@@ -234,7 +238,7 @@ class DiskReadsTest {
             addGets(reads, 1, () -> {});
             started.add(readers.size());
             nowNanos += 2 * MILLISECOND;
-            addGets(reads, 1, () -> {});
+            reads.startReaderIfNeeded();
             started.add(readers.size());
           }
         };
