@@ -102,7 +102,7 @@ class SecretKeysTest extends OwnNodeTest {
     for (String read :
         List.of(
             "read {start: '' offset: 99}",
-            "unchanged_since_shards {shard: 2 offset: 99} unchanged_since_shards {shard: 3}")) {
+            "read {start: '' offset: 99} unchanged_since_shards {shard: 2 offset: 99}")) {
       answers.addAll(
           call(
               KvGrpc.getTxnMethod(),

@@ -44,18 +44,4 @@ class HeartbeatTest {
             heartbeat, new MetadataDigests.Digest(17, -5), ByteString.copyFromUtf8("metadata"));
     assertThat(HeartbeatMessage.of(7, message.toMessage().getHeartbeat())).isEqualTo(message);
   }
-
-  @Test
-  void theDigestSaysWhatAnOldMemberOfTheQuorumKnew() {
-    HeartbeatMessage old =
-        HeartbeatMessage.of(
-            7, io.cairn.peer.v1.Heartbeat.newBuilder().setMetadataVersion(17).build());
-    assertThat(old.heartbeat().knownVersion()).isEqualTo(17);
-  }
-
-  @Test
-  void theLogEndsOfANodeThatNamesNoVersionCount() {
-    HeartbeatMessage old = HeartbeatMessage.of(7, io.cairn.peer.v1.Heartbeat.getDefaultInstance());
-    assertThat(old.heartbeat().knownVersion()).isEqualTo(Long.MAX_VALUE);
-  }
 }

@@ -20,11 +20,13 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Nodes of other releases call a node. They differ only in the version that they report. */
+@Tag("cluster")
 @Timeout(120)
 class OldPeerTest {
   private static final ProcessId CALLER = new ProcessId(2, new UUID(1, 2), 3);
