@@ -1,6 +1,6 @@
 /**
- * Internal: the interface of the storage engine: {@link KeyValueStore}, the state of one shard replica in an
- * LSM tree. Knows keys, values and offsets; no epochs, peers or network.
+ * Internal: the interface of the storage engine: {@link KeyValueStore}, the state of one shard
+ * replica in an LSM tree. Knows keys, values and offsets; no epochs, peers or network.
  *
  * <p>The other packages implement it. Each uses only this package and those below it in the list:
  *

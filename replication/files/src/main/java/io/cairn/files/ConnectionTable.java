@@ -52,6 +52,7 @@ public final class ConnectionTable {
 
   /** The connections that have made calls. The one that was examined longest ago comes first. */
   private final Map<Connection, Sighting> used = new LinkedHashMap<>();
+
   private long overflows;
 
   public ConnectionTable(LongSupplier limit) {

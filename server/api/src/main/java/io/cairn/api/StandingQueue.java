@@ -38,6 +38,7 @@ public class StandingQueue {
 
   /** The start of the current interval, and the shortest wait within it. */
   private long intervalStartNanos;
+
   private long intervalShortestNanos;
 
   /** The shortest wait since the previous interval began; 0 during the first interval. */
@@ -71,7 +72,8 @@ public class StandingQueue {
     long spareNanos = leftNanos - fixedNanos;
     long thresholdNanos = Math.max(0, fixedNanos + spareNanos / 2);
     boolean isStanding = standingNanos > thresholdNanos;
-    long recentStandingNanos = nowNanos - refusedAtNanos < 2 * rememberedNanos ? rememberedNanos : 0;
+    long recentStandingNanos =
+        nowNanos - refusedAtNanos < 2 * rememberedNanos ? rememberedNanos : 0;
     if (!isStanding && recentStandingNanos <= thresholdNanos) {
       return false;
     }

@@ -101,7 +101,8 @@ final class BackupRetention {
       long laterMillis = i == 0 ? catalog.nowMillis() : ends.get(i - 1).timeMillis();
       steps[i] = Math.max(0, laterMillis - ends.get(i).timeMillis());
     }
-    long medianStep = Arrays.stream(steps).sorted().skip((steps.length - 1) / 2).findFirst().orElse(0);
+    long medianStep =
+        Arrays.stream(steps).sorted().skip((steps.length - 1) / 2).findFirst().orElse(0);
     long ageMillis = 0;
     for (int i = 0; i < steps.length; i++) {
       CutFile end = ends.get(i);

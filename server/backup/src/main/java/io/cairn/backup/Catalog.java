@@ -45,10 +45,12 @@ public final class Catalog {
 
   /** The sequence numbers of the cuts, as far as they are known. */
   private final Map<CutFile, Long> numbers = new HashMap<>();
+
   private final List<String> unreadable = new ArrayList<>();
 
   /** The cuts that are dated well before a cut that was stored earlier. */
   private final Set<CutFile> behind = new HashSet<>();
+
   private final List<CutFile> cuts;
 
   Catalog(List<Run> runs, Function<Run, RunReader> readers, InstantSource clock)

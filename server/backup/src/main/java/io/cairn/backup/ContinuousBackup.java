@@ -64,6 +64,7 @@ public final class ContinuousBackup implements AutoCloseable {
 
   /** True once {@link #open} has looked for runs to continue. */
   private boolean isOpen;
+
   private boolean isClusterDown;
 
   public ContinuousBackup(

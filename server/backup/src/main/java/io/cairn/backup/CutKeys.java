@@ -51,6 +51,7 @@ final class CutKeys implements AutoCloseable {
 
   /** The directory for temporary files, which save reading the backup in several passes. */
   private final Path scratch;
+
   private final BackupListener listener;
   private final RunIndex index;
   private final AtomicBoolean lacksScratch = new AtomicBoolean();

@@ -34,6 +34,7 @@ final class Destination {
 
   /** The longest wait for one split. */
   private static final long SPLIT_NANOS = Duration.ofSeconds(30).toNanos();
+
   private static final long POLL_MILLIS = 20;
   private static final int PAGE_KEYS = 1000;
 

@@ -53,6 +53,7 @@ final class Recorder implements AutoCloseable {
 
   /** True while the feed still delivers the existing keys, before their changes. */
   private boolean isCopying = true;
+
   private long changes;
 
   private @Nullable Pending pending;

@@ -94,7 +94,8 @@ final class SourceCluster {
    * with backups have no store ids to compare, so this also asks the cluster for its former id.
    */
   boolean continues(BackupOrigin present, BackupOrigin earlier) {
-    return present.continues(earlier) || backupStatus().getFormerClusterId().equals(earlier.clusterId());
+    return present.continues(earlier)
+        || backupStatus().getFormerClusterId().equals(earlier.clusterId());
   }
 
   Draft takeCut(DescribeResponse cluster) throws CutDroppedException, InterruptedException {
@@ -120,7 +121,9 @@ final class SourceCluster {
 
   /** Returns the names of the runs that unfinished restores need. */
   List<String> runsBeingRestored() {
-    return backupStatus().getUnfinishedRestoresList().stream().map(UnfinishedRestore::getRun).toList();
+    return backupStatus().getUnfinishedRestoresList().stream()
+        .map(UnfinishedRestore::getRun)
+        .toList();
   }
 
   /** Tells the cluster of a stored cut, for its status and metrics. */

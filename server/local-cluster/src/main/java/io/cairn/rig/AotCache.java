@@ -94,7 +94,9 @@ public record AotCache(Path archive, String id) {
     idFile.read(content, 0);
     String idFileText = UTF_8.decode(content.flip()).toString();
     long ageMillis = System.currentTimeMillis() - beside(".id").toFile().lastModified();
-    return idFileText.equals(idFileTextFor(0)) ? ageMillis >= RETRY_AFTER.toMillis() : !isWhole(idFileText);
+    return idFileText.equals(idFileTextFor(0))
+        ? ageMillis >= RETRY_AFTER.toMillis()
+        : !isWhole(idFileText);
   }
 
   /** Returns the size of the new cache, or 0 if there is none. */

@@ -63,6 +63,7 @@ final class CairnCache implements Cache {
 
   /** Counts this process's writes to the cache; see {@link Ticket}. */
   private final AtomicLong writes = new AtomicLong();
+
   private final Map<Ticket, Load> loads = new ConcurrentHashMap<>();
   private final Map<Ticket, CompletableFuture<?>> asyncLoads = new ConcurrentHashMap<>();
 

@@ -21,8 +21,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Implements ShedLock's locks as keys with a TTL. The store's clock decides about expiry, so the
- * programs' clocks need not agree. A holder whose lock has expired cannot release that of the next holder. An
- * interrupt cancels no call, because that could leave a lock without a holder.
+ * programs' clocks need not agree. A holder whose lock has expired cannot release that of the next
+ * holder. An interrupt cancels no call, because that could leave a lock without a holder.
  */
 public final class CairnLockProvider implements ExtensibleLockProvider {
 

@@ -59,6 +59,7 @@ final class KeyFields {
 
   /** The field values of the copy, as reduced so far. */
   private final @Nullable Object[] values;
+
   private final Predicate<@Nullable Object> keepsKeyEqual;
 
   /** The fields that have no say in the form: those that are blank, or that equals ignores. */

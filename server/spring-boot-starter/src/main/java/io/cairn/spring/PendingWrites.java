@@ -60,6 +60,7 @@ final class PendingWrites {
 
   /** The keys whose stale entries are still to be removed. */
   private final Set<String> failedKeys = new HashSet<>();
+
   private Write clear; // the newest clear
 
   PendingWrites(Request clearAll, BooleanSupplier isClosed) {

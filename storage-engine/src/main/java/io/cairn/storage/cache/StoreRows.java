@@ -12,8 +12,9 @@ import org.jspecify.annotations.Nullable;
  * equals what RocksDB has:
  *
  * <ul>
- *   <li>Before a batch is written, it updates the rows of its keys and gives them its <i>mark</i>, a
- *       byte that identifies the batch. The mark hides them until the batch ends. A batch that fails removes them before it ends.
+ *   <li>Before a batch is written, it updates the rows of its keys and gives them its <i>mark</i>,
+ *       a byte that identifies the batch. The mark hides them until the batch ends. A batch that
+ *       fails removes them before it ends.
  *   <li>A read adds its row only if no batch was under way since the read began.
  *   <li>Rows are looked up by key and <i>generation</i>. Each opening of the store and each range
  *       delete takes a new generation, and so abandons all rows.

@@ -18,8 +18,8 @@ import org.rocksdb.RocksDBException;
  *
  * <p>A compaction frees its input only at its end. One that does not fit fills the disk, fails, and
  * makes RocksDB refuse the next ones. So this class lowers RocksDB's limit for the input of one
- * compaction (a <i>step</i>) as the <i>room</i> shrinks, which is the disk space that the node grants
- * to compactions. It pauses automatic compactions while the largest would not fit. {@link
+ * compaction (a <i>step</i>) as the <i>room</i> shrinks, which is the disk space that the node
+ * grants to compactions. It pauses automatic compactions while the largest would not fit. {@link
  * RangeCompaction} then does their work.
  *
  * <p>Any thread may use it, between {@link RocksHandles#enter} and {@link RocksHandles#exit}.

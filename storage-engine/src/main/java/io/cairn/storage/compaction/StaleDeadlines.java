@@ -74,7 +74,9 @@ final class StaleDeadlines {
         removed += remove(group);
       }
       resumeAfter = group.size() < GROUP_SIZE ? null : group.get(GROUP_SIZE - 1);
-    } while (resumeAfter != null && seen < STEP_DEADLINES && System.nanoTime() - began < STEP_NANOS);
+    } while (resumeAfter != null
+        && seen < STEP_DEADLINES
+        && System.nanoTime() - began < STEP_NANOS);
     if (resumeAfter == null) {
       endWalk();
       return KeyValueStore.GarbageState.DONE;

@@ -28,6 +28,7 @@ public final class StoreErrors {
 
   /** Kept apart from {@link #damage}, because it is forgotten once all files were read again. */
   private final AtomicReference<@Nullable StoreException> readError = new AtomicReference<>();
+
   private final AtomicBoolean unexplained = new AtomicBoolean();
 
   /**

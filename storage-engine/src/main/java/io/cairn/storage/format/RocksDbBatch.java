@@ -7,8 +7,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * A write batch in RocksDB's serialized form, built in Java. Adding an operation needs no native call and
- * no new object, and there is nothing native to use after closing.
+ * A write batch in RocksDB's serialized form, built in Java. Adding an operation needs no native
+ * call and no new object, and there is nothing native to use after closing.
  *
  * <pre>
  *   u64 sequence number, filled in by RocksDB

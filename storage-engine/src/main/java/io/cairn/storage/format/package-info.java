@@ -1,6 +1,6 @@
 /**
- * Internal: the bytes of a store: the layout of its keys and values, and its write batches in RocksDB's
- * serialized form. Pure Java, without native calls. See docs/internals/storage-format.md.
+ * Internal: the bytes of a store: the layout of its keys and values, and its write batches in
+ * RocksDB's serialized form. Pure Java, without native calls. See docs/internals/storage-format.md.
  */
 @NullMarked
 package io.cairn.storage.format;

@@ -2,8 +2,6 @@ package io.cairn.storage.hint;
 
 import io.cairn.storage.hint.HintMemory.Allocation;
 import io.cairn.storage.hint.HintMemory.Need;
-import java.lang.foreign.Arena;
-import java.lang.foreign.MemorySegment;
 import java.nio.charset.Charset;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicBoolean;

@@ -1,6 +1,6 @@
 /**
- * Internal: read hints, which tell the kernel which blocks of the table files a batch of gets will need, so that
- * the disk reads them all at once. Start at {@link io.cairn.storage.hint.ReadHints}.
+ * Internal: read hints, which tell the kernel which blocks of the table files a batch of gets will
+ * need, so that the disk reads them all at once. Start at {@link io.cairn.storage.hint.ReadHints}.
  *
  * <p>To find a block, this package reads the Bloom filters and indexes of RocksDB's table format,
  * without verifying their checksums. That is safe because RocksDB still answers every get. A hint

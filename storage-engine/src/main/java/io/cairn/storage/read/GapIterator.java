@@ -43,7 +43,8 @@ final class GapIterator implements AutoCloseable {
 
   private @Nullable Stretch stretch;
 
-  // RocksDB counts the skipped tombstones per thread. These are the thread of the last step, and its
+  // RocksDB counts the skipped tombstones per thread. These are the thread of the last step, and
+  // its
   // count at the end of that step.
   private @Nullable Thread thread;
 

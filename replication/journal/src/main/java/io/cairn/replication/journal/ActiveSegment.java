@@ -75,6 +75,7 @@ final class ActiveSegment implements AutoCloseable {
 
   /** The failure state of the log that uses this segment; null until {@link #activate}. */
   private @Nullable LogFailure owner;
+
   private boolean closed;
 
   /** The end of the pages that {@link #refresh} has written, or that hold records. */
@@ -132,7 +133,11 @@ final class ActiveSegment implements AutoCloseable {
    * @throws IOException also if the disk is full
    */
   static ActiveSegment create(
-      Path logDirectory, Path directory, SegmentTemplate template, JournalOptions options, Disk disk)
+      Path logDirectory,
+      Path directory,
+      SegmentTemplate template,
+      JournalOptions options,
+      Disk disk)
       throws IOException {
     DurableFiles.createNewDirectory(directory);
     SingleChronicleQueue queue = null;

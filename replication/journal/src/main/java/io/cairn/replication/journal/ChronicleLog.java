@@ -35,6 +35,7 @@ public final class ChronicleLog implements ReplicaLog {
 
   /** True if the log shares its background threads with no other log, and so must stop them. */
   private final boolean ownsMaintenance;
+
   private final SegmentAllocator allocator;
   private final DurableMark durableMark;
   private final SegmentWriter writer;

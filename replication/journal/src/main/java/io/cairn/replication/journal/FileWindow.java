@@ -39,6 +39,7 @@ final class FileWindow implements AutoCloseable {
 
   /** The file position of the buffer's first byte. */
   private long bufferStart;
+
   private int validBytes;
 
   /** The file position at which reading stops. Later bytes may still change. */
@@ -198,7 +199,8 @@ final class FileWindow implements AutoCloseable {
   private void readByPages() throws IOException {
     int end = buffer.limit();
     for (int at = buffer.position(); at < end; at = buffer.limit()) {
-      buffer.limit(Math.min(end, at + Disk.PAGE_BYTES - (int) ((bufferStart + at) % Disk.PAGE_BYTES)));
+      buffer.limit(
+          Math.min(end, at + Disk.PAGE_BYTES - (int) ((bufferStart + at) % Disk.PAGE_BYTES)));
       try {
         read();
       } catch (LogCorruptedException unreadable) {
@@ -214,7 +216,11 @@ final class FileWindow implements AutoCloseable {
     if (from < to) {
       int length = (int) (to - from);
       System.arraycopy(
-          patch.bytes, (int) (from - patch.position), buffer.array(), (int) (from - bufferStart), length);
+          patch.bytes,
+          (int) (from - patch.position),
+          buffer.array(),
+          (int) (from - bufferStart),
+          length);
     }
   }
 

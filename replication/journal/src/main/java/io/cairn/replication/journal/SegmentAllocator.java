@@ -90,6 +90,7 @@ final class SegmentAllocator implements AutoCloseable {
 
   /** True if the last attempt to preallocate failed although the disk had free space. */
   private boolean failedWithRoom;
+
   private volatile @Nullable ActiveSegment active;
   private volatile long activeSinceNanos;
 
@@ -103,6 +104,7 @@ final class SegmentAllocator implements AutoCloseable {
    * The next segment, which is created in advance under a temporary name; null if there is none.
    */
   private volatile @Nullable ActiveSegment prepared;
+
   private long preparedCount;
 
   /**
@@ -115,7 +117,11 @@ final class SegmentAllocator implements AutoCloseable {
   private volatile long earlierEpochsBytes;
 
   SegmentAllocator(
-      Path directory, JournalOptions options, Disk disk, LogMaintenance maintenance, LogFailure failure) {
+      Path directory,
+      JournalOptions options,
+      Disk disk,
+      LogMaintenance maintenance,
+      LogFailure failure) {
     this.directory = directory;
     this.options = options;
     this.disk = disk;
@@ -353,7 +359,8 @@ final class SegmentAllocator implements AutoCloseable {
     while (segment == active && mayExtend(segment, segment.ownedEnd(), wantedEnd)) {
       segment.allocateTo(Math.min(segment.ownedEnd() + STEP_BYTES, wantedEnd));
     }
-    if (wantedEnd > segment.segmentBytes() || System.nanoTime() - activeSinceNanos >= NEXT_SEGMENT_DELAY_NANOS) {
+    if (wantedEnd > segment.segmentBytes()
+        || System.nanoTime() - activeSinceNanos >= NEXT_SEGMENT_DELAY_NANOS) {
       fillNext(wantedEnd - segment.segmentBytes(), zerosEnd - segment.segmentBytes());
     } else {
       isUnfinished = true;

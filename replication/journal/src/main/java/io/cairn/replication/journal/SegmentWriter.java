@@ -203,7 +203,8 @@ final class SegmentWriter {
             null);
     reserveManifest();
     Path target = Segment.directory(directory, info);
-    ActiveSegment next = diskSpace.allocate(() -> allocator.takeSegment(first.lengthBytes(), target));
+    ActiveSegment next =
+        diskSpace.allocate(() -> allocator.takeSegment(first.lengthBytes(), target));
     try {
       next.activate(info.salt(), failure);
     } catch (Throwable e) {

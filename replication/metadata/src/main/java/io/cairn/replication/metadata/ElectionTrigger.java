@@ -76,7 +76,8 @@ final class ElectionTrigger {
     if (asking.compareAndSet(false, true)) {
       try {
         long term = info.getCurrentTerm();
-        if (successors().stream().noneMatch(peer -> needsSuccessor() && askToCampaign(peer, term))) {
+        if (successors().stream()
+            .noneMatch(peer -> needsSuccessor() && askToCampaign(peer, term))) {
           controllerTerm = term;
         }
       } finally {

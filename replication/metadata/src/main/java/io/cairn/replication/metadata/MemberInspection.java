@@ -38,10 +38,12 @@ final class MemberInspection {
 
   /** The newest term in any of the files, and the last index that is readable without a gap. */
   private final Mark recoveredMark;
+
   private final boolean isWhole;
 
   /** True if the log has entries beyond the last one that is known to have been fsynced. */
   private final boolean mayBeUnsynced;
+
   private final boolean hasPromises;
 
   MemberInspection(MemberFolder folder) throws IOException {
@@ -177,7 +179,8 @@ final class MemberInspection {
    */
   void prepare(int nodeId, RaftHardState hardState) throws IOException {
     DurableFiles.createDirectory(folder.log());
-    DurableFiles.write(folder.vote(), "term=" + recoveredMark.term() + "\nvotedFor=" + nodeId + "\n");
+    DurableFiles.write(
+        folder.vote(), "term=" + recoveredMark.term() + "\nvotedFor=" + nodeId + "\n");
     if (members == null) {
       DurableFiles.delete(folder.members());
     } else {

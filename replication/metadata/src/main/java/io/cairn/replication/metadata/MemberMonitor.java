@@ -25,6 +25,7 @@ final class MemberMonitor implements AutoCloseable {
 
   /** The least time that a probe still gets after a scout has overtaken it. */
   private static final int GRACE_TICKS = 2;
+
   private static final long NEVER = Long.MAX_VALUE;
 
   /** The connections to a member. A result is true if it answered; completing it ends the call. */
@@ -51,6 +52,7 @@ final class MemberMonitor implements AutoCloseable {
 
   /** Selects the connection of the next probe, so a connection is probed until it answers. */
   private long answeredProbes;
+
   private long roundTripTicks = SLOWEST_TICKS;
   private long nowTick;
 
@@ -95,7 +97,8 @@ final class MemberMonitor implements AutoCloseable {
       if (scout.answer().join()) {
         heardTick = nowTick;
         // A member that resumes after a pause answers in any order.
-        replaceTick = Math.min(replaceTick, nowTick + Math.max(GRACE_TICKS, nowTick - scout.sentTick()));
+        replaceTick =
+            Math.min(replaceTick, nowTick + Math.max(GRACE_TICKS, nowTick - scout.sentTick()));
       }
     }
   }

@@ -64,6 +64,7 @@ final class RatisMember implements AutoCloseable {
 
   /** The client that sends proposals to a leader on another node. */
   private final RaftClientRpc rpc;
+
   private final ElectionTrigger electionTrigger;
   private final QuorumMonitor monitor;
   private final @Nullable GrpcTlsConfig tls;
@@ -137,7 +138,8 @@ final class RatisMember implements AutoCloseable {
    */
   void start(ScheduledExecutorService timer, Runnable restart) throws IOException {
     server.start();
-    monitor.start(this::members, member -> new RatisConnections(member, division, rpc, tls, blockingTasks));
+    monitor.start(
+        this::members, member -> new RatisConnections(member, division, rpc, tls, blockingTasks));
     ticking =
         timer.scheduleWithFixedDelay(
             () -> tick(restart), TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
@@ -327,7 +329,8 @@ final class RatisMember implements AutoCloseable {
         && !(cause instanceof TimeoutIOException)
         && !(cause instanceof NotLeaderException)
         && !(cause instanceof LeaderNotReadyException)) {
-      runBlocking(() -> rpc.handleException(leader, cause, true)).exceptionally(RatisMember::logged);
+      runBlocking(() -> rpc.handleException(leader, cause, true))
+          .exceptionally(RatisMember::logged);
     }
   }
 

@@ -298,7 +298,9 @@ final class RatisSupervisor implements AutoCloseable {
 
   private synchronized void maybeChangeGroup() {
     MemberRun current = run;
-    if (member != null && current != null && !current.folder.equals(MemberFolder.of(currentOptions))) {
+    if (member != null
+        && current != null
+        && !current.folder.equals(MemberFolder.of(currentOptions))) {
       LOG.info("the cluster has an id now: restarting this node's part in the metadata quorum");
       restart();
     }

@@ -24,7 +24,8 @@ import java.util.function.LongConsumer;
 public record RunReader(Target target, Run run) {
 
   /**
-   * @param cursor where the change feed resumes after the part; empty if the run is not to be continued
+   * @param cursor where the change feed resumes after the part; empty if the run is not to be
+   *     continued
    * @param frameStart the position of the compressed changes in the file
    */
   public record Part(

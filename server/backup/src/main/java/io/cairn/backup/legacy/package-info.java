@@ -6,8 +6,8 @@
  * io.cairn.backup.legacy.Migration}). A restore uses the same code to prepare an empty directory.
  *
  * <p>The first backups, of release 0.3, have cuts that end before the cut's number and name no
- * stores. {@code StoredCut} reads them along with today's, and {@code SourceCluster.continues} finds their
- * cluster.
+ * stores. {@code StoredCut} reads them along with today's, and {@code SourceCluster.continues}
+ * finds their cluster.
  */
 @NullMarked
 package io.cairn.backup.legacy;

@@ -254,7 +254,8 @@ final class ClusterProblems {
             return;
           }
           if (!causeByNode.containsKey(other)) {
-            boolean isCutOff = causeByNode.containsKey(nodeId) && view.statuses().containsKey(other);
+            boolean isCutOff =
+                causeByNode.containsKey(nodeId) && view.statuses().containsKey(other);
             report(isCutOff ? nodeId : other, prefix + sentence);
           } else if (view.statuses().containsKey(other)) {
             report(other, prefix + sentence);

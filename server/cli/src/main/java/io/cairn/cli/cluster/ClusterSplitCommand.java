@@ -79,8 +79,9 @@ final class ClusterSplitCommand extends ClusterChangeCommand {
     long version = request(key);
     if (!cancel) {
       advanceTo(
-          await(
-              now -> hasShardFrom(now, key) || (now.getVersion() >= version && !isSplitPending(now, key))));
+          await(now ->
+              hasShardFrom(now, key)
+                  || (now.getVersion() >= version && !isSplitPending(now, key))));
       if (!hasShardFrom(cluster, key)) {
         throw CliException.failed(NOT_SPLIT);
       }

@@ -99,7 +99,9 @@ final class ClusterVerifyCommand extends ClientCommand {
             + ". Sound and equal: "
             + (verified - faulty - incomplete)
             + ".");
-    return faulty > 0 || metadataExitCode == ExitCode.UNHEALTHY ? ExitCode.UNHEALTHY : ExitCode.FAILED;
+    return faulty > 0 || metadataExitCode == ExitCode.UNHEALTHY
+        ? ExitCode.UNHEALTHY
+        : ExitCode.FAILED;
   }
 
   /** Asks one node at a time, because a member that repairs its files does not vote meanwhile. */

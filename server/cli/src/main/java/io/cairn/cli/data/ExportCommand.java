@@ -286,7 +286,9 @@ public final class ExportCommand extends BulkCommand {
 
   private RowWriter writer(OutputStream out) {
     Notation notation =
-        writesToTerminal() && bytes.notation() == Notation.PLAIN ? Notation.ESCAPED : bytes.notation();
+        writesToTerminal() && bytes.notation() == Notation.PLAIN
+            ? Notation.ESCAPED
+            : bytes.notation();
     String between = Objects.requireNonNullElse(delimiter.orNull(format()), ",");
     return new RowWriter(
         format(), notation, between.charAt(0), !Boolean.FALSE.equals(escapesFormulas), out);

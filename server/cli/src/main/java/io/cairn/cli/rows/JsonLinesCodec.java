@@ -17,10 +17,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes and decodes the rows of the JSON Lines format, for import and export. There is one object
- * per line: {@code {"key": "a", "value": "b"}}. Bytes that are not well-formed
- * UTF-8 are in {@code key_base64} and {@code value_base64} instead. A key that expires has that
- * time in {@code expires}, and the time that it had left in {@code ttl_millis}. An import ignores {@code ttl_millis} if
- * {@code expires} is present, which stays correct however old the file is.
+ * per line: {@code {"key": "a", "value": "b"}}. Bytes that are not well-formed UTF-8 are in {@code
+ * key_base64} and {@code value_base64} instead. A key that expires has that time in {@code
+ * expires}, and the time that it had left in {@code ttl_millis}. An import ignores {@code
+ * ttl_millis} if {@code expires} is present, which stays correct however old the file is.
  */
 public final class JsonLinesCodec {
 

@@ -241,7 +241,9 @@ public final class AsyncCairnClient {
     return putAfterDelete(key, value, condition, 0, options);
   }
 
-  /** Like {@link #putIf}, but the node may first wait {@code waitMillis} for a delete of the key. */
+  /**
+   * Like {@link #putIf}, but the node may first wait {@code waitMillis} for a delete of the key.
+   */
   CompletableFuture<Written> putAfterDelete(
       byte[] key, byte[] value, Condition condition, int waitMillis, WriteOption... options) {
     WriteOptions all = WriteOptions.ofStrong(options);

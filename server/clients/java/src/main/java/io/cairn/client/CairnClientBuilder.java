@@ -318,17 +318,22 @@ public final class CairnClientBuilder {
     }
     EmbeddedNode here = embedded;
     List<Endpoints.Endpoint> parsed = here == null ? Endpoints.parse(endpoints) : List.of();
-    ChannelCredentials effectiveCredentials = token == null ? credentials : token.apply(credentials);
-    parsed.forEach(endpoint -> TokenCredentials.checkAddress(effectiveCredentials, endpoint.toString()));
+    ChannelCredentials effectiveCredentials =
+        token == null ? credentials : token.apply(credentials);
+    parsed.forEach(
+        endpoint -> TokenCredentials.checkAddress(effectiveCredentials, endpoint.toString()));
     Network network = ownThread ? Network.withOwnThread() : Network.shared();
     network.setOfRelay(isOfRelay);
     try {
       List<Node> seeds =
           here == null
-              ? parsed.stream().map(endpoint -> node(endpoint, timer, network, effectiveCredentials)).toList()
+              ? parsed.stream()
+                  .map(endpoint -> node(endpoint, timer, network, effectiveCredentials))
+                  .toList()
               : List.of(new Node(here, timer));
       seeds.forEach(Node::channel); // credentials that cannot be used are refused here
-      return new Nodes(seeds, address -> nodeOrNull(address, timer, network, effectiveCredentials), network);
+      return new Nodes(
+          seeds, address -> nodeOrNull(address, timer, network, effectiveCredentials), network);
     } catch (RuntimeException | LinkageError refused) {
       network.close();
       throw refused;
@@ -336,7 +341,10 @@ public final class CairnClientBuilder {
   }
 
   private Node node(
-      Endpoints.Endpoint endpoint, Timer timer, Network network, ChannelCredentials effectiveCredentials) {
+      Endpoints.Endpoint endpoint,
+      Timer timer,
+      Network network,
+      ChannelCredentials effectiveCredentials) {
     return new Node(
         new NodeAddress(endpoint, spelt -> network.open(spelt, effectiveCredentials)),
         onlyEndpoints && embedded == null,

@@ -46,6 +46,7 @@ public final class Election implements AutoCloseable {
 
   /** The lock of the current term; null while this candidate does not lead. */
   private volatile @Nullable Lock lock; // written under the lock of ended
+
   private volatile boolean closed;
 
   /** The thread that waits for the lock, and runs the function. */

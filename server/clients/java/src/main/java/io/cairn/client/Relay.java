@@ -75,7 +75,8 @@ public final class Relay implements AutoCloseable {
   private final ReadAhead.Budget unreadChanges;
 
   /**
-   * Creates a relay with no limit on outstanding calls, because the node limits them by their bytes.
+   * Creates a relay with no limit on outstanding calls, because the node limits them by their
+   * bytes.
    *
    * @param unreadBytes counts the events that watches have received and not yet passed on
    * @param mostUnreadBytes returns the present limit of that count

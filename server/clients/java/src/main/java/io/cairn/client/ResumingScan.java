@@ -465,7 +465,8 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     }
     if (!retries.awaitNext(node, failure, isTemporary)) {
       FailureStatus told = retries.withStory(failure);
-      throw fail(isTemporary && hasSnapshot ? FailureStatus.snapshotLost(told.message()) : told, cause);
+      throw fail(
+          isTemporary && hasSnapshot ? FailureStatus.snapshotLost(told.message()) : told, cause);
     }
   }
 

@@ -37,9 +37,9 @@ import org.jspecify.annotations.Nullable;
  * the gRPC calls. If a stream breaks, another node continues after the last message that the reader
  * has taken.
  *
- * <p>The <i>reader</i> is the user of this class, such as a {@link Watch} or a {@link Relay}. gRPC's
- * threads only queue events and run {@code onNews}. The reader then polls, which handles the events
- * and opens missing streams. No method blocks. Thread-safe.
+ * <p>The <i>reader</i> is the user of this class, such as a {@link Watch} or a {@link Relay}.
+ * gRPC's threads only queue events and run {@code onNews}. The reader then polls, which handles the
+ * events and opens missing streams. No method blocks. Thread-safe.
  */
 final class WatchStreams implements AutoCloseable {
 
@@ -438,7 +438,8 @@ final class WatchStreams implements AutoCloseable {
       plan.onEnd(stream.planned); // the next stream sends the newest token
     } else {
       Set<Integer> shards = map.heirsOf(stream.planned.shards());
-      FailureStatus cause = stream.planned.namedShards().isEmpty() ? failure : causeOfNamedShards(failure);
+      FailureStatus cause =
+          stream.planned.namedShards().isEmpty() ? failure : causeOfNamedShards(failure);
       if (!route.onEnd(stream.node, shards, map.namedOrNull(failure, shards), cause)) {
         throw fail(failure);
       }

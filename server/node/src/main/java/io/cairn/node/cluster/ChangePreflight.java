@@ -93,7 +93,8 @@ public record ChangePreflight(
     int target = change.getForceLeader().getNodeId();
     for (Map.Entry<Integer, AccessAnswer> answer : answers.entrySet()) {
       String objection = objectionIn(answer.getValue());
-      if (!objection.equals(NO_OBJECTION) && (!change.hasForceLeader() || answer.getKey() == target)) {
+      if (!objection.equals(NO_OBJECTION)
+          && (!change.hasForceLeader() || answer.getKey() == target)) {
         return objection;
       }
     }
@@ -185,7 +186,9 @@ public record ChangePreflight(
 
   private static AccessAnswer.Builder answerWith(String objection) {
     AccessAnswer.Builder answer = AccessAnswer.newBuilder();
-    return objection.equals(NO_OBJECTION) ? answer : answer.setRefusal(refusal(objection).toAnswer());
+    return objection.equals(NO_OBJECTION)
+        ? answer
+        : answer.setRefusal(refusal(objection).toAnswer());
   }
 
   private static FailureStatus refusal(String objection) {

@@ -98,7 +98,8 @@ final class Membership {
   /**
    * The newest metadata that the cluster's thread has yet to handle. Older versions are skipped.
    */
-  private final AtomicReference<@Nullable ClusterMetadata> pendingMetadata = new AtomicReference<>();
+  private final AtomicReference<@Nullable ClusterMetadata> pendingMetadata =
+      new AtomicReference<>();
 
   /** The processes whose shards have sent something since the last tick. */
   private final Set<ProcessId> heardSinceTick = ConcurrentHashMap.newKeySet();

@@ -100,7 +100,8 @@ public final class NodeConfigLoader {
             "CAIRN_DATA_DIR (%s) overrides data-dir (%s) of the configuration file."
                 .formatted(used.value(), inFile));
       }
-      checkNoDataElsewhere(used, List.of(defaultDataDir, inFile, besideFile(yaml, inFile)), problems);
+      checkNoDataElsewhere(
+          used, List.of(defaultDataDir, inFile, besideFile(yaml, inFile)), problems);
     }
     NodeConfig config = new ConfigReader(values, problems).read();
     return new LoadedConfig(config, List.copyOf(values.values()), List.copyOf(warnings));

@@ -429,7 +429,8 @@ public final class Settings {
     return ranged(key, Kind.SIZE, defaultValue, min, max, meaning);
   }
 
-  private static Setting duration(String key, long defaultValue, long min, long max, String meaning) {
+  private static Setting duration(
+      String key, long defaultValue, long min, long max, String meaning) {
     return ranged(key, Kind.DURATION, defaultValue, min, max, meaning);
   }
 

@@ -322,7 +322,11 @@ public final class DiskEngines implements Engines {
   public KeyValueStore reopenStore(int shard, long logStartOffset, Consumer<KeyValueStore> replay) {
     new ShardFiles(directory, config, journal, shard).checkStore(logStartOffset);
     return RocksDbStore.reopen(
-        directory.store(shard), storeOptions, storeResources, files.tableFiles(shardCount()), replay);
+        directory.store(shard),
+        storeOptions,
+        storeResources,
+        files.tableFiles(shardCount()),
+        replay);
   }
 
   @Override

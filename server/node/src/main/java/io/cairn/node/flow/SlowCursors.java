@@ -67,7 +67,8 @@ public final class SlowCursors {
    * A store with slow cursors. What they keep changes only when one of these components does, so an
    * equal record can reuse the last measurement.
    */
-  private record SlowStore(KeyValueStore store, List<OpenCursor> slow, long diskBytes, long offset) {}
+  private record SlowStore(
+      KeyValueStore store, List<OpenCursor> slow, long diskBytes, long offset) {}
 
   private record Sampling(SlowStore slowStore, int samples) {}
 
@@ -149,7 +150,8 @@ public final class SlowCursors {
       Sampling sampling = new Sampling(slowStore, samples);
       try {
         Map<Set<OpenCursor>, Long> known = measured.get(sampling);
-        newer.put(sampling, known != null ? known : slowStore.store.keptBytes(slowStore.slow, samples));
+        newer.put(
+            sampling, known != null ? known : slowStore.store.keptBytes(slowStore.slow, samples));
       } catch (StoreClosedException | StoreException failed) {
         LOG.debug("The snapshots of a store are not measured: {}", failed.getMessage());
       }

@@ -59,7 +59,8 @@ public final class Libraries {
    */
   static void check(String artifact, @Nullable String found) {
     List<String> names = List.of(artifact.split(":", -1));
-    String library = builtVersions().getProperty(names.get(0)); // null if shading has renamed the group
+    String library =
+        builtVersions().getProperty(names.get(0)); // null if shading has renamed the group
     if (found == null || library == null) {
       return;
     }
@@ -90,7 +91,8 @@ public final class Libraries {
     String classFile = className + ".class";
     String pomProperties = "META-INF/maven/" + artifact.replace(':', '/') + "/pom.properties";
     try {
-      String beside = String.valueOf(loader.getResource(classFile)).replace(classFile, pomProperties);
+      String beside =
+          String.valueOf(loader.getResource(classFile)).replace(classFile, pomProperties);
       for (URL url : Collections.list(loader.getResources(pomProperties))) {
         if (url.toString().equals(beside)) {
           URLConnection connection = url.openConnection();

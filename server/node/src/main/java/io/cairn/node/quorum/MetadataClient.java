@@ -222,7 +222,8 @@ public final class MetadataClient implements AutoCloseable {
         (stub, answer) -> stub.propose(request, answer),
         (answer, status) -> {
           if (answer == null) {
-            switchAwayFrom(asked); // a member that is cut off from the others learns nothing new either
+            switchAwayFrom(
+                asked); // a member that is cut off from the others learns nothing new either
             asked.shutdownNow();
             Exception failed = status.asRuntimeException();
             result.completeExceptionally(

@@ -193,7 +193,8 @@ final class QuorumBootstrap implements MemberHost {
    */
   synchronized List<String> check() {
     List<String> findings = new ArrayList<>(knownIncarnations.check());
-    findings.addAll(FoundingFile.check(Objects.requireNonNull(lifecycle.recordOrNull()), directory));
+    findings.addAll(
+        FoundingFile.check(Objects.requireNonNull(lifecycle.recordOrNull()), directory));
     return findings;
   }
 

@@ -46,6 +46,7 @@ public final class CommitMarks {
 
   /** The marks are fsynced whenever the stores have applied this many bytes. */
   private final long stepBytes;
+
   private final Map<Integer, CommitMark> marks = new ConcurrentHashMap<>();
 
   /** The heap size of the records that were applied since the last fsync. */

@@ -43,10 +43,12 @@ final class Pacing {
 
   /** Confirmations of keys with a TTL. They pass through {@link #confirmations} afterwards. */
   private final Throttle<PendingWrite> expiring;
+
   private volatile double expiringPerSecond;
 
   /** The bytes given to the log since its last report, which the next acknowledgement covers. */
   private long appendedBytes;
+
   private boolean isSlowed;
 
   /**

@@ -95,6 +95,7 @@ final class ReplicaDriver extends Worker<ReplicaEvent> implements WriteDelay.Lis
 
   /** When the current turn began. */
   private long turnNanos;
+
   private long tickedNanos = System.nanoTime();
   private boolean hasConfirmed; // a write was confirmed in the current turn
   private volatile boolean answersPromptly;
@@ -204,7 +205,8 @@ final class ReplicaDriver extends Worker<ReplicaEvent> implements WriteDelay.Lis
     PendingWrite write = PendingWrite.of(proposal);
     write.onTaken(stalls, replica.status().logEndOffset(), turnNanos);
     Limit limit =
-        unansweredWrites.enterOrRefuse(write, proposal.consistency(), proposal.recordBytes(), turnNanos);
+        unansweredWrites.enterOrRefuse(
+            write, proposal.consistency(), proposal.recordBytes(), turnNanos);
     if (limit == null) {
       proposals.add(proposal);
     } else {

@@ -33,6 +33,7 @@ final class ReplicaSlot {
 
   /** Released when a replica in this slot first leads and serves. */
   private final CountDownLatch serving = new CountDownLatch(1);
+
   private final AtomicInteger openings = new AtomicInteger();
   private final ReplicaLinks links;
 

@@ -37,10 +37,12 @@ final class ReplicaStore {
   private final Engines engines;
   private final ReopenBackoff backoff = new ReopenBackoff(System.nanoTime());
   private volatile KeyValueStore store;
-  private final AtomicReference<@Nullable RuntimeException> repeatedFailure = new AtomicReference<>();
+  private final AtomicReference<@Nullable RuntimeException> repeatedFailure =
+      new AtomicReference<>();
 
   /** The error that has stopped the store; null while the store works. */
   private volatile @Nullable RuntimeException failure;
+
   private boolean hasFailedBefore;
 
   ReplicaStore(int shard, KeyValueStore store, ReplicaLog log, Engines engines) {

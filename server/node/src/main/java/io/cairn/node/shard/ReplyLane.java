@@ -52,10 +52,12 @@ public final class ReplyLane {
 
   /** The writes that linger. {@link #heldShards} has the shard of each at the same index. */
   private final List<Proposal> held = new ArrayList<>();
+
   private final List<Shard> heldShards = new ArrayList<>();
 
   /** The replicas that have been given calls, and are stepped by the next task. */
   private final List<ReplicaDriver> toStep = new ArrayList<>();
+
   private boolean isTimerSet;
 
   /** A lane whose calls come from any thread, and go to their replicas at once. */

@@ -22,7 +22,9 @@ import org.jspecify.annotations.Nullable;
 public final class RequestedKeys {
   private static final int SAMPLE_ONE_IN = 32;
 
-  /** The most keys sampled in a period. A period does not end with fewer than {@link #MIN_SAMPLES}. */
+  /**
+   * The most keys sampled in a period. A period does not end with fewer than {@link #MIN_SAMPLES}.
+   */
   private static final int MAX_SAMPLES = 256;
 
   private static final int MIN_SAMPLES = 64;
@@ -66,7 +68,10 @@ public final class RequestedKeys {
   /** Offers the key to the period's sample, where all have the same chance (reservoir sampling). */
   synchronized void keep(Key key) {
     offeredKeys++;
-    int place = offeredKeys <= MAX_SAMPLES ? current.size() : ThreadLocalRandom.current().nextInt(offeredKeys);
+    int place =
+        offeredKeys <= MAX_SAMPLES
+            ? current.size()
+            : ThreadLocalRandom.current().nextInt(offeredKeys);
     if (place < MAX_SAMPLES) {
       Key copy = Key.of(key.toByteArray());
       if (place == current.size()) {

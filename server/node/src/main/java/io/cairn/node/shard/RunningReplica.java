@@ -81,6 +81,7 @@ final class RunningReplica {
 
   /** How far the deletion of expired keys is behind; see {@link Shard#onSweep}. */
   volatile long expiryLateMillis;
+
   final FeedSource feedSource;
 
   private final Dependencies dependencies;

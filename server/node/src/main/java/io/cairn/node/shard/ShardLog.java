@@ -48,6 +48,7 @@ final class ShardLog {
    * The same while puts are refused, for a log above {@link #LARGE_BYTES}; see {@link #mayRest}.
    */
   private static final long EARLY_REST_NANOS = TimeUnit.SECONDS.toNanos(10);
+
   private static final long LARGE_BYTES = 8 << 20;
   private static final long SPACE_CHECK_MILLIS = 200;
 
@@ -73,6 +74,7 @@ final class ShardLog {
 
   /** Released when the task of {@link #keepLost} has ended, or if there is none. */
   private volatile CountDownLatch lostRecordsSaved = new CountDownLatch(0);
+
   private volatile boolean isStopping;
   private volatile boolean isUpkeepDue;
   private volatile LogSpace reportedSpace = LogSpace.AVAILABLE;

@@ -27,6 +27,7 @@ public final class ShardTable {
 
   /** The shards in key order, with the same indexes as {@link #ranges}. */
   private final List<Shard> byKey;
+
   private final KeyRanges ranges;
   private final ClusterMetadata metadata;
 

@@ -39,6 +39,7 @@ public final class StoreWriter implements AutoCloseable {
 
   /** The size of the largest batch since the buffers were freed; see {@link #bufferBytes}. */
   private long largestBytes;
+
   private long endOffset;
   private boolean isBeingRefused;
   private long refusedSinceNanos;

@@ -12,8 +12,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes disk space for a copy of a shard that a {@code SnapshotTransfer} receives from another node.
- * The replica's old store normally stays until the copy is complete. It is deleted earlier only if all of this holds (I16):
+ * Makes disk space for a copy of a shard that a {@code SnapshotTransfer} receives from another
+ * node. The replica's old store normally stays until the copy is complete. It is deleted earlier
+ * only if all of this holds (I16):
  *
  * <ul>
  *   <li>The copy does not fit beside it, and does fit in its place.

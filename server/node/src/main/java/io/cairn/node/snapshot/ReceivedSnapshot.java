@@ -48,9 +48,9 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * An instance writes and verifies the files as they arrive, for a {@code SnapshotTransfer}. If the
- * transfer is interrupted, the next one reuses the files that both copies have in common, also after
- * a restart. When the shard is next opened, even after a crash, {@link #install} replaces its log
- * and store by a complete copy.
+ * transfer is interrupted, the next one reuses the files that both copies have in common, also
+ * after a restart. When the shard is next opened, even after a crash, {@link #install} replaces its
+ * log and store by a complete copy.
  */
 public final class ReceivedSnapshot implements AutoCloseable {
 
@@ -80,10 +80,12 @@ public final class ReceivedSnapshot implements AutoCloseable {
 
   /** The source's id of the current copy; null until its header has arrived. */
   private @Nullable String id;
+
   private @Nullable Copy position;
 
   /** The name of the file that is being written through {@link #open}. */
   private @Nullable String openName;
+
   private @Nullable FileChannel open;
 
   /** The lines that {@link #describe} adds to the file {@code complete}. */

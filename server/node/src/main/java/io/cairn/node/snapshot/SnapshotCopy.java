@@ -45,6 +45,7 @@ final class SnapshotCopy implements AutoCloseable {
 
   /** By file name, the leading bytes that the receiver already has, and that are not sent. */
   private Map<String, Long> reusedBytes = Map.of();
+
   private final long totalBytes;
   private final ReplicaHistory history;
 

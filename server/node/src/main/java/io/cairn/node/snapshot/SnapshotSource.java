@@ -57,6 +57,7 @@ public final class SnapshotSource implements AutoCloseable {
 
   /** How often a waiting receiver gets a sign of life while its copy is prepared. */
   private static final long HEADER_NANOS = TimeUnit.SECONDS.toNanos(1);
+
   private static final long STALLED_SECONDS = 30;
   private static final long APPLIED_SECONDS = 10;
 

@@ -50,6 +50,7 @@ final class Certificates {
 
   /** The CAs of {@code tls.peer-ca}; null if that is not set. */
   final @Nullable CertificateAuthorities peers;
+
   final NodeCertificatePolicy rule;
   final SslContext clientPort;
   final SslContext peerPort;

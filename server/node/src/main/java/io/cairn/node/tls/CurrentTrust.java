@@ -24,6 +24,7 @@ final class CurrentTrust extends X509ExtendedTrustManager {
 
   /** The CAs that a server names to the caller when it requests a certificate. */
   private final List<X509Certificate> announced;
+
   private final Consumer<CertificateException> onRefusedCaller;
 
   private CurrentTrust(

@@ -17,8 +17,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether a certificate belongs to a node of the cluster, for the client, peer and metadata
- * ports. A signature of {@code tls.peer-ca} is not enough, because that CA may sign for clients too.
- * So the names in the certificate are checked as well: see {@link #objectionOrNull}. Thread-safe.
+ * ports. A signature of {@code tls.peer-ca} is not enough, because that CA may sign for clients
+ * too. So the names in the certificate are checked as well: see {@link #objectionOrNull}.
+ * Thread-safe.
  */
 public final class NodeCertificatePolicy {
   /** The names of {@code tls.peer-names}; empty if that is not set. */

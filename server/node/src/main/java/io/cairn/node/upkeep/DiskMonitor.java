@@ -58,6 +58,7 @@ public final class DiskMonitor {
 
   /** How long a stop may be overdue on a disk that is sick, but does not hang. */
   private static final long CRAWLING_STOP_MILLIS = 20_000;
+
   private static final StoreStatistics ZEROS = new StoreStatistics(0, 0, 0, 0);
 
   private final Collection<Shard> shards;

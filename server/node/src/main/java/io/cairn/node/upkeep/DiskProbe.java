@@ -39,6 +39,7 @@ final class DiskProbe {
 
   /** The folder whose last fsync was slow. It is probed again until it is quick. */
   private @Nullable Path slowFolder;
+
   private int nextFolder;
 
   /** When the step under way began; 0 if there is none. */
@@ -63,7 +64,8 @@ final class DiskProbe {
   /** Probes once. Waits for the disk. */
   void run() {
     List<Path> all = folders.get();
-    Path folder = slowFolder == null ? all.get(Math.floorMod(nextFolder++, all.size())) : slowFolder;
+    Path folder =
+        slowFolder == null ? all.get(Math.floorMod(nextFolder++, all.size())) : slowFolder;
     long ofFile = Math.max(timed(this::write), timed(() -> open().read(block.clear(), 0)));
     long ofFolder = timed(() -> DurableFiles.fsyncDirectory(folder));
     slowFolder = ofFolder >= DiskHealth.SLOW_MILLIS ? folder : null;

@@ -74,6 +74,7 @@ final class Reclaimer {
 
   /** The stores whose compaction was postponed once by {@link #READERS_PAUSE_NANOS}. */
   private final Set<KeyValueStore> waitedForReaders = new HashSet<>();
+
   private final LongSupplier nanos;
   private final DutyCycle searches;
 

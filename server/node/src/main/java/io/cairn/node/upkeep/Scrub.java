@@ -38,6 +38,7 @@ final class Scrub {
 
   /** How often {@link #scrubDue} is called. */
   static final long LOOK_MILLIS = 1_000;
+
   private static final long SAVE_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long RETRY_MILLIS = 600_000;
 

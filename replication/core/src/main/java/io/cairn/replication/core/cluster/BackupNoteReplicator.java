@@ -105,7 +105,8 @@ public final class BackupNoteReplicator {
   public void exchangeWithNext(Runnable then) {
     List<Integer> others = others();
     if (!others.isEmpty()) {
-      host.exchange(others.get(Math.floorMod(nextPeerIndex++, others.size())), false, _ -> then.run());
+      host.exchange(
+          others.get(Math.floorMod(nextPeerIndex++, others.size())), false, _ -> then.run());
     }
   }
 

@@ -180,7 +180,9 @@ final class LinkMonitor {
       return;
     }
     List<LinkReport.Link> reached =
-        lastSentReport.links().stream().filter(link -> link.state() != LinkReport.State.UNREACHABLE).toList();
+        lastSentReport.links().stream()
+            .filter(link -> link.state() != LinkReport.State.UNREACHABLE)
+            .toList();
     long roundTripMillis =
         reached.stream().mapToLong(link -> link.roundTripMicros() / 1_000).max().orElse(0);
     if (network.maybeCheckClientPorts(
@@ -297,7 +299,8 @@ final class LinkMonitor {
     return switch (reason) {
       case BROKEN_LINK -> "one of its links is broken, or was a moment ago";
       case SLOW_LINK ->
-          "one of its links is slow or loses packets" + (report == null ? "" : describeLinks(report));
+          "one of its links is slow or loses packets"
+              + (report == null ? "" : describeLinks(report));
       case SICK_DISK -> "its disk is sick";
     };
   }

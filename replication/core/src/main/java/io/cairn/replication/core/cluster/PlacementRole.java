@@ -380,7 +380,9 @@ final class PlacementRole {
         restless.add(shard);
       }
     });
-    transferred.entrySet().removeIf(entry -> !isStillRelevant(entry.getKey(), entry.getValue(), metadata));
+    transferred
+        .entrySet()
+        .removeIf(entry -> !isStillRelevant(entry.getKey(), entry.getValue(), metadata));
     transferred.forEach((shard, transfer) -> {
       if (pinsLeader(transfer)) {
         restless.add(shard);

@@ -65,7 +65,8 @@ public final class CommandParts {
     }
     for (Write write : whole.writes()) {
       if (write.kind() == Write.Kind.CLEAR) {
-        layout.cut(write.keys(), (piece, shard) -> getOrCreatePart(shard).writes.add(Write.clear(piece)));
+        layout.cut(
+            write.keys(), (piece, shard) -> getOrCreatePart(shard).writes.add(Write.clear(piece)));
       } else {
         getOrCreatePart(layout.shardOf(write.key())).writes.add(write);
       }

@@ -421,7 +421,8 @@ public final class CommandRun {
 
     private Span seen(long epoch, long endOffset) {
       return new Span(
-          command.hull(), new Bound(host.shard(), epoch, Math.max(endOffset, evaluatedHighWatermark)));
+          command.hull(),
+          new Bound(host.shard(), epoch, Math.max(endOffset, evaluatedHighWatermark)));
     }
 
     private Answer answer(

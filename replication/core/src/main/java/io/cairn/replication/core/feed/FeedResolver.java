@@ -162,12 +162,15 @@ public final class FeedResolver {
     }
     if (!cursor.namesKeys() && !lineage.isComplete() && cursor.places().size() > named.size()) {
       // This is the whole cursor. Keys without a place may have left with a forgotten shard.
-      KeySelection placed = KeySelection.of(allPlaces.values().stream().map(FeedPosition::keys).toList());
+      KeySelection placed =
+          KeySelection.of(allPlaces.values().stream().map(FeedPosition::keys).toList());
       if (!placed.containsAll(watched)) {
         return FeedRefusal.gone(FeedRefusal.NO_SHARD);
       }
     }
-    allPlaces.values().stream().filter(p -> isNamed(p.shard())).forEach(p -> ownPlaces.put(p.shard(), p));
+    allPlaces.values().stream()
+        .filter(p -> isNamed(p.shard()))
+        .forEach(p -> ownPlaces.put(p.shard(), p));
     Frontier frontier = new Cursor(0, List.copyOf(ownPlaces.values())).frontierOrNull(watched);
     if (frontier == null) {
       // Release 0.2 let a place pass a merge that brought watched keys.
@@ -213,7 +216,8 @@ public final class FeedResolver {
     Range kept = next == null ? null : KeySelection.keptOrNull(next);
     FeedStopReason obstacle = kept == null ? null : feed.obstacleOrNull(kept);
     if (kept != null && obstacle == FeedStopReason.MERGED) {
-      return missingPlaceRefusal(watchedOf(kept).without(feed.keys()), shard, place.bound().epoch());
+      return missingPlaceRefusal(
+          watchedOf(kept).without(feed.keys()), shard, place.bound().epoch());
     }
     return kept != null
             && obstacle == FeedStopReason.SPLIT
@@ -267,7 +271,8 @@ public final class FeedResolver {
       return FeedRefusal.gone(end.shard());
     }
     FeedPosition heirPlace = ownPlaces.get(into);
-    if (heirPlace == null && allPlaces.keySet().stream().anyMatch(s -> !isNamed(s) && heirOf(s) == into)) {
+    if (heirPlace == null
+        && allPlaces.keySet().stream().anyMatch(s -> !isNamed(s) && heirOf(s) == into)) {
       return FeedRefusal.apart(into); // or the shard would have places in two streams
     }
     if (heirPlace == null && isOnItsWayTo(heir)) {
@@ -356,7 +361,8 @@ public final class FeedResolver {
    */
   private FeedRefusal missingPlaceRefusal(KeySelection keys, int heir, long epoch) {
     boolean isLate =
-        allPlaces.values().stream().anyMatch(p -> !p.keysOf(keys).isEmpty() && heirOf(p.shard()) != heir);
+        allPlaces.values().stream()
+            .anyMatch(p -> !p.keysOf(keys).isEmpty() && heirOf(p.shard()) != heir);
     return !isLate && metadata.former().hasMergedInto(heir, epoch)
         ? FeedRefusal.apart(heir)
         : FeedRefusal.gone(heir);

@@ -101,8 +101,10 @@ public final class WatchPlan<N> {
   }
 
   private final KeySelection watched;
+
   /** By shard, the places that make up {@link #cursor}. */
   private final NavigableMap<Integer, FeedPosition> places = new TreeMap<>();
+
   private final List<Stream<N>> streams = new ArrayList<>();
 
   /** The shards of the places that belong to no stream. */

@@ -179,7 +179,8 @@ public final class ExpirySweep {
       long keyBytes = 0;
       do {
         List<Deadline> next =
-            node.deadlines(batch.isEmpty() ? lastHandled : batch.getLast(), end.millis(), batchKeys);
+            node.deadlines(
+                batch.isEmpty() ? lastHandled : batch.getLast(), end.millis(), batchKeys);
         hasMoreDue = next.size() == batchKeys;
         batch.addAll(next);
         reachedMillis = batch.isEmpty() ? 0 : batch.getFirst().millis();
@@ -261,10 +262,14 @@ public final class ExpirySweep {
 
   private void maybeMark(Due end) {
     boolean isTime =
-        markedMillis == 0 || end.millis() - markedMillis >= markMillis || handledSinceMark >= MARK_DEADLINES;
+        markedMillis == 0
+            || end.millis() - markedMillis >= markMillis
+            || handledSinceMark >= MARK_DEADLINES;
     if (!hasSkipped
         && (isWallSet
-            || (isTime && (handledSinceMark > 0 || !node.deadlines(lastHandled, Long.MAX_VALUE - 1, 1).isEmpty())))) {
+            || (isTime
+                && (handledSinceMark > 0
+                    || !node.deadlines(lastHandled, Long.MAX_VALUE - 1, 1).isEmpty())))) {
       boolean wasWallSet = isWallSet;
       isWallSet = false;
       byte[] mark = Operation.clock(end.millis());

@@ -48,6 +48,7 @@ final class LeaderReads {
 
   /** True while all reads are refused; see {@link #seal}. */
   private boolean sealed;
+
   private final InSyncReplicas isr;
   private final Followers followers;
   private final WaitingRequests waiting;

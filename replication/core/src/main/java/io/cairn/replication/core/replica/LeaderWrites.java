@@ -62,6 +62,7 @@ final class LeaderWrites {
 
   /** True while all writes must wait, without that exception. */
   private boolean sealed;
+
   private boolean mayConfirm;
 
   /** The wall clock time that new records get as their timestamp. */

@@ -65,6 +65,7 @@ final class LogState {
 
   /** The two offsets of the last {@link Effect.TrimLog}. */
   private long trimmedOffset;
+
   private long trimmedIfShortOffset;
 
   /** The number of truncations so far. It reveals a report of the log from before the last one. */
@@ -162,8 +163,8 @@ final class LogState {
   // Recovery
 
   /**
-   * Adopts the {@link RetryWindow} of the shard from which this one was split, if both windows
-   * end at the same offset.
+   * Adopts the {@link RetryWindow} of the shard from which this one was split, if both windows end
+   * at the same offset.
    */
   void maybeTake(RetryWindow other) {
     if (other.endOffset() == retryWindow.endOffset()) {

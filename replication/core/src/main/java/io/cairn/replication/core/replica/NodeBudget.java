@@ -102,6 +102,7 @@ public final class NodeBudget {
 
     /** The heap of pending writes that this account has added to the node's counter. */
     private long reportedBytes;
+
     private long cutOffBytes;
     private boolean closed;
 

@@ -47,6 +47,7 @@ final class OutgoingCopy {
 
   /** The reads and sends of the current slice. */
   private int attempts;
+
   private int ticksUntilAttempt;
 
   /**

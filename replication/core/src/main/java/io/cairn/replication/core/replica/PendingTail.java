@@ -89,6 +89,7 @@ public final class PendingTail {
 
   /** The records that the entries come from, oldest first. */
   private ArrayDeque<LogRecord> records = new ArrayDeque<>();
+
   private final OperationCursor cursor = new OperationCursor();
 
   /**

@@ -62,6 +62,7 @@ public final class Replica {
    * The counter of {@link PeerMessage.Join}s, which each {@link Follower} takes over from the last.
    */
   private long joinNumber;
+
   private long ticks;
 
   /** The operations below this offset were reported to the {@link #account} as recent work. */
@@ -94,7 +95,8 @@ public final class Replica {
     joinNumber = (long) start.reopened() << PeerMessage.Join.NUMBER_BITS;
     truncatedWrites = new TruncatedWrites(options, clock, joinNumber);
     context =
-        new ReplicaContext(self, shard, options, account, status, log, clock, truncatedWrites, promises);
+        new ReplicaContext(
+            self, shard, options, account, status, log, clock, truncatedWrites, promises);
     recovery = new Recovery(start);
     status.epoch(start.lastEpoch());
   }

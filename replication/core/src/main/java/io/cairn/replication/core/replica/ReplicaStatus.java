@@ -121,11 +121,13 @@ public final class ReplicaStatus {
    * The number of heartbeat rounds begun, and the newest that all electable replicas have answered.
    */
   private final AtomicLong round = new AtomicLong();
+
   private volatile long confirmedRound;
   private volatile long leaseEndNanos = NO_LEASE;
 
   /** The replica has all writes that were committed before this time; see {@link #isFresh}. */
   private volatile long freshSinceNanos = NEVER_FRESH;
+
   volatile boolean holdsShard;
   volatile boolean lacksInSync;
   volatile boolean isLogFull;

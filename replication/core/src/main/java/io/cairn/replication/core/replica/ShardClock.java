@@ -45,10 +45,12 @@ public final class ShardClock {
 
   /** The time of the last tick on this clock, and on the monotonic clock. */
   private long tickMillis;
+
   private long tickNanos;
 
   /** The newest mark that was recovered from disk or received from a leader. */
   private Mark mark;
+
   private volatile boolean isGuess = true;
 
   /** The time that another replica has sent since the last tick; 0 for none. */

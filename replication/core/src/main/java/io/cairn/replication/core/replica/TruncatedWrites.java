@@ -60,6 +60,7 @@ final class TruncatedWrites {
 
   /** The number of the newest offer. */
   private long number;
+
   private int ticksUntilResend;
 
   /** The average heap of a waiting write. */
@@ -101,7 +102,9 @@ final class TruncatedWrites {
     OperationCursor cursor = new OperationCursor();
     for (LogRecord record : lost) {
       cursor.wrap(record);
-      for (WriteOrigin earlierOrigin = null; cursor.next(); earlierOrigin = WriteOrigin.ofNoteOrNull(cursor)) {
+      for (WriteOrigin earlierOrigin = null;
+          cursor.next();
+          earlierOrigin = WriteOrigin.ofNoteOrNull(cursor)) {
         // A write that was already written again is still offered by the replica that lost it
         // first.
         if (cursor.isOfferable() && earlierOrigin == null) {

@@ -52,6 +52,7 @@ final class WaitingRequests {
 
   /** Counts the {@link Late} requests, to give each its place among equal offsets. */
   private long arrivals;
+
   private long retryBytes;
 
   /** While this is true, STRONG writes are answered with {@link WriteResult.BelowLevel}. */

@@ -84,6 +84,7 @@ public final class OpenTransactions {
 
   /** The parts that have ended, but keep their locks until {@link #onVisible}. */
   private final ArrayDeque<Ended> ending = new ArrayDeque<>();
+
   private long preparedBytes;
   private boolean released;
   private volatile boolean noLocks = true;

@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  * another cluster, because its data directory was emptied, the client starts again with that one.
  *
  * <p>Clusters of the same name differ only in the random id in their descriptions. The first node
- * that the client meets may be a stray node of another such cluster, which has no controller. So the
- * client commits itself to an id only when it has seen that id together with a controller.
+ * that the client meets may be a stray node of another such cluster, which has no controller. So
+ * the client commits itself to an id only when it has seen that id together with a controller.
  */
 public final class Cluster implements AutoCloseable {
 
@@ -51,6 +51,7 @@ public final class Cluster implements AutoCloseable {
 
   /** The random id of the cluster that the client talks to; empty until a node has reported one. */
   private String randomId = ""; // guarded by this
+
   private boolean hasSeenController; // guarded by this
   private long nextFetchNanos; // guarded by this
   private boolean closed; // guarded by this

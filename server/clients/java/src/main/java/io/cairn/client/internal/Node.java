@@ -32,9 +32,9 @@ import org.jspecify.annotations.Nullable;
  * with the next request. Thread-safe.
  *
  * <p>A node limits the calls on one connection, and a watch is a call that never ends. So watches
- * get half of that limit here. Further ones go through <i>siblings</i>: other instances for the same
- * address, which have their own connections. Calls that the node should pass on to other nodes use
- * yet another instance, its <i>forwarder</i>.
+ * get half of that limit here. Further ones go through <i>siblings</i>: other instances for the
+ * same address, which have their own connections. Calls that the node should pass on to other nodes
+ * use yet another instance, its <i>forwarder</i>.
  *
  * <p>The channel is replaced if it falls silent, if the node's name moves to another IP address, or
  * if a {@link HealthCheck} finds a healthier node behind the same address.

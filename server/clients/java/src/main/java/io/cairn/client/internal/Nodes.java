@@ -53,6 +53,7 @@ public final class Nodes implements AutoCloseable {
 
   /** Nodes that have left the cluster, and may still be finishing their calls. */
   private final Set<Node> retired = new LinkedHashSet<>(); // guarded by this
+
   private boolean closed; // guarded by this
 
   /** A seed whose address differs from the {@code address} that the cluster lists for that node. */

@@ -80,6 +80,7 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
 
   /** The reason for a cancellation that has to wait until the request is sent. */
   private @Nullable String cancelledWhy; // guarded by this
+
   private volatile @Nullable Status end;
   private @Nullable Metadata trailers;
 

@@ -51,7 +51,11 @@ public final class FileCredentials {
     CredentialFile keyFile = fileOrNull(key);
     return NettySslContextChannelCredentials.create(
         new CurrentContext(
-            new Newest<>(() -> context(caFile, certificateFile, keyFile), caFile, certificateFile, keyFile)));
+            new Newest<>(
+                () -> context(caFile, certificateFile, keyFile),
+                caFile,
+                certificateFile,
+                keyFile)));
   }
 
   private static @Nullable CredentialFile fileOrNull(@Nullable Path path) {

@@ -34,8 +34,8 @@ record OverdueKeys(Shard shard, ReplyLane lane, Executor readers, Answers answer
   private static final long LATE_MILLIS = 900;
 
   /**
-   * Replaces the end offset of a threshold that was taken from the clock. A write that renewed a key
-   * before that time may still be on its way into the log.
+   * Replaces the end offset of a threshold that was taken from the clock. A write that renewed a
+   * key before that time may still be on its way into the log.
    */
   private static final long UNPROVEN = -1;
 
@@ -45,8 +45,8 @@ record OverdueKeys(Shard shard, ReplyLane lane, Executor readers, Answers answer
   }
 
   /**
-   * Returns the threshold for a STRONG get. The replica's own threshold stands still while the node is
-   * paused or its commits stall, and a new epoch begins without one. The read then goes by the
+   * Returns the threshold for a STRONG get. The replica's own threshold stands still while the node
+   * is paused or its commits stall, and a new epoch begins without one. The read then goes by the
    * clock, and {@link #delete} confirms that the keys are gone.
    *
    * @param known {@link ReplicaStatus#overdue} from before the read
