@@ -169,6 +169,13 @@ public interface KeyValueStore extends AutoCloseable {
    */
   boolean prefetch(List<byte[]> keys);
 
+  /**
+   * Closes the files that {@link #prefetch} has opened, if a compaction has replaced them or if no
+   * key was announced since the last call. Call it a few times a second, because an open file keeps
+   * its disk space. Reads no data.
+   */
+  void closeIdleFiles();
+
   /** Estimates the number of keys. Reads samples of the data, so it may wait for the disk. */
   long estimateKeys();
 

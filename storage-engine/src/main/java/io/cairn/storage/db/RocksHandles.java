@@ -54,7 +54,7 @@ public final class RocksHandles {
   private final CloseGuard guard;
 
   private final int mostOpenFiles;
-  private int openFiles; // guarded by this
+  private volatile int openFiles; // changed under this lock
 
   /**
    * Opens the database, and creates it if there is none.
@@ -230,6 +230,21 @@ public final class RocksHandles {
     if (wanted != openFiles) {
       db.setDBOptions(MutableDBOptions.builder().setMaxOpenFiles(wanted).build());
       openFiles = wanted;
+    }
+  }
+
+  /** Returns the number of table files that the store may have open. */
+  public int maxTableFiles() {
+    return openFiles - OTHER_FILES;
+  }
+
+  /**
+   * Closes table files, so that they open again with new options. RocksDB keeps those that are in
+   * use, those that it has written itself, and up to 16 that it has opened at the start.
+   */
+  public synchronized void reopenTables() throws RocksDBException {
+    for (int files : new int[] {OTHER_FILES, openFiles}) {
+      db.setDBOptions(MutableDBOptions.builder().setMaxOpenFiles(files).build());
     }
   }
 

@@ -96,7 +96,7 @@ public final class RocksOptions {
   }
 
   /** RocksDB can change these options of an open store, but its Java builder has no setter. */
-  public static MutableColumnFamilyOptions partitioning(boolean partitions) {
+  public static MutableColumnFamilyOptions indexes(boolean partitions, boolean pins) {
     String index = partitions ? "kTwoLevelIndexSearch" : "kBinarySearch";
     try {
       Constructor<MutableColumnFamilyOptions> ofText =
@@ -104,7 +104,10 @@ public final class RocksOptions {
       ofText.setAccessible(true);
       return ofText.newInstance(
           new String[] {"block_based_table_factory"},
-          new String[] {"{index_type=" + index + ";partition_filters=" + partitions + "}"});
+          new String[] {
+            "{index_type=%s;partition_filters=%s;metadata_cache_options={unpartitioned_pinning=%s}}"
+                .formatted(index, partitions, pins ? "kAll" : "kFallback")
+          });
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException("this version of RocksDB is not supported", e);
     }

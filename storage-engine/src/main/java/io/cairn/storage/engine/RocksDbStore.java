@@ -147,6 +147,11 @@ public final class RocksDbStore implements KeyValueStore {
   }
 
   @Override
+  public void closeIdleFiles() {
+    handles.run("closing idle files", parts.hints::closeIdleFiles);
+  }
+
+  @Override
   public StoreCursor scan(ScanRange range) {
     return parts.cursors.open(range, true);
   }

@@ -100,7 +100,9 @@ final class StoreParts {
 
     handles = new RocksHandles(path, dbOptions, dataOptions, metaOptions, tableFiles, closer);
     rows = new StoreRows(resources.rows);
-    hints = closer.own(new ReadHints(handles.db, handles.data, resources.hintMemory));
+    hints =
+        closer.own(
+            new ReadHints(handles.db, handles.data, resources.hintMemory, handles::maxTableFiles));
     reader = new KeyReader(handles, rows, hints, readCost);
     gaps = new TombstoneGaps(handles, resources::gapsBytesOfAStore);
     cursors = new OpenCursors(handles, gaps, readCost);

@@ -28,6 +28,7 @@ final class BlockIndex {
             isPartitioned
                 ? Directory.partitions(entries, suffixBytes)
                 : slices(entries, layout.index().offset(), suffixBytes),
+            layout.heads(),
             memory);
     if (!isPartitioned && BlockEntries.isCompressed(block, block.length)) {
       parts.keep(entries.bytes(), memory, Need.OFTEN);

@@ -2,44 +2,37 @@ package io.cairn.storage.hint;
 
 import io.cairn.storage.hint.HintMemory.Need;
 import io.cairn.storage.hint.KeyFilter.Answer;
-import io.cairn.storage.hint.LiveTables.SortedRun;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BiConsumer;
 
 /**
  * The search for the blocks of one batch of keys. As in RocksDB, a key's block is in the newest
  * table file whose range and filter admit the key. Only one thread may use it.
  */
 final class BlockSearch {
+  /** A data block of a table. */
+  record Block(Table table, Extent extent) {}
+
   /** Loading a table takes several reads, for which the whole batch waits. */
   private static final int MAX_LOADS = 2;
 
   private final List<SortedRun> runs;
   private final HintMemory memory;
   private final TableReader reader;
-  private final BiConsumer<Table, Extent> onFound;
+  private final List<Block> found = new ArrayList<>();
   private int loads;
 
-  /**
-   * @param onFound is given each block, while the reader has its table selected
-   */
-  BlockSearch(
-      List<SortedRun> runs,
-      HintMemory memory,
-      TableReader reader,
-      BiConsumer<Table, Extent> onFound) {
+  BlockSearch(List<SortedRun> runs, HintMemory memory, TableReader reader) {
     this.runs = runs;
     this.memory = memory;
     this.reader = reader;
-    this.onFound = onFound;
   }
 
   /**
    * Finds the blocks of stored keys. Keys whose filter or index is not in memory come last, so that
    * the disk reads those parts for all of them at once.
    */
-  void findAll(List<byte[]> keys) {
+  List<Block> findAll(List<byte[]> keys) {
     List<byte[]> later = new ArrayList<>();
     for (byte[] key : keys) {
       if (!tryFind(key, false)) {
@@ -47,6 +40,7 @@ final class BlockSearch {
       }
     }
     later.forEach(key -> tryFind(key, true));
+    return found;
   }
 
   /** Returns false if the search would have to wait for the disk, and must not. */
@@ -75,7 +69,7 @@ final class BlockSearch {
       if (loaded == null) {
         continue; // most keys are in an older table, and one with only range deletes has none
       }
-      reader.select(table.nativePath);
+      reader.select(table);
       KeyFilter filter = loaded.filter();
       Answer answer = filter == null ? Answer.MAYBE_PRESENT : filter.ask(key, hash, reader, waits);
       if (answer == Answer.ABSENT) {
@@ -85,7 +79,7 @@ final class BlockSearch {
       if (block == null || answer == Answer.NOT_READ_YET) {
         return false;
       }
-      onFound.accept(table, block);
+      found.add(new Block(table, block));
       break;
     }
     return true;

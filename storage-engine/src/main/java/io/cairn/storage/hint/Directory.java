@@ -22,7 +22,8 @@ final class Directory {
   /** A part, which covers the keys after those of the part before it, up to {@code lastKey}. */
   record Part(byte[] lastKey, Extent extent) {}
 
-  // The positions in the record of a part. All keys follow the records.
+  // The positions in the record of a part. The heads of all keys come before the records, and the
+  // keys after them.
   private static final int OFFSET = 0;
   private static final int LENGTH = 8;
   private static final int KEY_OFFSET = 16;
@@ -30,6 +31,7 @@ final class Directory {
   private static final int RECORD_BYTES = 24;
 
   private final int count;
+  private final KeyHeads heads;
   private final MemorySegment records;
 
   /** Reaches from the first part to the end of the last. */
@@ -38,23 +40,29 @@ final class Directory {
   /** A copy of the {@link #span}. Set before the directory is shared. */
   private @Nullable MemorySegment copy;
 
-  Directory(List<Part> parts, Allocation memory) {
+  Directory(List<Part> parts, KeyHeads heads, Allocation memory) {
+    this.heads = heads;
     count = parts.size();
     long first = parts.getFirst().extent.offset();
     span = new Extent(first, parts.getLast().extent.end() - first);
-    int keyOffset = count * RECORD_BYTES;
+    int keyOffset = (int) record(count);
     long keyBytes = parts.stream().mapToLong(part -> part.lastKey.length).sum();
     records = memory.allocate(keyOffset + keyBytes, Need.REQUIRED);
-    long record = 0;
-    for (Part part : parts) {
+    for (int i = 0; i < count; i++) {
+      Part part = parts.get(i);
+      long record = record(i);
+      records.setAtIndex(JAVA_LONG, i, heads.of(part.lastKey));
       records.set(JAVA_LONG, record + OFFSET, part.extent.offset());
       records.set(JAVA_LONG, record + LENGTH, part.extent.length());
       records.set(JAVA_INT, record + KEY_OFFSET, keyOffset);
       records.set(JAVA_INT, record + KEY_LENGTH, part.lastKey.length);
       MemorySegment.copy(part.lastKey, 0, records, JAVA_BYTE, keyOffset, part.lastKey.length);
       keyOffset += part.lastKey.length;
-      record += RECORD_BYTES;
     }
+  }
+
+  private long record(int part) {
+    return (long) count * Long.BYTES + (long) part * RECORD_BYTES;
   }
 
   /** Returns the partitions that the top level of a partitioned index or filter lists. */
@@ -86,21 +94,29 @@ final class Directory {
 
   /** Returns the first part whose last key is not before the key, or else the last part. */
   Extent partOf(byte[] key, TableReader reader) {
+    if (count == 1) {
+      return span;
+    }
+    long head = heads.of(key);
     int low = 0;
     for (int high = count - 1; low < high; ) {
       int middle = (low + high) >>> 1;
-      long record = (long) middle * RECORD_BYTES;
-      int length = records.get(JAVA_INT, record + KEY_LENGTH);
-      byte[] last = reader.copy(records, records.get(JAVA_INT, record + KEY_OFFSET), length);
-      if (Arrays.compareUnsigned(last, 0, length, key, 0, key.length) < 0) {
+      long lastHead = records.getAtIndex(JAVA_LONG, middle);
+      if (lastHead == head ? endsBefore(middle, key, reader) : lastHead < head) {
         low = middle + 1;
       } else {
         high = middle;
       }
     }
-    long record = (long) low * RECORD_BYTES;
+    long record = record(low);
     return new Extent(
         records.get(JAVA_LONG, record + OFFSET), records.get(JAVA_LONG, record + LENGTH));
+  }
+
+  private boolean endsBefore(int part, byte[] key, TableReader reader) {
+    int length = records.get(JAVA_INT, record(part) + KEY_LENGTH);
+    byte[] last = reader.copy(records, records.get(JAVA_INT, record(part) + KEY_OFFSET), length);
+    return Arrays.compareUnsigned(last, 0, length, key, 0, key.length) < 0;
   }
 
   /** Reads bytes of a part, as {@link TableReader#readOrNull} does. */

@@ -37,10 +37,13 @@ final class KeyFilter {
   KeyFilter(Extent filter, TableLayout layout, TableReader reader, Allocation memory, Need need) {
     if (layout.isFilterPartitioned()) {
       parts =
-          new Directory(Directory.partitions(reader.entries(filter), layout.suffixBytes()), memory);
+          new Directory(
+              Directory.partitions(reader.entries(filter), layout.suffixBytes()),
+              layout.heads(),
+              memory);
       probes = 0;
     } else {
-      parts = new Directory(List.of(new Part(new byte[0], filter)), memory);
+      parts = new Directory(List.of(new Part(new byte[0], filter)), layout.heads(), memory);
       probes = probes(reader.readAll(metadata(filter)));
     }
     parts.keepIfRoom(reader, memory, need);

@@ -1,39 +1,21 @@
 package io.cairn.storage.hint;
 
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
+import java.util.function.IntSupplier;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.LevelMetaData;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileMetaData;
 
-/** Follows the table files of a store through its flushes and compactions. Thread-safe. */
+/**
+ * Follows the table files of a store through its flushes and compactions, and lets as many of them
+ * keep a descriptor as RocksDB leaves of the store's limit. Thread-safe.
+ */
 final class LiveTables {
-
-  /** Tables in key order that do not overlap: one file of level 0, or all of another level. */
-  record SortedRun(List<Table> tables) {
-
-    /** Returns the table whose range has the key. */
-    @Nullable Table tableOrNull(byte[] key) {
-      int low = 0;
-      for (int high = tables.size(); low < high; ) {
-        int middle = (low + high) >>> 1;
-        if (Arrays.compareUnsigned(tables.get(middle).lastKey, key) < 0) {
-          low = middle + 1;
-        } else {
-          high = middle;
-        }
-      }
-      return low < tables.size() && Arrays.compareUnsigned(tables.get(low).firstKey, key) <= 0
-          ? tables.get(low)
-          : null;
-    }
-  }
 
   /** The runs that RocksDB had at a version of its state. */
   private record Listing(long version, List<SortedRun> runs) {}
@@ -42,10 +24,12 @@ final class LiveTables {
 
   private final RocksDB db;
   private final ColumnFamilyHandle family;
+  private final IntSupplier maxOpenFiles;
   private volatile Listing listing = NONE;
   private Map<String, Table> byName = new HashMap<>(); // guarded by this
 
-  LiveTables(RocksDB db, ColumnFamilyHandle family) {
+  LiveTables(RocksDB db, ColumnFamilyHandle family, IntSupplier maxOpenFiles) {
+    this.maxOpenFiles = maxOpenFiles;
     this.db = db;
     this.family = family;
   }
@@ -77,14 +61,27 @@ final class LiveTables {
       }
       listing = new Listing(version, runs);
       gone.values().forEach(Table::close);
+      shareDescriptors();
     }
     return listing.runs;
+  }
+
+  private synchronized void shareDescriptors() {
+    int spare = maxOpenFiles.getAsInt() - byName.size();
+    for (Table table : byName.values()) {
+      table.mayKeepFile(spare-- > 0);
+    }
+  }
+
+  synchronized void closeFiles() {
+    byName.values().forEach(Table::closeFile);
   }
 
   /** Frees the memory of tables that are gone, and lets those that could not be loaded retry. */
   synchronized void refresh() throws RocksDBException {
     if (!byName.isEmpty()) {
       runs();
+      shareDescriptors();
       byName.values().forEach(Table::allowRetry);
     }
   }

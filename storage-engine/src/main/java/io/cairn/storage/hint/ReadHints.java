@@ -1,7 +1,9 @@
 package io.cairn.storage.hint;
 
-import io.cairn.storage.hint.LiveTables.SortedRun;
+import io.cairn.storage.hint.BlockSearch.Block;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.IntSupplier;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -24,11 +26,25 @@ public final class ReadHints implements AutoCloseable {
     static final boolean IS_SUPPORTED = NativeCalls.exist();
   }
 
+  /** What has happened since the last {@link #closeIdleFiles}. */
+  private enum Activity {
+    /** Nothing, and no file is open. */
+    CLOSED,
+    /** Nothing, but files may be open. */
+    IDLE,
+    HINTED
+  }
+
   private final LiveTables tables;
   private final HintMemory memory;
+  private final AtomicReference<Activity> activity = new AtomicReference<>(Activity.CLOSED);
 
-  public ReadHints(RocksDB db, ColumnFamilyHandle family, HintMemory memory) {
-    this.tables = new LiveTables(db, family);
+  /**
+   * @param maxOpenFiles the table files that RocksDB and the hints may have open together
+   */
+  public ReadHints(
+      RocksDB db, ColumnFamilyHandle family, HintMemory memory, IntSupplier maxOpenFiles) {
+    this.tables = new LiveTables(db, family, maxOpenFiles);
     this.memory = memory;
   }
 
@@ -45,16 +61,34 @@ public final class ReadHints implements AutoCloseable {
     TableReader reader = memory.borrowReader();
     try {
       long sectors = reader.sectorsRead();
-      new BlockSearch(runs, memory, reader, (_, block) -> reader.willNeed(limited(block)))
-          .findAll(keys);
+      // All blocks are found first, so that the disk gets its requests in one burst.
+      for (Block block : new BlockSearch(runs, memory, reader).findAll(keys)) {
+        hint(block, reader);
+      }
       return reader.sectorsRead() != sectors;
     } finally {
       memory.giveBack(reader);
+      activity.set(Activity.HINTED);
     }
   }
 
-  private static Extent limited(Extent block) {
-    return new Extent(block.offset(), Math.min(block.length(), MAX_HINT_BYTES));
+  private static void hint(Block block, TableReader reader) {
+    Extent extent = block.extent();
+    try {
+      reader.select(block.table());
+      reader.willNeed(new Extent(extent.offset(), Math.min(extent.length(), MAX_HINT_BYTES)));
+    } catch (NoHintException gone) {
+      // A compaction has replaced the file.
+    }
+  }
+
+  /** See {@link io.cairn.storage.KeyValueStore#closeIdleFiles}. */
+  public void closeIdleFiles() throws RocksDBException {
+    if (activity.compareAndSet(Activity.HINTED, Activity.IDLE)) {
+      tables.runs(); // closes those that are gone
+    } else if (activity.compareAndSet(Activity.IDLE, Activity.CLOSED)) {
+      tables.closeFiles();
+    }
   }
 
   /** Frees the memory of table files that are gone. Call it a few times a minute. */

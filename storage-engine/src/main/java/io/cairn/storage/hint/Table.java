@@ -30,6 +30,8 @@ final class Table {
   private final AtomicBoolean isTried = new AtomicBoolean();
 
   private volatile @Nullable Loaded loaded;
+  private volatile @Nullable OpenFile keptFile;
+  private boolean mayKeepFile; // guarded by this
   private boolean hasFailed; // guarded by this
   private boolean isClosed; // guarded by this
 
@@ -57,8 +59,8 @@ final class Table {
     }
     Allocation memory = hintMemory.new Allocation();
     try {
-      reader.select(nativePath);
-      TableLayout layout = TableLayout.read(reader, bytes);
+      reader.select(this);
+      TableLayout layout = TableLayout.read(reader, bytes, KeyHeads.between(firstKey, lastKey));
       BlockIndex index = new BlockIndex(layout, reader, memory);
       Extent place = layout.filter();
       KeyFilter filter =
@@ -90,8 +92,37 @@ final class Table {
     }
   }
 
+  /** Returns the descriptor that the table keeps, with a reference for the caller. */
+  @Nullable OpenFile retainFileOrNull() {
+    OpenFile file = keptFile;
+    return file != null && file.retain() ? file : null;
+  }
+
+  /** Keeps a descriptor of this file for later hints, if the table may and has none. */
+  synchronized void offer(OpenFile file) {
+    if (mayKeepFile && keptFile == null && file.retain()) {
+      keptFile = file;
+    }
+  }
+
+  synchronized void mayKeepFile(boolean may) {
+    mayKeepFile = may;
+    if (!may) {
+      closeFile();
+    }
+  }
+
+  synchronized void closeFile() {
+    OpenFile file = keptFile;
+    keptFile = null;
+    if (file != null) {
+      file.release();
+    }
+  }
+
   synchronized void close() {
     isClosed = true;
+    mayKeepFile(false);
     Loaded parts = loaded;
     loaded = null;
     if (parts != null) {

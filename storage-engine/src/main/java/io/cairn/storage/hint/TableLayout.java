@@ -20,7 +20,8 @@ record TableLayout(
     boolean isIndexPartitioned,
     @Nullable Extent filter,
     boolean isFilterPartitioned,
-    int suffixBytes) {
+    int suffixBytes,
+    KeyHeads heads) {
 
   private static final int FOOTER_BYTES = 53;
 
@@ -33,7 +34,7 @@ record TableLayout(
 
   private static final String BLOOM = "filter.rocksdb.BuiltinBloomFilter";
 
-  static TableLayout read(TableReader reader, long fileBytes) {
+  static TableLayout read(TableReader reader, long fileBytes, KeyHeads heads) {
     long footerOffset = fileBytes - FOOTER_BYTES;
     ByteBuffer footer =
         BlockEntries.littleEndian(reader.readAll(new Extent(footerOffset, FOOTER_BYTES)));
@@ -67,6 +68,6 @@ record TableLayout(
     }
     Extent partitions = blocks.get("partitioned" + BLOOM);
     Extent filter = blocks.getOrDefault("full" + BLOOM, partitions);
-    return new TableLayout(index, isPartitioned, filter, partitions != null, suffixBytes);
+    return new TableLayout(index, isPartitioned, filter, partitions != null, suffixBytes, heads);
   }
 }

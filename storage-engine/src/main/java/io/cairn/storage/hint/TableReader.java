@@ -8,17 +8,10 @@ import java.lang.foreign.MemorySegment;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reads parts of one table file after the other, with reusable buffers. Not thread-safe.
- *
- * <p>A file is open only from its first read or hint until the next {@link #select}. Hints
- * therefore need no budget of descriptors, and never keep the space of a deleted file.
- */
+/** Reads parts of one table file after the other, with reusable buffers. Not thread-safe. */
 final class TableReader {
   /** Holds a partition of an index, which has about 4 KiB. */
   private static final int BUFFER_BYTES = 8 << 10;
-
-  private static final int NOT_OPEN = -1;
 
   /** The cursor for lookups. */
   final BlockEntries entries = new BlockEntries();
@@ -30,8 +23,10 @@ final class TableReader {
   private MemorySegment struct = MemorySegment.NULL;
   private MemorySegment nativeBuffer = MemorySegment.NULL;
 
-  private byte[] path = new byte[1];
-  private int file = NOT_OPEN;
+  private @Nullable Table table;
+
+  /** The file of the table, from its first use until the next {@link #select}. */
+  private @Nullable OpenFile file;
 
   /** Begins the work of one thread, which must call {@link #end}. */
   void begin() {
@@ -42,34 +37,41 @@ final class TableReader {
   }
 
   void end() {
-    closeFile();
+    releaseFile();
+    table = null;
     Objects.requireNonNull(arena).close();
   }
 
-  /**
-   * Makes the following calls use a file.
-   *
-   * @param newPath ends with a zero byte
-   */
-  void select(byte[] newPath) {
-    closeFile();
-    path = newPath;
+  /** Makes the following calls use the file of a table. */
+  void select(Table next) {
+    releaseFile();
+    table = next;
   }
 
-  private void closeFile() {
-    if (file != NOT_OPEN) {
-      NativeCalls.close(file);
-      file = NOT_OPEN;
+  private void releaseFile() {
+    if (file != null) {
+      file.release();
+      file = null;
     }
   }
 
   private int file() {
-    if (file == NOT_OPEN) {
-      MemorySegment.copy(path, 0, nativeBuffer, JAVA_BYTE, 0, path.length);
-      file = NativeCalls.open(nativeBuffer);
-      require(file != NOT_OPEN, "it cannot be opened");
+    if (file == null) {
+      Table selected = Objects.requireNonNull(table);
+      OpenFile kept = selected.retainFileOrNull();
+      file = kept == null ? open(selected) : kept;
     }
-    return file;
+    return file.descriptor;
+  }
+
+  private OpenFile open(Table selected) {
+    byte[] path = selected.nativePath;
+    MemorySegment.copy(path, 0, nativeBuffer, JAVA_BYTE, 0, path.length);
+    OpenFile opened = new OpenFile(NativeCalls.open(nativeBuffer));
+    require(opened.descriptor >= 0, "it cannot be opened");
+    NativeCalls.readsRandomly(opened.descriptor);
+    selected.offer(opened);
+    return opened;
   }
 
   void willNeed(Extent extent) {
@@ -92,7 +94,6 @@ final class TableReader {
 
   /** Reads bytes into native memory. May wait for the disk. */
   void readInto(MemorySegment target, Extent extent) {
-    NativeCalls.readsRandomly(file());
     require(
         NativeCalls.read(file(), extent.offset(), target, extent.length(), true, struct),
         "it cannot be read");

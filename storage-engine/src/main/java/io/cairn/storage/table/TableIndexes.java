@@ -16,11 +16,17 @@ import org.rocksdb.RocksDBException;
  * to read hundreds of KiB instead of one block. So all stores of a node write partitions while
  * their filters and indexes together would crowd the cache.
  *
+ * <p>While they do not, a large store pins them in the cache. They then stay with its open tables,
+ * so a get needs no lookup in the cache for them, and they still count towards its size.
+ *
  * <p>Any thread may use it, between {@link RocksHandles#enter} and {@link RocksHandles#exit}.
  */
 public final class TableIndexes implements AutoCloseable {
   /** Until they are measured, they count as this part of the files, as with tiny entries. */
   private static final int ASSUMED_PARTS = 8;
+
+  /** A store with fewer table files gains too little from pinning to rewrite its options. */
+  private static final int MIN_PINNED_FILES = 8;
 
   /** The size of the filters and indexes of all open stores of a node. */
   public static final class Totals {
@@ -32,12 +38,14 @@ public final class TableIndexes implements AutoCloseable {
 
   private final Totals totals;
   private final long limitBytes;
+  private final long minPinnedStoreBytes;
 
   // Guarded by this
   private long bytes;
   private long measuredBytes;
   private long measuredStoreBytes = -1;
   private boolean isPartitioned;
+  private boolean isPinned;
 
   /**
    * @param storeBytes size of the store's files so far
@@ -46,6 +54,7 @@ public final class TableIndexes implements AutoCloseable {
     this.totals = totals;
     // The rest of the cache is for rows, for read hints, and for the file that is flushed next.
     limitBytes = options.blockCacheBytes() / 9 * 5 - options.writeBufferBytes() / ASSUMED_PARTS;
+    minPinnedStoreBytes = MIN_PINNED_FILES * options.writeBufferBytes();
     bytes = storeBytes / ASSUMED_PARTS;
     isPartitioned = totals.bytes.addAndGet(bytes) > limitBytes;
   }
@@ -77,11 +86,16 @@ public final class TableIndexes implements AutoCloseable {
       measuredStoreBytes = storeBytes;
     }
     boolean isCrowded = totals.bytes.get() > limitBytes;
-    if (isCrowded != isPartitioned) {
+    boolean pins = !isCrowded && (isPinned || storeBytes >= minPinnedStoreBytes);
+    if (isCrowded != isPartitioned || pins != isPinned) {
       for (ColumnFamilyHandle family : families) {
-        handles.db.setOptions(family, RocksOptions.partitioning(isCrowded));
+        handles.db.setOptions(family, RocksOptions.indexes(isCrowded, pins));
       }
       isPartitioned = isCrowded;
+    }
+    if (pins != isPinned) {
+      handles.reopenTables();
+      isPinned = pins;
     }
   }
 

@@ -2,7 +2,6 @@ package io.cairn.storage.hint;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.cairn.storage.hint.LiveTables.SortedRun;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -42,7 +41,7 @@ class ReadHintsProperties {
         overwrite(Path.of(file.getKey()), 0, new byte[(int) file.getValue().getDataSize()]);
       }
       HintMemory memory = new HintMemory(AMPLE_BYTES);
-      LiveTables tables = new LiveTables(tree.db, tree.db.getDefaultColumnFamily());
+      LiveTables tables = new LiveTables(tree.db, tree.db.getDefaultColumnFamily(), () -> 0);
       List<byte[]> present = tree.keys.subList(0, 600);
       List<byte[]> absent = Stream.generate(tree::newKey).limit(200).toList();
       try (HintMemory.Allocation otherStores = memory.new Allocation()) {
@@ -73,7 +72,7 @@ class ReadHintsProperties {
     try (RandomTree tree = openOnLinux(shape, seed)) {
       Map<String, TableProperties> properties = tree.db.getPropertiesOfAllTables();
       for (int round = 0; round < 20; round++) {
-        try (ReadHints hints = new ReadHints(tree.db, tree.db.getDefaultColumnFamily(), memory)) {
+        try (ReadHints hints = hints(tree, memory, 1_000)) {
           for (int batch = 0; batch < 16; batch++) {
             if (batch % 8 == 0) { // before the tables are loaded, and afterwards
               for (Path file : tree.files()) {
@@ -96,18 +95,36 @@ class ReadHintsProperties {
       throws Exception {
     HintMemory memory = new HintMemory(AMPLE_BYTES);
     try (RandomTree tree = openOnLinux(shape, seed);
-        ReadHints hints = new ReadHints(tree.db, tree.db.getDefaultColumnFamily(), memory)) {
-      List<String> openBefore = openFiles(tree.folder);
+        ReadHints hints = hints(tree, memory, 1_000)) {
       hints.willRead(tree.keys);
       assertThat(memory.usedBytes()).isPositive();
-      assertThat(openFiles(tree.folder)).containsExactlyInAnyOrderElementsOf(openBefore);
 
       tree.db.deleteRange(
           new byte[0], new byte[] {-1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1});
       tree.db.compactRange();
-      hints.refresh();
+      hints.closeIdleFiles();
 
       assertThat(memory.usedBytes()).isZero();
+      assertThat(openFiles(tree.folder)).noneMatch(file -> file.contains("deleted"));
+    }
+  }
+
+  @Property(tries = 5)
+  void filesStayOpenOnlyWithinTheLimitAndWhileTheyAreRead(
+      @ForAll RandomTree.Keys shape, @ForAll long seed) throws Exception {
+    try (RandomTree tree = openOnLinux(shape, seed)) {
+      int ofRocksDb = openFiles(tree.folder).size();
+      for (int spare = 0; spare <= 1; spare++) {
+        try (ReadHints hints = hints(tree, new HintMemory(AMPLE_BYTES), ofRocksDb + spare)) {
+          for (int i = 0; i < 30; i++) { // loads all tables
+            hints.willRead(tree.keys);
+            hints.closeIdleFiles();
+          }
+          assertThat(openFiles(tree.folder)).hasSize(ofRocksDb + spare);
+          hints.closeIdleFiles();
+          assertThat(openFiles(tree.folder)).hasSize(ofRocksDb);
+        }
+      }
     }
   }
 
@@ -117,22 +134,19 @@ class ReadHintsProperties {
   }
 
   private static String hint(byte[] key, List<SortedRun> runs, HintMemory memory) {
-    List<String> found = new ArrayList<>(List.of(NO_BLOCK));
     TableReader reader = memory.borrowReader();
-    new BlockSearch(
-            runs,
-            memory,
-            reader,
-            (table, block) ->
-                found.add(
-                    table.path.getFileName()
-                        + " "
-                        + block.offset()
-                        + " "
-                        + (block.length() - BlockEntries.TRAILER_BYTES)))
-        .findAll(List.of(key));
+    List<BlockSearch.Block> found = new BlockSearch(runs, memory, reader).findAll(List.of(key));
     memory.giveBack(reader);
-    return found.getLast();
+    if (found.isEmpty()) {
+      return NO_BLOCK;
+    }
+    Extent block = found.getFirst().extent();
+    long length = block.length() - BlockEntries.TRAILER_BYTES;
+    return found.getFirst().table().path.getFileName() + " " + block.offset() + " " + length;
+  }
+
+  private static ReadHints hints(RandomTree tree, HintMemory memory, int maxOpenFiles) {
+    return new ReadHints(tree.db, tree.db.getDefaultColumnFamily(), memory, () -> maxOpenFiles);
   }
 
   private static String blockRead(RandomTree tree, byte[] key) {
@@ -173,12 +187,20 @@ class ReadHintsProperties {
     }
   }
 
+  private static String targetOf(Path descriptor) {
+    try {
+      return Files.readSymbolicLink(descriptor).toString();
+    } catch (IOException closedMeanwhile) {
+      return "";
+    }
+  }
+
   private static List<String> openFiles(Path folder) throws IOException {
     List<String> open = new ArrayList<>();
     try (Stream<Path> descriptors = Files.list(Path.of("/proc/self/fd"))) {
       for (Path descriptor : descriptors.toList()) {
-        String target = descriptor.toFile().getCanonicalPath();
-        if (target.startsWith(folder.toString()) && target.endsWith(".sst")) {
+        String target = targetOf(descriptor);
+        if (target.startsWith(folder.toString()) && target.contains(".sst")) {
           open.add(target);
         }
       }

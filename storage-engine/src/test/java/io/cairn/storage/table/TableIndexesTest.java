@@ -10,6 +10,7 @@ import io.cairn.storage.StoreTesting;
 import io.cairn.storage.engine.RocksDbStore;
 import io.cairn.storage.engine.StoreInternals;
 import io.cairn.storage.engine.StoreResources;
+import io.cairn.storage.format.StoreFormat;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Random;
@@ -17,6 +18,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.TableProperties;
 
@@ -55,6 +57,38 @@ class TableIndexesTest {
       }
       assertThat(partitionsItsNextFile(first)).isFalse();
     }
+  }
+
+  @Test
+  void aLargeStorePinsThemUntilTheyCrowdTheCache() throws RocksDBException {
+    try (RocksDbStore store = open("large")) {
+      load(store, 20_000, 512);
+      StoreInternals.handles(store).db.compactRange();
+    }
+    // RocksDB never closes the tables in the first quarter of its limit, which is empty here.
+    try (RocksDbStore store =
+        RocksDbStore.open(directory.resolve("large"), OPTIONS, resources, 3)) {
+      long filterBytes = 20_000 * 8;
+      long unpinned = pinnedAfterGets(store);
+      store.adapt(Long.MAX_VALUE, false);
+      assertThat(pinnedAfterGets(store)).isGreaterThan(unpinned + filterBytes / 2);
+
+      try (RocksDbStore other = open("other")) {
+        load(other, 80_000, 1);
+        other.adapt(Long.MAX_VALUE, false);
+        long before = pinnedAfterGets(store);
+        store.adapt(Long.MAX_VALUE, false);
+        assertThat(pinnedAfterGets(store)).isLessThan(before - filterBytes / 2);
+      }
+    }
+  }
+
+  private static long pinnedAfterGets(RocksDbStore store) throws RocksDBException {
+    RocksDB db = StoreInternals.handles(store).db;
+    for (int i = 0; i < 20_000; i += 500) {
+      db.get(StoreFormat.lowerBound(bytes("k" + (100_000 + i))));
+    }
+    return db.getLongProperty("rocksdb.block-cache-pinned-usage");
   }
 
   private RocksDbStore open(String name) {

@@ -105,6 +105,7 @@ public final class PeriodicTasks {
         new Task(On.USAGE, 1_000, 3, this::measure),
         new Task(
             On.CURSORS, SlowCursors.CHECK_MILLIS, 15, () -> cursors.check(stores(), freeBytes())),
+        new Task(On.CURSORS, 200, 15, this::closeIdleFiles),
         new Task(On.UPKEEP, 500, 10, () -> keyCounts.update(shards.held())),
         new Task(On.UPKEEP, 5_000, 1, disk::checkInodes),
         new Task(On.UPKEEP, 5_000, 1, directory.setAside()::refresh),
@@ -131,6 +132,16 @@ public final class PeriodicTasks {
         store.adapt(freeBytes() / 2, freeBytes() >= usage().disk().totalBytes() / 2);
       } catch (StoreClosedException | StoreException failed) {
         LOG.debug("A store keeps its options for now: {}", failed.getMessage());
+      }
+    }
+  }
+
+  private void closeIdleFiles() {
+    for (KeyValueStore store : stores()) {
+      try {
+        store.closeIdleFiles();
+      } catch (StoreClosedException | StoreException failed) {
+        LOG.debug("A store keeps its open files for now: {}", failed.getMessage());
       }
     }
   }
