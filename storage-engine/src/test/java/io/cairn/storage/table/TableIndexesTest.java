@@ -68,6 +68,7 @@ class TableIndexesTest {
     // RocksDB never closes the tables in the first quarter of its limit, which is empty here.
     try (RocksDbStore store =
         RocksDbStore.open(directory.resolve("large"), OPTIONS, resources, 3)) {
+      store.limitOpenFiles(90);
       long filterBytes = 20_000 * 8;
       long unpinned = pinnedAfterGets(store);
       store.adapt(Long.MAX_VALUE, false);

@@ -41,7 +41,7 @@ public final class DiskReads implements Executor {
       return 0;
     }
 
-    /** Adds the keys that {@link #read} will get. Another thread may be reading them already. */
+    /** Adds the keys that {@link #read} will get. */
     default void announce(HintBatch batch) {}
 
     /** Sends the answer, or passes the call on. Runs in a {@link Round}, on any reader thread. */
@@ -92,9 +92,6 @@ public final class DiskReads implements Executor {
 
   private final Runnable startReaderIfNeeded = this::startReaderIfNeeded;
 
-  /** True if the last batch of hints has started reads of the disk. */
-  private volatile boolean hintsWork;
-
   // Guarded by this
   private final WaitingReads waiting = new WaitingReads();
   private final WorkQueue rule = new WorkQueue(Limit.READ_QUEUE);
@@ -105,6 +102,9 @@ public final class DiskReads implements Executor {
 
   /** The number of reader threads that are running or scheduled. Guarded by this. */
   private int atWork;
+
+  /** True if the last batch of hints has started reads of the disk. Guarded by this. */
+  private boolean hintsWork;
 
   /** True if the read that began last may sleep. Guarded by this. */
   private boolean maySleep = true;
@@ -286,7 +286,11 @@ public final class DiskReads implements Executor {
         each.read.announce(batch);
       }
     }
-    hintsWork = prefetch.test(batch);
+    boolean readsDisk = prefetch.test(batch);
+    synchronized (this) {
+      hintsWork = readsDisk;
+      waiting.onAnnounced(reads);
+    }
     return true;
   }
 

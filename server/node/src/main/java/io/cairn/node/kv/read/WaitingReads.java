@@ -72,7 +72,10 @@ final class WaitingReads {
     return next;
   }
 
-  /** Returns the reads that the caller must announce now. */
+  /**
+   * Takes out the reads that the caller must announce now, and then give to {@link #onAnnounced}.
+   * Meanwhile no other reader can take them, because it would go to the disk before the hints do.
+   */
   List<Waiting> nextToAnnounce() {
     Waiting first = unannounced.peek();
     if (first == null || announcedKeys > ANNOUNCED_KEYS / 2) {
@@ -82,14 +85,18 @@ final class WaitingReads {
       return List.of(); // a lone get would only be delayed
     }
     List<Waiting> reads = new ArrayList<>();
-    while (!unannounced.isEmpty() && announcedKeys < ANNOUNCED_KEYS) {
+    for (int keys = announcedKeys; !unannounced.isEmpty() && keys < ANNOUNCED_KEYS; ) {
       Waiting next = unannounced.remove();
       next.isAnnounced = true;
-      announcedKeys += next.weight();
-      announced.add(next);
+      keys += next.weight();
       reads.add(next);
     }
     return List.copyOf(reads);
+  }
+
+  void onAnnounced(List<Waiting> reads) {
+    announced.addAll(reads);
+    reads.forEach(read -> announcedKeys += read.weight());
   }
 
   /** Removes the reads of calls that have ended, and returns their number. */

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -192,6 +193,24 @@ class DiskReadsTest {
 
     assertThat(done).startsWith("announce 0", "announce 1", "announce 2", "prefetch", "read 0");
     assertThat(readers).isEmpty();
+  }
+
+  @Test
+  void noReaderOvertakesTheHintsOfAnother() {
+    List<DiskReads> reads = new ArrayList<>();
+    Predicate<HintBatch> withASecondReader =
+        _ -> {
+          nowNanos += 2 * MILLISECOND;
+          reads.getFirst().add(new Read("task", () -> {}));
+          readers.remove().run();
+          return done.add("prefetch");
+        };
+    reads.add(new DiskReads(readers::add, 8, () -> nowNanos, withASecondReader));
+    addGets(reads.getFirst(), 2, () -> {});
+
+    readers.remove().run();
+
+    assertThat(done).containsSubsequence("read task", "prefetch", "read 0", "read 1");
   }
 
   @Test
