@@ -48,8 +48,11 @@ final class WaitingReads {
     }
   }
 
-  /** The keys that are announced ahead of their reads. More follow when half of them are read. */
-  private static final int ANNOUNCED_KEYS = 64;
+  /** The most keys that are announced ahead of their reads. */
+  private static final int ANNOUNCED_KEYS = 128;
+
+  /** More keys are announced when only so many are left, because large batches cost less. */
+  private static final int REFILL_KEYS = 16;
 
   private final Queue<Waiting> announced = new ArrayDeque<>();
   private final Queue<Waiting> unannounced = new ArrayDeque<>();
@@ -78,7 +81,7 @@ final class WaitingReads {
    */
   List<Waiting> nextToAnnounce() {
     Waiting first = unannounced.peek();
-    if (first == null || announcedKeys > ANNOUNCED_KEYS / 2) {
+    if (first == null || announcedKeys > REFILL_KEYS) {
       return List.of();
     }
     if (size() == 1 && first.keys <= 1) {

@@ -229,7 +229,7 @@ class DiskReadsTest {
       readers.remove().run();
     }
     assertThat(done).filteredOn(step -> step.startsWith("finish")).hasSize(1_000);
-    assertThat(done).containsSubsequence("announce 520", "read 500", "announce 700");
+    assertThat(done).containsSubsequence("announce 510", "read 500", "announce 700");
     assertThat(done).filteredOn("prefetch"::equals).hasSizeLessThan(40);
   }
 
